@@ -29,9 +29,8 @@ class Machine:
         return Browser(lambda: http.client.HTTPConnection("127.0.0.1", self.port, timeout=30), login, file)
 
     def left(self) -> list[str]:
-        """Files of uploads that are still there."""
-        names = [path.name for path in self.folder.iterdir()]
-        return [name for name in names if name.endswith((".data", ".notes")) or len(name) == 32]
+        """Files of uploads that are still there, also those in which Rack received a piece."""
+        return [path.name for path in self.folder.iterdir()]
 
 
 @pytest.fixture(scope="module")
@@ -120,6 +119,7 @@ def test_files_for_opennebulas_support_are_found_by_its_own_route(machine: Machi
     browser = machine.browser(file="5-log")
     browser.send(b"a log", 1)
     assert browser.post("/support/request/3/upload", {"tempfile": "5-log"}) == (200, "5")
+    (machine.folder / "5-log").unlink()
     assert browser.post("/support/request/3/upload", {"tempfile": "../5-log"})[0] == 400
 
 

@@ -8,6 +8,7 @@ require 'fileutils'
 require 'json'
 require 'securerandom'
 require 'socket'
+require 'tempfile'
 require 'tmpdir'
 
 # A file that comes in pieces, several at once. Each is written to its place, and noted once it is there.
@@ -126,8 +127,10 @@ post '/upload_chunk' do
     nebula_refuse(400, 'This is no piece of a file: its numbers and its size do not fit each other.')
   end
   NebulaUpload.new(session[:csrftoken], params[:resumableIdentifier]).add(piece, start, total)
-  piece.close!
   ''
+ensure
+  # Also one that was refused: Rack leaves its file to the garbage collector
+  piece.close! if piece.is_a?(Tempfile)
 end
 
 post '/upload' do
