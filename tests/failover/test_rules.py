@@ -44,13 +44,22 @@ DEAD = Look(
 
 def told(look: Look, policy: Policy = ACTS) -> str:
     found = decide(look, policy)
-    assert found.step is None, found
+    assert found.steps == (), found
     return " ".join(found.told)
+
+
+def only(found: Decision) -> Step:
+    (step,) = found.steps
+    return step
+
+
+def steps(look: Look, policy: Policy = ACTS) -> list[tuple[Verb, str]]:
+    return [(step.verb, (step.guest or step.node).name) for step in decide(look, policy).steps]
 
 
 def test_a_node_that_is_surely_silent_is_switched_off() -> None:
     found = decide(DEAD, ACTS)
-    assert found.step is not None and (found.step.verb, found.step.node.name) == (Verb.FENCE, "node1")
+    assert (only(found).verb, only(found).node.name) == (Verb.FENCE, "node1")
 
 
 @pytest.mark.parametrize(
@@ -61,6 +70,7 @@ def test_a_node_that_is_surely_silent_is_switched_off() -> None:
         ({"disabled": frozenset({"node1"})}, ""),
         ({"confirmed": frozenset()}, "no other front-end says so"),
         ({"silent": {"node1": 9.0, "node2": 9.0}}, "none is switched off"),
+        ({"silent": {"node1": 9.0, "node2": 7.0}}, "none is switched off"),
         ({"boards": frozenset()}, "nebula-vm-failover is-off node1"),
     ],
 )
@@ -76,8 +86,8 @@ def test_it_begins_by_saying_what_it_would_do() -> None:
 def test_nothing_moves_before_the_node_is_proven_to_be_off() -> None:
     """Not even what OpenNebula no longer takes for running."""
     lost = [replace(guest, state=UNKNOWN) for guest in GUESTS]
-    found = decide(replace(DEAD, guests=lost, failed=frozenset({"node1"})), ACTS)
-    assert found.step is not None and found.step.verb is Verb.FENCE
+    found = decide(replace(DEAD, guests=lost), ACTS)
+    assert only(found).verb is Verb.FENCE
 
 
 def test_who_does_not_want_or_cannot_stays() -> None:
@@ -87,11 +97,11 @@ def test_who_does_not_want_or_cannot_stays() -> None:
         Guest(3, "large", 1, UNKNOWN, 9 * GIB, 100),
         Guest(4, "keen", 1, UNKNOWN, GIB, 100, wishes={WISH: "yes"}),
     ]
-    look = replace(DEAD, guests=guests, marks={"node1": OFF}, failed=frozenset({"node1"}))
+    look = replace(DEAD, guests=guests, marks={"node1": OFF})
     found = decide(look, replace(ACTS, default=False))
-    assert found.step is not None and (found.step.verb, str(found.step.guest)) == (Verb.MOVE, "keen (4)")
+    assert (only(found).verb, str(only(found).guest)) == (Verb.MOVE, "keen (4)")
     end = decide(replace(look, guests=guests[:3]), ACTS)
-    assert end.step is not None and end.step.verb is Verb.START
+    assert only(end).verb is Verb.START
     assert [sentence.split(": it ")[1][:20] for sentence in end.told[:3]] == [
         "is not to be started",
         "has its disks on tha",
@@ -104,10 +114,10 @@ def test_one_that_does_not_start_is_tried_again_until_it_is_hopeless() -> None:
     failed = Guest(1, "web", 2, START_FAILED[0], GIB, 100, before=1, since=1000)
     look = replace(DEAD, guests=[failed], marks={"node1": OFF}, clock=1000.0 + STARTS_WITHIN - 1)
     found = decide(look, ACTS)
-    assert found.step is not None and (found.step.verb, found.step.guest) == (Verb.RETRY, failed)
+    assert (only(found).verb, only(found).guest) == (Verb.RETRY, failed)
     assert told(replace(look, guests=[replace(failed, state=STARTS[0])])) == ""
     end = decide(replace(look, clock=1000.0 + STARTS_WITHIN), ACTS)
-    assert end.step is not None and end.step.verb is Verb.START
+    assert only(end).verb is Verb.START
     assert "web (1) did not start elsewhere" in end.told[0]
 
 
@@ -115,29 +125,27 @@ def test_without_a_board_a_node_is_shut_out_of_ceph() -> None:
     """What is not in Ceph alone stays: the node may still write to the rest."""
     look = replace(DEAD, boards=frozenset(), ceph=True)
     first = decide(look, ACTS)
-    assert first.step is not None and first.step.verb is Verb.SHUT_OUT
+    assert only(first).verb is Verb.SHUT_OUT
     guests = [
         Guest(1, "in", 1, UNKNOWN, GIB, 100, images=("one/1",)),
         Guest(2, "beside", 1, UNKNOWN, GIB, 100, beside=True),
     ]
-    look = replace(look, guests=guests, marks={"node1": SHUT_OUT}, failed=frozenset({"node1"}))
+    look = replace(look, guests=guests, marks={"node1": SHUT_OUT})
     found = decide(look, ACTS)
-    assert found.step is not None and (found.step.verb, found.step.guest) == (Verb.MOVE, guests[0])
+    assert (only(found).verb, only(found).guest) == (Verb.MOVE, guests[0])
     rest = told(replace(look, guests=guests[1:]))
     assert "beside (2) stays off with node1: it has disks beside Ceph" in rest and "is shut out of Ceph" in rest
     back = decide(replace(look, guests=guests[1:], silent={}), ACTS)
-    assert back.step is not None and (back.step.verb, back.step.waiting, back.step.stay) == (Verb.CLEAR, (), (2,))
+    assert (only(back).verb, only(back).waiting, only(back).stay) == (Verb.CLEAR, (), (2,))
 
 
 def test_a_node_that_cannot_be_cleared_holds_nobody_up() -> None:
     """One that hangs may still answer pings; and Ceph may not do what is asked."""
     look = replace(DEAD, boards=frozenset(), ceph=True, marks={"node2": SHUT_OUT})
-    first = decide(look, ACTS)
-    assert first.step is not None and (first.step.verb, first.step.node.name) == (Verb.SHUT_OUT, "node1")
-    other = decide(replace(look, boards=frozenset({"node1"}), marks={"node2": SHUTS_OUT}), ACTS)
-    assert other.step is not None and (other.step.verb, other.step.node.name) == (Verb.FENCE, "node1")
-    alone = decide(replace(look, silent={}), ACTS)
-    assert alone.step is not None and (alone.step.verb, alone.step.node.name) == (Verb.CLEAR, "node2")
+    assert steps(look) == [(Verb.SHUT_OUT, "node1"), (Verb.CLEAR, "node2")]
+    other = replace(look, boards=frozenset({"node1"}), marks={"node2": SHUTS_OUT})
+    assert steps(other) == [(Verb.FENCE, "node1"), (Verb.LET_IN, "node2")]
+    assert steps(replace(look, silent={})) == [(Verb.CLEAR, "node2")]
 
 
 def test_a_node_that_is_back_can_die_again() -> None:
@@ -145,9 +153,9 @@ def test_a_node_that_is_back_can_die_again() -> None:
     look = replace(DEAD, marks={"node1": ON}, waiting={"node1": (5,)})
     assert told(look) == ""
     again = decide(replace(look, back=frozenset({"node1"})), ACTS)
-    assert again.step is not None and again.step.verb is Verb.FENCE
+    assert only(again).verb is Verb.FENCE
     end = decide(replace(look, marks={"node1": OFF}, guests=[]), ACTS)
-    assert end.step is not None and (end.step.verb, end.step.waiting) == (Verb.START, (5,))
+    assert (only(end).verb, only(end).waiting) == (Verb.START, (5,))
     assert "does not answer: see to it" in told(replace(look, silent={"node1": 1000.0}))
 
 
@@ -155,7 +163,7 @@ def test_a_node_that_comes_back_before_it_was_shut_out_is_let_in() -> None:
     """The leader may have died in the middle."""
     look = replace(DEAD, boards=frozenset(), ceph=True, marks={"node1": SHUTS_OUT})
     again, back = decide(look, ACTS), decide(replace(look, silent={}), ACTS)
-    assert (again.step and again.step.verb, back.step and back.step.verb) == (Verb.SHUT_OUT, Verb.LET_IN)
+    assert (only(again).verb, only(back).verb) == (Verb.SHUT_OUT, Verb.LET_IN)
 
 
 def test_one_that_hangs_on_a_node_which_works_is_resumed() -> None:
@@ -163,10 +171,67 @@ def test_one_that_hangs_on_a_node_which_works_is_resumed() -> None:
     hangs = replace(GUESTS[0], state=UNKNOWN)
     look = Look(NODES, [hangs, *GUESTS[1:]], hanging=frozenset({0}))
     found = decide(look, ACTS)
-    assert found.step is not None and (found.step.verb, found.step.guest) == (Verb.WAKE, hangs)
+    assert (only(found).verb, only(found).guest) == (Verb.WAKE, hangs)
     assert "would be resumed" in told(look, Policy())
     for other in (replace(look, hanging=frozenset()), replace(look, silent={"node1": 3.0})):
         assert told(other) == ""
+
+
+LOST = [Guest(number, f"vm{number}", 1, UNKNOWN, GIB, 100) for number in range(3)]
+FENCED = replace(DEAD, guests=LOST, marks={"node1": OFF})
+
+
+def test_no_virtual_machine_waits_for_another() -> None:
+    assert steps(FENCED) == [(Verb.MOVE, guest.name) for guest in LOST]
+    failed = [replace(guest, node=2, before=1, state=START_FAILED[0]) for guest in LOST]
+    assert steps(replace(FENCED, guests=failed)) == [(Verb.RETRY, guest.name) for guest in LOST]
+    assert steps(Look(NODES, LOST, hanging=frozenset({0, 1, 2}))) == [(Verb.WAKE, guest.name) for guest in LOST]
+
+
+def test_one_that_is_still_taken_for_running_is_not_forgotten() -> None:
+    """As one whose snapshot failed after OpenNebula had given the host up."""
+    look = replace(FENCED, guests=[LOST[0], replace(LOST[1], state=RUNNING)])
+    assert steps(look) == [(Verb.MOVE, "vm0"), (Verb.DECLARE, "node1")]
+
+
+def test_one_that_is_stuck_does_not_keep_its_node_off() -> None:
+    hotplug = 17
+    look = replace(FENCED, guests=[replace(LOST[0], state=hotplug)])
+    assert "onevm show 0" in told(look)
+    assert steps(replace(look, silent={"node1": STARTS_WITHIN})) == [(Verb.START, "node1")]
+    assert steps(replace(look, guests=[replace(LOST[0], state=START_FAILED[0])])) == [(Verb.START, "node1")]
+
+
+def test_a_node_that_is_silent_or_shut_out_gets_nothing() -> None:
+    for look in (
+        replace(FENCED, silent={"node1": 20.0, "node2": 1.0}),
+        replace(FENCED, marks={"node1": OFF, "node2": SHUT_OUT}),
+    ):
+        assert {step.target.name for step in decide(look, ACTS).steps if step.target} == {"node3"}
+    # The only other node is waited for, if it has only missed a ping.
+    assert steps(replace(FENCED, nodes=NODES[:2], silent={"node1": 20.0, "node2": 1.0})) == []
+
+
+def test_nothing_leaves_a_node_that_was_off_and_answers() -> None:
+    """Somebody has switched it on."""
+    step = only(decide(replace(FENCED, silent={}), ACTS))
+    assert (step.verb, step.waiting) == (Verb.START, (0, 1, 2))
+
+
+def test_a_node_that_came_back_broken_holds_nobody_up() -> None:
+    """And stays disabled when a person has seen to that."""
+    look = replace(DEAD, nodes=[NODES[0], replace(NODES[1], serves=False), NODES[2]], marks={"node2": ON})
+    assert steps(look) == [(Verb.DECLARE, "node2"), (Verb.FENCE, "node1")]
+    disabled = replace(look, disabled=frozenset({"node2"}))
+    assert steps(disabled) == [(Verb.FENCE, "node1")]
+    assert steps(replace(disabled, offline=frozenset({"node2"}))) == steps(look)
+
+
+def test_a_node_that_comes_back_by_itself_is_checked_for_what_it_lost() -> None:
+    look = Look(NODES, [*LOST[:2], replace(LOST[2], wishes={WISH: "NO"})], returned=frozenset({"node1"}))
+    step = only(decide(look, ACTS))
+    assert (step.verb, step.waiting) == (Verb.CHECK, (0, 1))
+    assert steps(look, Policy()) == steps(replace(look, disabled=frozenset({"node1"}))) == []
 
 
 @dataclass
@@ -212,7 +277,6 @@ class World:
             list(self.guests.values()),
             marks={names[number]: mark for number, mark in self.marks.items()},
             waiting={names[number]: waiting for number, waiting in self.waiting.items()},
-            failed=frozenset(names[number] for number in self.failed),
             shared=frozenset({0}),
             silent={names[number]: seconds for number, seconds in self.silent.items()},
             confirmed=frozenset(names[number] for number in away),
@@ -226,9 +290,10 @@ class World:
 
     def obey(self, found: Decision, board_works: bool) -> None:
         """What OpenNebula and the board do."""
-        step = found.step
-        if step is None:
-            return
+        for step in found.steps:
+            self.take(step, board_works)
+
+    def take(self, step: Step, board_works: bool) -> None:
         number = step.node.id
         if step.verb is Verb.FENCE and board_works:
             self._off(number)

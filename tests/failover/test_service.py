@@ -18,10 +18,11 @@ from vm_failover import service, ssh
 from vm_failover.ceph import Ceph
 from vm_failover.service import Config, Service, main
 
-from tests.unit.plugins.modules.oned import SESSION
-from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools
+from tests.unit.plugins.modules.oned import SESSION, Refused
+from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools, attributes
 
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
+ADA = 5
 # A board as fence agents ask one: options by standard input, the state of the machine in a file.
 AGENT = """#!/bin/sh
 while IFS='=' read -r name value; do eval "$name='$value'"; done
@@ -43,6 +44,12 @@ class Cloud(Pools):
     # How many starts on another node fail, as the storage keeps the disk locked; and who came from which node.
     locked: int = 0
     came: dict[int, int] = field(default_factory=dict)
+    # Level and owner of what `onevm lock` left, and the hosts' notes of those that are lifted.
+    locks: dict[int, tuple[int, int]] = field(default_factory=dict)
+    lifted: dict[int, str] = field(default_factory=dict)
+    # Those that take no command for another reason, and those that a person has powered off.
+    stubborn: set[int] = field(default_factory=set)
+    ended: set[int] = field(default_factory=set)
 
     @property
     def changes(self) -> list[str]:
@@ -52,13 +59,15 @@ class Cloud(Pools):
         text = ""
         for node in self.nodes:
             mark = f"<TEMPLATE><NEBULA_HA_FENCED>{self.marks.get(node.id, '')}</NEBULA_HA_FENCED>"
+            mark += f"<NEBULA_HA_UNLOCKED>{self.lifted.get(node.id, '')}</NEBULA_HA_UNLOCKED>"
             share = f"<HOST_SHARE><MAX_MEM>{self.room}</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE>"
             more = f"<CLUSTER_ID>0</CLUSTER_ID>{share}</HOST>"
             text += node.document().replace("<TEMPLATE>", mark).replace("</HOST>", more)
         return f"<HOST_POOL>{text}</HOST_POOL>"
 
     def _host_update(self, number: int, template: str, merge: int) -> int:
-        self.marks[number] = template.split('"')[1]
+        ((name, value),) = attributes(template).items()
+        {"NEBULA_HA_FENCED": self.marks, "NEBULA_HA_UNLOCKED": self.lifted}[name][number] = value
         return merge
 
     def _host_status(self, number: int, status: int) -> int:
@@ -72,11 +81,14 @@ class Cloud(Pools):
 
     def _vm(self, number: int, before: str = "") -> str:
         (state, inner), node = self.guests[number]
+        lock = self.locks.get(number)
+        locked = f"<LOCK><LOCKED>{lock[0]}</LOCKED><OWNER>{lock[1]}</OWNER></LOCK>" if lock else ""
         return (
             f"<VM><ID>{number}</ID><NAME>vm{number}</NAME><STATE>{state}</STATE><LCM_STATE>{inner}</LCM_STATE><TEMPLATE>"
             f"<CPU>1</CPU><MEMORY>1024</MEMORY><DISK><DISK_ID>0</DISK_ID><TM_MAD>ceph</TM_MAD><SOURCE>one/one-4</SOURCE>"
             f"</DISK></TEMPLATE><HISTORY_RECORDS>{before}<HISTORY><HID>{node}</HID><DS_ID>0</DS_ID>"
-            f"<STIME>{int(time.time())}</STIME></HISTORY></HISTORY_RECORDS></VM>"
+            f"<ACTION>{20 if number in self.ended else 44}</ACTION>"
+            f"<STIME>{int(time.time())}</STIME></HISTORY></HISTORY_RECORDS>{locked}</VM>"
         )
 
     def _vmpool_infoextended(self, *_all: int) -> str:
@@ -87,19 +99,46 @@ class Cloud(Pools):
         before = self.came.get(number)
         return self._vm(number, "" if before is None else f"<HISTORY><HID>{before}</HID><ETIME>1</ETIME></HISTORY>")
 
+    def _authorize(self, number: int) -> None:
+        if number in {*self.locks, *self.stubborn}:
+            raise Refused(f"Not possible for {number}")
+
+    def _vm_unlock(self, number: int) -> int:
+        del self.locks[number]
+        return number
+
+    def _vm_lock(self, number: int, level: int, test: bool) -> int:
+        if test:
+            self._authorize(number)
+        self.locks[number] = level, {"oneadmin": 0, "ada": ADA}[self.caller]
+        return number
+
+    def _user_info(self, number: int) -> str:
+        if number != ADA:
+            raise Refused("No such user")
+        return "<USER><NAME>ada</NAME><GID>1</GID></USER>"
+
+    def _user_login(self, name: str, token: str, seconds: int, group: int) -> str:
+        assert group == 1 and (seconds or token), "without a token it would revoke all of the user's"
+        (self.sessions.add if seconds else self.sessions.remove)(f"{name}:token")
+        return "token"
+
     def _vm_migrate(self, number: int, target: int, live: bool, *_rest: int) -> int:
+        self._authorize(number)
         assert not live and self.guests[number][0] == UNKNOWN
         self.came[number] = self.guests[number][1]
         self.guests[number] = (BOOT_FAILED if self.locked else RUNNING, target)
         return number
 
     def _vm_recover(self, number: int, operation: int) -> int:
+        self._authorize(number)
         assert (operation, self.guests[number][0]) == (2, BOOT_FAILED)
         self.locked -= 1
         self.guests[number] = (BOOT_FAILED if self.locked else RUNNING, self.guests[number][1])
         return number
 
     def _vm_action(self, action: str, number: int) -> int:
+        self._authorize(number)
         assert action == "resume"
         self.guests[number] = (RUNNING, self.guests[number][1])
         return number
@@ -139,6 +178,9 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
     agent.write_text(AGENT)
     agent.chmod(0o755)
     board.write_text("on\n")
+    (tmp_path / "leads").touch()
+    monkeypatch.setattr(ssh, "SSH", ("true",))
+    monkeypatch.setattr(ssh, "CLOSE", ("sh", "-c", f"echo $0 >>{tmp_path}/closed"))
     with Cloud(datastores={0: {"SHARED": "YES"}}) as cloud:
         values: dict[str, Any] = {
             "endpoint": cloud.url,
@@ -170,6 +212,60 @@ def test_from_the_silence_of_a_node_to_its_return(site: Site) -> None:
     site.turns(3)
     assert (site.cloud.marks, site.waits) == ({0: ""}, "")
     assert site.cloud.calls.count("vm.migrate") == 1
+    assert (site.folder / "closed").read_text() == "node0\n"
+
+
+@pytest.mark.parametrize(("owner", "afterwards"), [(ADA, ADA), (0, 0), (99, 0)])
+def test_a_locked_one_moves_and_keeps_its_lock(site: Site, owner: int, afterwards: int) -> None:
+    """Also when its start is tried again. The lock of a user who was deleted becomes oneadmin's."""
+    site.cloud.locks, site.cloud.locked = {7: (2, owner)}, 1
+    site.silent, site.cloud.dead = {"node0"}, {0}
+    site.turns()
+    assert (site.cloud.guests[7], site.cloud.locks) == ((RUNNING, 1), {7: (2, afterwards)})
+    assert (set(site.cloud.lifted.values()), site.cloud.sessions) == ({""}, {SESSION})
+
+
+def test_a_new_leader_puts_back_a_lock_that_was_lifted(site: Site) -> None:
+    site.cloud.locks, site.cloud.trouble = {7: (1, ADA)}, {"vm.lock": "lose"}
+    site.silent, site.cloud.dead = {"node0"}, {0}
+    site.until(lambda: "vm.lock" in site.cloud.calls)
+    assert site.cloud.locks == {}
+    site.cloud.trouble, site.service = {}, Service(site.service._config, SESSION)
+    site.until(lambda: site.cloud.locks)
+    assert (site.cloud.locks, site.cloud.lifted) == ({7: (1, ADA)}, {0: ""})
+
+
+def test_one_that_opennebula_refuses_holds_nobody_up(site: Site, capsys: pytest.CaptureFixture[str]) -> None:
+    site.cloud.guests[8], site.cloud.stubborn = (RUNNING, 0), {7}
+    site.silent, site.cloud.dead = {"node0"}, {0}
+    site.turns()
+    assert (site.cloud.guests, site.cloud.marks) == ({7: (UNKNOWN, 0), 8: (RUNNING, 1)}, {0: "on 7"})
+    site.silent, site.cloud.dead = set(), set()
+    site.until(lambda: site.cloud.marks == {0: ""})
+    said = capsys.readouterr().err
+    assert said.count("vm7 (7) stays off with node0: it is refused by OpenNebula") == 1
+    assert (site.cloud.marks, "7 stays off on node0" in said) == ({0: ""}, True)
+
+
+def test_a_front_end_that_no_longer_leads_takes_no_step(site: Site) -> None:
+    (site.folder / "leads").unlink()
+    site.silent = {"node0"}
+    site.turns()
+    assert (site.cloud.changes, (site.folder / "board.log").exists()) == ([], False)
+
+
+def test_what_a_node_lost_in_a_restart_is_resumed(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Nobody could fence it. Not one that still runs, whose number begins alike, nor one that a person powered off."""
+    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", "echo one-80"))
+    site.cloud.guests = {8: (RUNNING, 1), 80: (UNKNOWN, 1), 9: (RUNNING, 1)}
+    site.silent = {"node1"}
+    site.turns(3)
+    site.silent = set()
+    site.until(lambda: site.cloud.marks == {1: "on 8 9"})
+    site.cloud.guests |= {8: (POWEROFF, 1), 9: (POWEROFF, 1)}
+    site.cloud.ended = {9}
+    site.until(lambda: site.cloud.marks == {1: ""})
+    assert site.cloud.guests == {8: (RUNNING, 1), 80: (UNKNOWN, 1), 9: (POWEROFF, 1)}
 
 
 def test_without_proof_nothing_moves_and_a_person_is_told(site: Site) -> None:
@@ -266,7 +362,6 @@ def test_a_short_outage_costs_no_virtual_machine(site: Site, monkeypatch: pytest
     for name in ("shut_out", "let_in"):
         monkeypatch.setattr(Ceph, name, lambda _self, _addresses: None)
     monkeypatch.setattr(Ceph, "writers", lambda _self, _images: set())
-    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", "case $1 in *domstate*) exit 1 ;; esac"))
     site.service._config = replace(site.service._config, boards={}, ceph=Ceph("", "", ""))
     site.silent = {"node0"}
     while not site.cloud.marks:

@@ -46,7 +46,7 @@ from .model import (
     parse_zone,
     template_text,
 )
-from .refusals import cause_of
+from .refusals import Cause, cause_of
 
 Document = TypeVar("Document")
 # How a template is written: attributes that are not named stay.
@@ -96,6 +96,11 @@ class CallError(Exception):
     def unknown(self) -> bool:
         """Whether the server may have applied the call although no answer came."""
         return cause_of(self.failure).unknown
+
+    @property
+    def refused(self) -> bool:
+        """Whether the server said no to this very call, rather than being unable to take any."""
+        return cause_of(self.failure) is Cause.REFUSED
 
 
 class CredentialsError(Exception):

@@ -39,6 +39,14 @@ class Node:
 
 
 @dataclass(frozen=True)
+class Lock:
+    """What `onevm lock` leaves: the level, and the user who may lift it."""
+
+    level: int
+    owner: int
+
+
+@dataclass(frozen=True)
 class Guest:
     """A virtual machine that uses a node; `bound` says why it cannot leave."""
 
@@ -60,6 +68,7 @@ class Guest:
     # Its disks in Ceph, as that names them, and whether it has others.
     images: Tuple[str, ...] = field(default=(), compare=False)
     beside: bool = field(default=False, compare=False)
+    lock: Lock | None = None
 
     @property
     def runs(self) -> bool:
@@ -127,9 +136,16 @@ def parse_guests(text: str) -> list[Guest]:
                     since=int(history[-1].findtext("STIME") or 0),
                     images=images,
                     beside=beside,
+                    lock=parse_lock(item),
                 )
             )
     return found
+
+
+def parse_lock(item: ElementTree.Element) -> Lock | None:
+    """The lock of a virtual machine, if it has one."""
+    level = int(item.findtext("LOCK/LOCKED") or 0)
+    return Lock(level, int(item.findtext("LOCK/OWNER", ""))) if level else None
 
 
 def _in_ceph(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
@@ -178,6 +194,7 @@ def evacuate(name: str, nodes: Sequence[Node], guests: Iterable[Guest]) -> Plan:
     """Where those of a node that works can run meanwhile."""
     node = next(one for one in nodes if one.name == name)
     own = [one for one in guests if one.node == node.id]
-    silent = {one: "does not answer (state UNKNOWN)" for one in own if one.state == UNKNOWN}
-    found = place(node, nodes, [one for one in own if one not in silent])
-    return replace(found, stays={**found.stays, **silent})
+    held = {one: f"is locked (onevm unlock {one.id})" for one in own if one.lock}
+    held.update({one: "does not answer (state UNKNOWN)" for one in own if one.state == UNKNOWN})
+    found = place(node, nodes, [one for one in own if one not in held])
+    return replace(found, stays={**found.stays, **held})

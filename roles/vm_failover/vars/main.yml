@@ -29,6 +29,9 @@ __vm_failover_modules:
   - vm_failover/alone.py
   - vm_failover/board.py
   - vm_failover/ceph.py
+  - vm_failover/guests.py
+  - vm_failover/journal.py
+  - vm_failover/locks.py
   - vm_failover/ping.py
   - vm_failover/rules.py
   - vm_failover/service.py

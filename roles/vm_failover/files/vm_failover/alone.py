@@ -10,7 +10,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import sys
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -18,6 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .ceph import Ceph
+from .journal import say
 from .ping import answering
 
 LOOK_S = 1.0
@@ -25,11 +25,6 @@ LOOK_S = 1.0
 SOONER = 0.75
 PROCESSES = Path("/proc")
 STOPPED = "T"
-
-
-def say(sentence: str) -> None:
-    """For the journal."""
-    print(sentence, file=sys.stderr, flush=True)
 
 
 def guests() -> Iterator[tuple[int, str, bool]]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Looks at the nodes, and does what the rules say, one step at a time: the only part that asks and acts."""
+"""Looks at the nodes, and does what the rules say."""
 
 from __future__ import annotations
 
@@ -7,30 +7,20 @@ import json
 import os
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 from xml.etree import ElementTree
 
 from zone.client import ENABLE, OFFLINE, CallError, Client, CredentialsError, read_session
-from zone.model import parse_hosts
-from zone.placement import (
-    ACTIVE,
-    POWEROFF,
-    RUNNING,
-    START_FAILED,
-    STARTS,
-    UNKNOWN,
-    Guest,
-    Node,
-    parse_guests,
-    parse_nodes,
-)
+from zone.model import HostState, parse_hosts
+from zone.placement import RUNNING, UNKNOWN, Node, parse_nodes
 
-from . import alone, ssh
+from . import alone, guests, locks, ssh
 from .board import Board
 from .ceph import Ceph, CephError
+from .journal import ERROR, WARNING, say
 from .ping import answering
 from .rules import (
     MARK,
@@ -39,7 +29,6 @@ from .rules import (
     REFUSABLE,
     SHUT_OUT,
     SHUTS_OUT,
-    STARTS_WITHIN,
     Decision,
     Look,
     Policy,
@@ -65,9 +54,8 @@ RETRIED_S = 5.0
 GLANCE_S = 60.0
 # What is left to a person, for the health report.
 WAITS = "/run/nebula-vm-failover/waits"
-EVERYBODYS, ALL = -2, -1
-# What one.vm.recover has to do.
-RETRY = 2
+# How often OpenNebula may refuse to move a virtual machine until that is left where it is.
+TRIES = 3
 # What cannot be done to a node, for people.
 REFUSED = {
     Verb.SHUT_OUT: "shut out of Ceph, so nothing is started elsewhere",
@@ -110,11 +98,6 @@ class Config:
         )
 
 
-def say(sentence: str, level: int = 5) -> None:
-    """For the journal."""
-    print(f"<{level}>{sentence}", file=sys.stderr, flush=True)
-
-
 class Service:
     """All of it, on one front-end."""
 
@@ -124,9 +107,13 @@ class Service:
         # Since when each node has been silent, and when OpenNebula was told to try one again.
         self._silent: dict[str, float] = {}
         self._declared: dict[str, float] = {}
-        self._told: tuple[str, ...] = ()
+        self._told: set[str] = set()
         # When each virtual machine was tried again.
         self._retried: dict[int, float] = {}
+        # What OpenNebula said each time that it refused a command to one, since the last glance.
+        self._refusals: dict[int, list[str]] = {}
+        # Nodes that were suspected, until the zone was looked at after their return.
+        self._suspected: set[str] = set()
         # When a board failed, and what it said.
         self._failed: dict[str, tuple[float, str]] = {}
         self._waits: list[str] = []
@@ -151,33 +138,41 @@ class Service:
                 self.turn()
             else:
                 self._silent.clear()
+                self._suspected.clear()
                 self._marked = True
                 self.leave([])
             time.sleep(max(began + LOOK_S - time.monotonic(), 0.1))
 
     def turn(self) -> None:
-        """One look and one step."""
+        """One look, and the steps that follow from it."""
         now = time.monotonic()
         names = answering(self._config.addresses)
         self._silent = {name: self._silent.get(name, now) for name in self._config.addresses if name not in names}
+        self._suspected |= {name for name, since in self._silent.items() if now - since >= self._config.policy.silence}
         try:
             due = now - self._glanced >= GLANCE_S
-            found = self._decide(now, due) if self._silent or self._marked or due else Decision()
+            found = self._decide(now, due) if self._silent or self._suspected or self._marked or due else Decision()
             self._failed = {name: failure for name, failure in self._failed.items() if name in self._silent}
             self._refused = {
                 name: said for name, said in self._refused.items() if name in {*self._silent, *self._shut_out}
             }
             failures = [said for _when, said in self._failed.values()]
-            self.leave([*failures, *self._refused.values(), *(() if found.step else found.told)])
-            new = tuple(sentence for sentence in found.told if sentence not in self._told)
-            for sentence in new:
-                say(sentence, 4)
+            self.leave([*failures, *self._refused.values(), *found.told])
+            sentences = (*found.told, *(step.says for step in found.steps if step.says))
             # Each once, until nothing is left to do.
-            self._told = (*self._told, *new) if found.told or found.step else ()
-            if found.step is not None:
-                self._carry_out(found.step, now)
+            self._told = self._told if found.told or found.steps else set()
+            for sentence in sentences:
+                self._tell(sentence)
+            for step in found.steps:
+                self._try(step)
+            self._suspected -= names
         except CallError as error:
-            say(f"the zone cannot be asked: {error}", 4)
+            say(f"the zone cannot be asked: {error}", WARNING)
+
+    def _tell(self, sentence: str) -> None:
+        if sentence not in self._told:
+            self._told.add(sentence)
+            say(sentence, WARNING)
 
     def leave(self, waits: list[str]) -> None:
         """What a person has to know."""
@@ -186,8 +181,11 @@ class Service:
             Path(self._config.waits).write_text("".join(f"{line}\n" for line in waits), encoding="utf-8")
 
     def _decide(self, now: float, due: bool) -> Decision:
-        look = self.look(now)
+        pool = self._oned.call("one.hostpool.info")
+        locks.restore_all(self._oned, pool)
+        look = self.look(pool, now)
         if due:
+            self._refusals.clear()
             unknown = frozenset(guest.id for guest in look.guests if guest.state == UNKNOWN)
             look = replace(look, hanging=unknown & self._unknown)
             self._glanced, self._unknown = now, unknown
@@ -197,9 +195,8 @@ class Service:
             look = replace(look, confirmed=confirmed)
         return decide(look, self._config.policy)
 
-    def look(self, now: float) -> Look:
-        """The zone as oned knows it, and what the nodes answer."""
-        pool = self._oned.call("one.hostpool.info")
+    def look(self, pool: str, now: float) -> Look:
+        """The zone with this pool of hosts as oned knows it, and what the nodes answer."""
         hosts = parse_hosts(pool)
         marks = {
             item.findtext("NAME", ""): words
@@ -216,12 +213,14 @@ class Service:
         stores = self._oned.datastores()
         return Look(
             parse_nodes(pool),
-            self._guests(),
+            guests.active(self._oned),
             disabled=frozenset(host.name for host in hosts if host.state.disabled),
             marks={name: words[0] for name, words in marks.items()},
             waiting=self._waiting,
             back=self._back,
-            failed=frozenset(host.name for host in hosts if host.state.failed),
+            offline=frozenset(host.name for host in hosts if host.state is HostState.OFFLINE),
+            refused={number: said[-1] for number, said in self._refusals.items() if len(said) >= TRIES},
+            returned=frozenset(self._suspected - set(self._silent)),
             shared=frozenset(one.id for one in stores if one.attributes.get("SHARED", "").upper() == "YES"),
             silent={name: now - since for name, since in self._silent.items()},
             boards=frozenset(self._config.boards) - self._resting(now),
@@ -234,15 +233,6 @@ class Service:
         failed = self._failed.items() if self._config.ceph else ()
         return frozenset(name for name, (when, _said) in failed if now - when < RESTS_S)
 
-    def _guests(self) -> list[Guest]:
-        """All that use a node. Only the document of one that starts says which node it came from."""
-        pool = parse_guests(self._oned.call("one.vmpool.infoextended", EVERYBODYS, ALL, ALL, ALL))
-        found: list[Guest] = []
-        for guest in pool:
-            starts = guest.state in (*STARTS, *START_FAILED)
-            found += parse_guests(self._oned.call("one.vm.info", guest.id, False)) if starts else [guest]
-        return found
-
     def _confirmed(self, name: str) -> bool:
         """Whether another front-end answers, and none reaches the node."""
         question = f"{self._config.program} reaches {self._config.addresses[name]}"
@@ -252,6 +242,19 @@ class Service:
         # 0: it does, 1: it does not; anything else is no answer.
         return 0 not in answers and 1 in answers
 
+    def _try(self, step: Step) -> None:
+        """A step that OpenNebula refuses holds up no other. Earlier ones may have taken long, so it asks who leads."""
+        if not self._config.leads.exists():
+            return
+        try:
+            self._carry_out(step, time.monotonic())
+        except CallError as error:
+            if not error.refused:
+                raise
+            self._tell(f"{step.guest or step.node.name}: {error.failure.detail}")
+            if step.verb is Verb.MOVE and step.guest is not None:
+                self._refusals.setdefault(step.guest.id, []).append(error.failure.detail)
+
     def _carry_out(self, step: Step, now: float) -> None:
         node = step.node
         if step.verb is Verb.FENCE:
@@ -260,35 +263,39 @@ class Service:
             self._about_ceph(step)
         elif step.verb is Verb.DECLARE and now - self._declared.get(node.name, -DECLARED_S) >= DECLARED_S:
             self._declared[node.name] = now
+            if node.name in self._silent:
+                ssh.disconnect(node.name)
             # OpenNebula tries a host at once only after it was offline.
             self._oned.set_host_status(node.id, OFFLINE)
             self._oned.set_host_status(node.id, ENABLE)
         elif step.verb is Verb.MOVE and step.guest is not None and step.target is not None:
-            self._oned.call("one.vm.migrate", step.guest.id, step.target.id, False, True, -1, 0)
+            guests.move(self._oned, step.guest, step.target)
         elif step.verb is Verb.RETRY and step.guest is not None:
             if now - self._retried.get(step.guest.id, -RETRIED_S) >= RETRIED_S:
                 self._retried[step.guest.id] = now
-                self._oned.call("one.vm.recover", step.guest.id, RETRY)
+                guests.retry(self._oned, step.guest)
         elif step.verb is Verb.WAKE and step.guest is not None:
-            number = step.guest.id
-            if not ssh.succeeds(node.name, f"{ssh.VIRSH} resume one-{number}"):
-                say(
-                    f"{step.guest} does not go on: see `onevm show {number}`, then onevm poweroff --hard and resume it",
-                    3,
-                )
+            guests.wake(step.guest, node)
         elif step.verb is Verb.START:
-            self._let_in(node)
-            self.mark(node.id, ON, *step.waiting)
-            hindrance = Board(self._config.boards[node.name]).switch_on() if node.name in self._config.boards else ""
-            if hindrance:
-                say(f"{node.name} stays off: {hindrance}", 4)
+            self._switch_on(node, step.waiting)
+        elif step.verb is Verb.CHECK:
+            self._mark_on(node, step.waiting)
         elif step.verb is Verb.RESUME:
-            settled = next((number for number in step.waiting if self._resume(number, node, now)), None)
-            if settled is not None:
-                self.mark(node.id, ON, *(number for number in step.waiting if number != settled))
+            self._resume(node, step.waiting)
         elif step.verb is Verb.FORGET:
             self.mark(node.id, "")
             self._declared.pop(node.name, None)
+
+    def _switch_on(self, node: Node, waiting: Sequence[int]) -> None:
+        try:
+            self._let_in(node)
+        except CephError as error:
+            self._tell(f"{node.name} cannot be {REFUSED[Verb.LET_IN]}: {error}")
+            return
+        self._mark_on(node, waiting)
+        hindrance = Board(self._config.boards[node.name]).switch_on() if node.name in self._config.boards else ""
+        if hindrance:
+            say(f"{node.name} stays off: {hindrance}", WARNING)
 
     def _switch_off(self, node: Node, now: float) -> None:
         if now - self._failed.get(node.name, (-RESTS_S, ""))[0] < RESTS_S:
@@ -297,7 +304,7 @@ class Service:
         if hindrance:
             said = f"{node.name} is not proven to be off, so nothing is started elsewhere. {by_hand(node.name)}"
             self._failed[node.name] = now, said
-            say(f"{said}. Its board: {hindrance}", 3)
+            say(f"{said}. Its board: {hindrance}", ERROR)
         else:
             self.mark(node.id, OFF, *self._shut_out.get(node.name, ()), *self._waiting.get(node.name, ()))
 
@@ -312,14 +319,14 @@ class Service:
                 self.mark(node.id, ON if waiting else "", *waiting)
             elif ssh.end_guests(node.name, step.stay):
                 self._let_in(node)
-                self.mark(node.id, ON, *step.waiting)
+                self._mark_on(node, step.waiting)
             else:
                 raise CephError(f"what runs elsewhere by now does not end on {node.name}: restart it")
         except CephError as error:
             help_ = by_hand(node.name) if node.name in self._silent else ""
             said = f"{node.name} cannot be {REFUSED[step.verb]}: {error}. {help_}".strip()
             if self._refused.get(node.name) != said:
-                say(said, 3)
+                say(said, ERROR)
             self._refused[node.name] = said
         else:
             self._refused.pop(node.name, None)
@@ -328,8 +335,8 @@ class Service:
         """Shut it out of Ceph, at all addresses from which it writes there."""
         if self._config.ceph is None:
             return
-        own = [guest for guest in self._guests() if guest.node == node.id and guest.state in (RUNNING, UNKNOWN)]
-        images = [image for guest in own if not guest.comes for image in guest.images]
+        own = [guest for guest in guests.active(self._oned) if guest.node == node.id and not guest.comes]
+        images = [image for guest in own if guest.state in (RUNNING, UNKNOWN) for image in guest.images]
         addresses = sorted({self._config.addresses[node.name], *self._config.ceph.writers(images)})
         # Before, so that whoever leads next lets it in when nothing came of it.
         waiting = self._waiting.get(node.name, ())
@@ -344,19 +351,28 @@ class Service:
         if self._config.ceph is not None:
             self._config.ceph.let_in([one for one in self._shut_out.get(node.name, ()) if one not in others])
 
-    def _resume(self, number: int, node: Node, now: float) -> bool:
-        """Start it where it was, unless somebody was faster, once OpenNebula no longer takes it for running."""
-        item = ElementTree.fromstring(self._oned.call("one.vm.info", number, False))
-        state, inner = int(item.findtext("STATE") or 0), int(item.findtext("LCM_STATE") or 0)
-        here = int(item.findall("HISTORY_RECORDS/HISTORY")[-1].findtext("HID") or 0) == node.id
-        if here and state == ACTIVE and inner == RUNNING:
-            runs = ssh.succeeds(node.name, f"{ssh.VIRSH} domstate one-{number} | grep -q running")
-            return runs or now - self._retried.setdefault(number, now) >= STARTS_WITHIN
-        self._retried.pop(number, None)
-        if here and (state == POWEROFF or (state == ACTIVE and inner == UNKNOWN)):
-            say(f"{item.findtext('NAME')} ({number}) is started where it was")
-            self._oned.call("one.vm.action", "resume", number)
-        return True
+    def _resume(self, node: Node, waiting: Sequence[int]) -> None:
+        """Start what the node has lost."""
+        domains = ssh.domains(node.name)
+        if domains is None:
+            return
+        left = []
+        for number in dict.fromkeys(waiting):
+            try:
+                if not guests.resume(self._oned, number, node, domains):
+                    left.append(number)
+            except CallError as error:
+                if not error.refused:
+                    raise
+                say(f"Virtual machine {number} stays off on {node.name}: {error.failure.detail}", ERROR)
+        if left != list(waiting):
+            self._mark_on(node, left)
+
+    def _mark_on(self, node: Node, waiting: Sequence[int]) -> None:
+        """One that answers is back from this moment: its next silence is no boot."""
+        self.mark(node.id, ON, *waiting)
+        if node.name not in self._silent:
+            self._back |= {node.name}
 
     def mark(self, host: int, value: str, *more: object) -> None:
         """Have the zone know, whoever leads next."""
@@ -365,12 +381,13 @@ class Service:
 
     def is_off(self, name: str) -> int:
         """A person's word in place of a board's."""
-        hosts = {host.name: host for host in self._oned.hosts()}
+        pool = self._oned.call("one.hostpool.info")
+        hosts = {host.name: host for host in parse_hosts(pool)}
         if name not in hosts or name in answering(self._config.addresses):
             why = "it answers" if name in hosts else f"the zone has {', '.join(hosts)}"
             print(f"{name} is not taken to be off: {why}", file=sys.stderr)
             return 1
-        self.look(0)
+        self.look(pool, 0)
         self.mark(hosts[name].id, OFF, *self._shut_out.get(name, ()), *self._waiting.get(name, ()))
         print(f"{name} is taken to be off: its virtual machines are started elsewhere.")
         return 0
@@ -389,7 +406,7 @@ def main(arguments: list[str]) -> int:
         if arguments[:1] == ["is-off"]:
             return service.is_off(arguments[1])
     except (CredentialsError, CallError) as error:
-        print(f"<3>{error}", file=sys.stderr)
+        say(str(error), ERROR)
         return 1
     service.run()
     return 0

@@ -17,6 +17,10 @@ from ..module_utils.zone.servers import Fake, failure, success
 SESSION = "oneadmin:secret-of-the-test"
 
 
+class Refused(Exception):
+    """What a method raises to say no."""
+
+
 @dataclass
 class Answering:
     """What answers the calls that its methods are named after: `_host_allocate` is one.host.allocate."""
@@ -56,7 +60,11 @@ class Answering:
             return 0, ""
         if trouble and trouble != "drop":
             return 200, failure(trouble, 2048)
-        answer = getattr(self, "_" + name.replace(".", "_"))(*arguments[1:])
+        self.caller = str(arguments[0]).partition(":")[0]
+        try:
+            answer = getattr(self, "_" + name.replace(".", "_"))(*arguments[1:])
+        except Refused as refusal:
+            return 200, failure(str(refusal), 2048)
         return (0, "") if trouble == "drop" else (200, success(answer))
 
 

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
     UNKNOWN,
     Guest,
+    Lock,
     Node,
     evacuate,
     parse_guests,
@@ -42,6 +43,13 @@ def test_who_is_bound_or_silent_stays() -> None:
     silent, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
     found = evacuate("old", [OLD, LARGE], [silent, bound])
     assert (found.moves, set(found.stays)) == ((), {silent, bound})
+
+
+def test_a_locked_one_stays(fixtures: Path) -> None:
+    lock = "<LOCK><LOCKED>2</LOCKED><OWNER>4</OWNER><TIME>1</TIME><REQ_ID>1</REQ_ID></LOCK>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</VM>", f"{lock}</VM>"))
+    assert guest.lock == Lock(2, 4)
+    assert evacuate("old", [replace(OLD, id=5), LARGE], [guest]).sentence == "tiny-4 (3) is locked (onevm unlock 3)"
 
 
 ROOM = st.integers(0, 9)
