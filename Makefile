@@ -63,7 +63,7 @@ test-all: test ## make test, then the whole contract, the slower scenarios and f
 	@$(MAKE) sanity
 
 .PHONY: bench
-bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests for nodes that die, ROUNDS=suite for make test, ROUNDS=site for site.yml
+bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests or ceph for nodes that die, ROUNDS=suite for make test, ROUNDS=site for site.yml
 	@python tools/bench.py $(ROUNDS)
 
 .PHONY: docs

@@ -4,6 +4,7 @@
     python tools/bench.py drill         only the faults
     python tools/bench.py planned       planned restarts, PLANNED_TRIALS of each: ten where it says nothing
     python tools/bench.py guests        nodes that die with virtual machines on them; one that was interrupted goes on
+    python tools/bench.py ceph          the same with disks in Ceph, and without management boards
     python tools/bench.py suite         make test, beside that of the commit from which it was shortened
     python tools/bench.py site          runs of site.yml, beside those of the commit from which they were shortened
 
@@ -166,10 +167,10 @@ def planned() -> bool:
     return held
 
 
-def guests() -> bool:
+def guests(scenario: str) -> bool:
     """Virtual machines whose node is struck: how long a client waits for the next answer."""
     wanted = os.environ.get("GUESTS_TRIALS", "power:10,freeze:3,link:3,leader:3,recovery:3")
-    held, records = trials("guests", {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1"}, anew=False)
+    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1"}, anew=False)
     rows = [["FAULT", "TRIALS", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
@@ -177,7 +178,7 @@ def guests() -> bool:
         rows.append([fault, str(len(found)), spread([record["seconds"] for record in found]), *counts])
     print("\nThe node dies: smallest/median/largest\n" + "\n".join(aligned(rows)), flush=True)
     if held:
-        (OUTPUT / "guests.jsonl").replace(OUTPUT / "bench-guests.jsonl")
+        (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
     return held
 
 
@@ -251,8 +252,8 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if suite() else 1
     if list(arguments) == ["planned"]:
         return 0 if planned() else 1
-    if list(arguments) == ["guests"]:
-        return 0 if guests() else 1
+    if list(arguments) in (["guests"], ["ceph"]):
+        return 0 if guests(arguments[0]) else 1
     if list(arguments) == ["site"]:
         site()
         return 0

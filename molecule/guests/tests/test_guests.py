@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import dataclasses
 import json
 import os
 import secrets
 import time
-from collections import Counter
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -17,28 +15,15 @@ from testinfra.host import Host as Machine
 
 from lab.hosts import network
 from lab.hosts.plan import NODE, Lab
-from tests.drift.play import ROOT, run
-from tests.guests import board, trial
+from tests.drift.play import run
+from tests.guests import bench, board, trial
 from tests.guests.cloud import RUNNING, Guest, Site, boards_of, provide, resources
 from tests.zone.ask import wait_for
 
 WHOLE = bool(os.environ.get("GUESTS_WHOLE"))
-# Every trial's figures for make bench, one a line. It says how many of each it wants, and those that are there count.
-RECORDS = ROOT / "tests" / "output" / "guests.jsonl"
-TRIALS = os.environ.get("GUESTS_TRIALS", "")
 USER = "operator"
 # Seconds in which the failover would have acted, had it not been told to leave something alone.
 QUIET_S = 30.0
-
-
-def faults() -> list[str]:
-    """Those that are left to try."""
-    if not TRIALS:
-        return list(trial.FAULTS) if WHOLE else ["power"]
-    lines = RECORDS.read_text().splitlines() if RECORDS.exists() else []
-    there = Counter(json.loads(line)["fault"] for line in lines)
-    wanted = (one.split(":") for one in TRIALS.split(","))
-    return [fault for fault, times in wanted for _trial in range(int(times) - there[fault])]
 
 
 @pytest.fixture(scope="module")
@@ -66,16 +51,14 @@ def guest(site: Site) -> Guest:
     return site.kept()
 
 
-@pytest.mark.parametrize("fault", faults())
+@pytest.mark.parametrize("fault", bench.faults("guests", trial.FAULTS if WHOLE else ["power"]))
 def test_a_virtual_machine_survives_its_node(site: Site, guest: Guest, fault: str, figures: list[str]) -> None:
     """And one whose owner wants it so stays off."""
     here = site.running(guest.name)
     left = site.move(site.start(f"left-{secrets.token_hex(3)}", 'NEBULA_HA_FAILOVER = "NO"'), here.node)
     done = trial.try_one(site, here, fault)
     figures.append(f"{fault}: back after {done.seconds:.1f} s, {done.records} records answered")
-    if TRIALS:
-        with RECORDS.open("a") as lines:
-            lines.write(json.dumps(dataclasses.asdict(done)) + "\n")
+    bench.keep("guests", done)
     assert done.wrong == []
     assert done.seconds < trial.BACK_WITHIN
     assert site.running(guest.name).node != here.node

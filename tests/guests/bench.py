@@ -1,0 +1,36 @@
+"""The figures of trials for make bench, a line each. It says how many it wants, and those that are there count."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+from collections import Counter
+from collections.abc import Iterable
+from pathlib import Path
+
+from tests.drift.play import ROOT
+from tests.guests.trial import Trial
+
+TRIALS = os.environ.get("GUESTS_TRIALS", "")
+
+
+def _records(scenario: str) -> Path:
+    return ROOT / "tests" / "output" / f"{scenario}.jsonl"
+
+
+def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
+    """Those that are left to try; the others outside of a bench."""
+    if not TRIALS:
+        return list(otherwise)
+    lines = _records(scenario).read_text().splitlines() if _records(scenario).exists() else []
+    there = Counter(json.loads(line)["fault"] for line in lines)
+    wanted = (one.split(":") for one in TRIALS.split(","))
+    return [fault for fault, times in wanted for _trial in range(int(times) - there[fault])]
+
+
+def keep(scenario: str, done: Trial) -> None:
+    """Have a trial of a bench count."""
+    if TRIALS:
+        with _records(scenario).open("a") as lines:
+            lines.write(json.dumps(dataclasses.asdict(done)) + "\n")
