@@ -350,7 +350,7 @@ def test_without_a_board_the_node_is_shut_out_of_ceph(site: Site, monkeypatch: p
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", "exit 1"))
     site.until(lambda: "restart it" in site.waits)
     assert asked == [("out", ["10.1.0.5", "192.0.2.1"])]
-    assert "does not end on node0: restart it" in site.waits
+    assert "node0 cannot be let into Ceph again: its libvirt has not ended" in site.waits
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", "exit 0"))
     site.until(lambda: (site.cloud.marks, site.waits) == ({0: ""}, ""))
     assert asked[1:] == [("in", ["10.1.0.5", "192.0.2.1"])]

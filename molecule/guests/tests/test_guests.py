@@ -66,6 +66,16 @@ def test_a_virtual_machine_survives_its_node(site: Site, guest: Guest, fault: st
     site.call("one.vm.action", "terminate-hard", left.number)
 
 
+def test_ssh_gives_up_a_dead_node(site: Site) -> None:
+    """OpenNebula's does; nobody else's is changed."""
+    leader = site.machines[site.leader().name]
+
+    def limited(user: str, host: str) -> bool:
+        return "connecttimeout 10" in leader.check_output("runuser -u %s -- ssh -G %s", user, host).splitlines()
+
+    assert (limited("oneadmin", "node2"), limited("oneadmin", "fe1"), limited("root", "node2")) == (True, False, False)
+
+
 @pytest.mark.skipif(not WHOLE, reason="GUESTS_WHOLE=1 takes it")
 def test_two_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> None:
     """As when a switch fails: what runs goes on."""

@@ -50,4 +50,5 @@ __vm_failover_texts: >-
   | combine({__vm_failover_command: lookup('ansible.builtin.template', 'nebula-vm-failover.j2'),
   '/etc/systemd/system/' ~ __vm_failover_unit: lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2'),
   '/etc/systemd/system/' ~ __vm_failover_guard: lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2'),
+  '/etc/ssh/ssh_config.d/nebula-vm-failover.conf': lookup('ansible.builtin.template', 'ssh.conf.j2'),
   '/etc/sysctl.d/90-nebula-ha-ping.conf': lookup('ansible.builtin.template', 'ping.conf.j2')}) }}

@@ -321,7 +321,7 @@ class Service:
                 self._let_in(node)
                 self._mark_on(node, step.waiting)
             else:
-                raise CephError(f"what runs elsewhere by now does not end on {node.name}: restart it")
+                raise CephError("its libvirt has not ended what runs elsewhere. Unless it is still booting, restart it")
         except CephError as error:
             help_ = by_hand(node.name) if node.name in self._silent else ""
             said = f"{node.name} cannot be {REFUSED[step.verb]}: {error}. {help_}".strip()
