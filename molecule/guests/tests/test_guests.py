@@ -7,6 +7,7 @@ import os
 import secrets
 import time
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,7 @@ from tests.zone.ask import wait_for
 
 WHOLE = bool(os.environ.get("GUESTS_WHOLE"))
 USER = "operator"
+DISABLE = 1
 # Seconds in which the failover would have acted, had it not been told to leave something alone.
 QUIET_S = 30.0
 
@@ -116,3 +118,15 @@ def test_a_node_is_emptied_live(site: Site, guest: Guest, inventory: Path, figur
     assert site.running(guest.name).node != here.node
     assert (seen.wrong, seen.restarted) == ([], False)
     assert seen.pause < 3.0
+
+
+@pytest.mark.skipif(not WHOLE, reason="GUESTS_WHOLE=1 takes it")
+def test_an_update_that_was_interrupted_is_finished(site: Site, inventory: Path) -> None:
+    """The run was killed after the last package: none is left to install, and the node is disabled."""
+    update = partial(run, "playbooks/maintain.yml", inventory, "-e", "maintain_host=node1 maintain_update=true")
+    update().must_succeed()
+    site.call("one.host.status", site.hosts()["node1"][0], DISABLE)
+    site.machines["node1"].check_output("touch /var/lib/nebula-ha-updating")
+    update().must_succeed()
+    site.whole()
+    assert update().must_succeed().changes == ()

@@ -24,3 +24,8 @@
     kvm_node_state: enabled
     kvm_node_frontend: "{{ __maintain_asked.name }}"
   when: inventory_hostname in maintain_nodes
+
+- name: Delete the mark of an update in progress
+  ansible.builtin.file:
+    path: "{{ __maintain_mark }}"
+    state: absent

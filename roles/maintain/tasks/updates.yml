@@ -10,3 +10,8 @@
     upgrade: dist
   check_mode: true
   register: __maintain_updates
+
+- name: Check for an update that was interrupted
+  ansible.builtin.stat:
+    path: "{{ __maintain_mark }}"
+  register: __maintain_begun

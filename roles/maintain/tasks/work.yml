@@ -1,4 +1,11 @@
 ---
+- name: Write the mark of an update in progress
+  ansible.builtin.copy:
+    content: ""
+    dest: "{{ __maintain_mark }}"
+    mode: "0644"
+  when: maintain_update | bool
+
 # Services stay as they are until the machine starts again: what others took over must not run here meanwhile.
 - name: Install the updates of the system
   nebula.ha.packages:
