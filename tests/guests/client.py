@@ -48,8 +48,9 @@ def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
 class Client:
     """Asks until it is told to end."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, patience: float = PATIENCE_S) -> None:
         self.address = address
+        self._patience = patience
         self.answers: list[Answer] = []
         self._ends = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -57,7 +58,7 @@ class Client:
 
     def _run(self) -> None:
         while not self._ends.wait(EVERY_S):
-            if told := ask(self.address, "record").strip():
+            if told := ask(self.address, "record", self._patience).strip():
                 self.answers.append(Answer(time.monotonic(), parse(told)))
 
     def end(self) -> list[str]:

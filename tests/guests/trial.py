@@ -16,6 +16,8 @@ from tests.zone.ask import wait_for
 # Seconds in which it has to answer again, and some of service before and after.
 BACK_WITHIN = 75.0
 STEADY_S = 3.0
+# For one answer: beside a node that boots, an emulated guest is slow.
+PATIENCE_S = 2.0
 # What the zone says of a node that can write no more: its board switched it off, or Ceph shut it out.
 PROVEN = (["off"], ["shut-out"])
 
@@ -91,9 +93,9 @@ def heal(site: Site) -> None:
 
 def try_one(site: Site, guest: Guest, fault: str) -> Trial:
     """Strike the node of a virtual machine under a client."""
-    client = Client(guest.address)
+    client = Client(guest.address, PATIENCE_S)
+    assert wait_for(lambda: client.answers, bool, 60), f"{guest} does not answer"
     time.sleep(STEADY_S)
-    assert client.answers, f"{guest} does not answer"
     boot, struck = client.answers[-1].record.boot, time.monotonic()
     FAULTS[fault](site, site.lab.host(guest.node))
 
