@@ -22,6 +22,7 @@ from tests.unit.plugins.modules.oned import SESSION, Refused
 from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools, attributes
 
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
+MIGRATE, SNAPSHOT = (3, 4), (3, 57)
 ADA = 5
 # A board as fence agents ask one: options by standard input, the state of the machine in a file.
 AGENT = """#!/bin/sh
@@ -245,6 +246,29 @@ def test_one_that_opennebula_refuses_holds_nobody_up(site: Site, capsys: pytest.
     said = capsys.readouterr().err
     assert said.count("vm7 (7) stays off with node0: it is refused by OpenNebula") == 1
     assert (site.cloud.marks, "7 stays off on node0" in said) == ({0: ""}, True)
+
+
+def test_the_last_node_to_return_from_an_outage_has_its_time(site: Site) -> None:
+    """A switch brings its ports up one after the other."""
+    site.silent = {"node0", "node1"}
+    site.turns(3)
+    site.silent = {"node0"}
+    site.turns(1)
+    assert not (site.folder / "board.log").exists()
+    site.until((site.folder / "board.log").exists)
+    assert (site.folder / "board").read_text() == "off\n"
+
+
+@pytest.mark.parametrize(("state", "addresses"), [(SNAPSHOT, "10.1.0.5 192.0.2.1"), (MIGRATE, "192.0.2.1")])
+def test_a_busy_one_is_shut_out_unless_it_writes_from_another_node(
+    site: Site, monkeypatch: pytest.MonkeyPatch, state: tuple[int, int], addresses: str
+) -> None:
+    monkeypatch.setattr(Ceph, "writers", lambda _self, images: {"10.1.0.5"} if images else set())
+    monkeypatch.setattr(Ceph, "shut_out", lambda _self, _addresses: None)
+    site.service._config = replace(site.service._config, boards={}, ceph=Ceph("", "", ""))
+    site.cloud.guests[7], site.silent = (state, 0), {"node0"}
+    site.turns(4)
+    assert site.cloud.marks == {0: f"shut-out {addresses}"}
 
 
 def test_a_front_end_that_no_longer_leads_takes_no_step(site: Site) -> None:

@@ -24,7 +24,7 @@ from tests.zone.ask import wait_for
 FAULTS = bench.faults("ceph", trial.FAULTS)
 # As many emulated ones as two processors start within the limit.
 MANY = 6
-# Between two links that fail: longer than one look of the failover takes.
+# Between two links that fail or come back: longer than one look of the failover takes.
 APART_S = 3.0
 
 
@@ -75,8 +75,9 @@ def test_two_of_four_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> 
             network.switch(site.lab.host(name), "down")
             time.sleep(APART_S)
         assert "as if the network were down" in wait_for(site.waits, bool, 60)
-        for name in (here.node, other):
+        for name in (other, here.node):
             network.switch(site.lab.host(name), "up")
+            time.sleep(APART_S)
         assert wait_for(lambda: ask(here.address, "record"), bool, 30)
 
     seen = trial.watched(here, outage)

@@ -21,6 +21,8 @@ UNKNOWN = 16
 # One that comes from a node which does not answer is prepared (60) and started (2), and each can fail.
 STARTS = (2, 60)
 START_FAILED = (36, 61)
+# One that is moved has its new node from the beginning, while it runs (4) or is saved (7) on the old one.
+MOVES = (4, 7)
 POWEROFF = 8
 # A virtual machine that is bound to its cluster alone can run on every node of it.
 OWN_CLUSTER = re.compile(r'(?:[\s()|&]|CLUSTER_ID\s*=\s*"?\d+"?)*')

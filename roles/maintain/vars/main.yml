@@ -3,7 +3,8 @@ __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups) }}"
 __maintain_restarts: "{{ maintain_reboot | bool or maintain_update | bool }}"
 # There from the first update until the machine serves again: a run that was killed in between leaves no updates to find.
 __maintain_mark: /var/lib/nebula-ha-updating
-__maintain_needed: "{{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_begun.stat.exists }}"
+__maintain_needed: >-
+  {{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_begun.stat.exists }}
 
 # Its own server of the zone, if it has one, and another front-end, which is asked about the zone.
 __maintain_own: >-

@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 
 from zone.client import ENABLE, OFFLINE, CallError, Client, CredentialsError, read_session
 from zone.model import HostState, parse_hosts
-from zone.placement import RUNNING, UNKNOWN, Node, parse_nodes
+from zone.placement import MOVES, START_FAILED, STARTS, UNKNOWN, Node, parse_nodes
 
 from . import alone, guests, locks, ssh
 from .board import Board
@@ -147,6 +147,9 @@ class Service:
         """One look, and the steps that follow from it."""
         now = time.monotonic()
         names = answering(self._config.addresses)
+        if names & self._suspected & set(self._silent):
+            # A network that failed does not come back for all in the same second: the others get their time anew.
+            self._silent.clear()
         self._silent = {name: self._silent.get(name, now) for name in self._config.addresses if name not in names}
         self._suspected |= {name for name, since in self._silent.items() if now - since >= self._config.policy.silence}
         try:
@@ -336,7 +339,9 @@ class Service:
         if self._config.ceph is None:
             return
         own = [guest for guest in guests.active(self._oned) if guest.node == node.id and not guest.comes]
-        images = [image for guest in own if guest.state in (RUNNING, UNKNOWN) for image in guest.images]
+        # The disks of one that arrives may be open or locked from the node that it leaves.
+        arrives = (*MOVES, *STARTS, *START_FAILED)
+        images = [image for guest in own if guest.state not in arrives for image in guest.images]
         addresses = sorted({self._config.addresses[node.name], *self._config.ceph.writers(images)})
         # Before, so that whoever leads next lets it in when nothing came of it.
         waiting = self._waiting.get(node.name, ())
