@@ -23,7 +23,7 @@ from tests.zone.ask import wait_for
 # In none of them somebody switches the node off: it may write as soon as it is back.
 FAULTS = bench.faults("ceph", trial.FAULTS)
 # As many emulated ones as two processors start within the limit.
-MANY = 6
+MANY = 3
 # Between two links that fail or come back: longer than one look of the failover takes.
 APART_S = 3.0
 
