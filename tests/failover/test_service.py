@@ -248,10 +248,13 @@ def test_one_that_opennebula_refuses_holds_nobody_up(site: Site, capsys: pytest.
     assert (site.cloud.marks, "7 stays off on node0" in said) == ({0: ""}, True)
 
 
-def test_the_last_node_to_return_from_an_outage_has_its_time(site: Site) -> None:
+@pytest.mark.parametrize("together", [1, 3])
+def test_the_last_node_to_return_from_an_outage_has_its_time(site: Site, together: int) -> None:
     """A switch brings its ports up one after the other."""
+    site.silent = {"node0"}
+    site.turns(1)
     site.silent = {"node0", "node1"}
-    site.turns(3)
+    site.turns(together)
     site.silent = {"node0"}
     site.turns(1)
     assert not (site.folder / "board.log").exists()
@@ -286,6 +289,7 @@ def test_what_a_node_lost_in_a_restart_is_resumed(site: Site, monkeypatch: pytes
     site.turns(3)
     site.silent = set()
     site.until(lambda: site.cloud.marks == {1: "on 8 9"})
+    assert "host.status" in site.cloud.calls
     site.cloud.guests |= {8: (POWEROFF, 1), 9: (POWEROFF, 1)}
     site.cloud.ended = {9}
     site.until(lambda: site.cloud.marks == {1: ""})

@@ -91,11 +91,16 @@ def heal(site: Site) -> None:
     site.whole()
 
 
+def served(client: Client) -> Client:
+    """The client, once it has had answers for a while."""
+    assert wait_for(lambda: client.answers, bool, 60), f"{client.address} does not answer"
+    time.sleep(STEADY_S)
+    return client
+
+
 def try_one(site: Site, guest: Guest, fault: str) -> Trial:
     """Strike the node of a virtual machine under a client."""
-    client = Client(guest.address, PATIENCE_S)
-    assert wait_for(lambda: client.answers, bool, 60), f"{guest} does not answer"
-    time.sleep(STEADY_S)
+    client = served(Client(guest.address, PATIENCE_S))
     boot, struck = client.answers[-1].record.boot, time.monotonic()
     FAULTS[fault](site, site.lab.host(guest.node))
 
@@ -119,8 +124,7 @@ class Move:
 
 def watched(guest: Guest, during: Callable[[], object]) -> Move:
     """Do something to a virtual machine under a client."""
-    client = Client(guest.address)
-    time.sleep(STEADY_S)
+    client = served(Client(guest.address))
     during()
     time.sleep(STEADY_S)
     found = client.end()

@@ -114,6 +114,8 @@ class Service:
         self._refusals: dict[int, list[str]] = {}
         # Nodes that were suspected, until the zone was looked at after their return.
         self._suspected: set[str] = set()
+        # Those of the last look that were not proven to be off.
+        self._suspects: list[Node] = []
         # When a board failed, and what it said.
         self._failed: dict[str, tuple[float, str]] = {}
         self._waits: list[str] = []
@@ -147,7 +149,7 @@ class Service:
         """One look, and the steps that follow from it."""
         now = time.monotonic()
         names = answering(self._config.addresses)
-        if names & self._suspected & set(self._silent):
+        if self._suspects and names & set(self._silent):
             # A network that failed does not come back for all in the same second: the others get their time anew.
             self._silent.clear()
         self._silent = {name: self._silent.get(name, now) for name in self._config.addresses if name not in names}
@@ -192,7 +194,7 @@ class Service:
             unknown = frozenset(guest.id for guest in look.guests if guest.state == UNKNOWN)
             look = replace(look, hanging=unknown & self._unknown)
             self._glanced, self._unknown = now, unknown
-        asked = suspects(look, self._config.policy)
+        asked = self._suspects = suspects(look, self._config.policy)
         if asked and len(asked) <= self._config.policy.at_once:
             confirmed = frozenset(node.name for node in asked if self._confirmed(node.name))
             look = replace(look, confirmed=confirmed)
@@ -264,13 +266,8 @@ class Service:
             self._switch_off(node, now)
         elif step.verb in REFUSABLE:
             self._about_ceph(step)
-        elif step.verb is Verb.DECLARE and now - self._declared.get(node.name, -DECLARED_S) >= DECLARED_S:
-            self._declared[node.name] = now
-            if node.name in self._silent:
-                ssh.disconnect(node.name)
-            # OpenNebula tries a host at once only after it was offline.
-            self._oned.set_host_status(node.id, OFFLINE)
-            self._oned.set_host_status(node.id, ENABLE)
+        elif step.verb is Verb.DECLARE:
+            self._declare(node, now)
         elif step.verb is Verb.MOVE and step.guest is not None and step.target is not None:
             guests.move(self._oned, step.guest, step.target)
         elif step.verb is Verb.RETRY and step.guest is not None:
@@ -284,10 +281,20 @@ class Service:
         elif step.verb is Verb.CHECK:
             self._mark_on(node, step.waiting)
         elif step.verb is Verb.RESUME:
-            self._resume(node, step.waiting)
+            self._resume(node, step.waiting, now)
         elif step.verb is Verb.FORGET:
             self.mark(node.id, "")
             self._declared.pop(node.name, None)
+
+    def _declare(self, node: Node, now: float) -> None:
+        if now - self._declared.get(node.name, -DECLARED_S) < DECLARED_S:
+            return
+        self._declared[node.name] = now
+        if node.name in self._silent:
+            ssh.disconnect(node.name)
+        # OpenNebula tries a host at once only after it was offline.
+        self._oned.set_host_status(node.id, OFFLINE)
+        self._oned.set_host_status(node.id, ENABLE)
 
     def _switch_on(self, node: Node, waiting: Sequence[int]) -> None:
         try:
@@ -356,7 +363,7 @@ class Service:
         if self._config.ceph is not None:
             self._config.ceph.let_in([one for one in self._shut_out.get(node.name, ()) if one not in others])
 
-    def _resume(self, node: Node, waiting: Sequence[int]) -> None:
+    def _resume(self, node: Node, waiting: Sequence[int], now: float) -> None:
         """Start what the node has lost."""
         domains = ssh.domains(node.name)
         if domains is None:
@@ -372,6 +379,9 @@ class Service:
                 say(f"Virtual machine {number} stays off on {node.name}: {error.failure.detail}", ERROR)
         if left != list(waiting):
             self._mark_on(node, left)
+        if left:
+            # Its probes ended with it, and OpenNebula would take minutes to miss them.
+            self._declare(node, now)
 
     def _mark_on(self, node: Node, waiting: Sequence[int]) -> None:
         """One that answers is back from this moment: its next silence is no boot."""
