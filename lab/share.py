@@ -22,6 +22,8 @@ OPTIONS = {
     "server.keepalive-time": "3",
     "server.keepalive-interval": "1",
     "server.keepalive-count": "5",
+    # With it a guest can lose a synced write when its node is cut off for some seconds (GlusterFS 10.3).
+    "performance.write-behind": "off",
     "storage.owner-uid": "9869",  # oneadmin, on every machine of OpenNebula
     "storage.owner-gid": "9869",
 }

@@ -65,7 +65,9 @@ class Client:
         """Stop asking, and say what the disk proves to be wrong."""
         self._ends.set()
         self._thread.join()
-        return wrong(self.answers, [parse(line) for line in ask(self.address, "records", 10).splitlines()])
+        # A block that was never written is zeros: its record is missing.
+        disk = ask(self.address, "records", 10).replace("\0", "")
+        return wrong(self.answers, [parse(line) for line in disk.splitlines()])
 
 
 def pause(answers: Sequence[Answer]) -> float:
