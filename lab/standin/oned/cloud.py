@@ -34,6 +34,8 @@ NOTHING_MONITORED = "<MONITORING/>"
 IMAGE_DS, SYSTEM_DS = 0, 1
 # The numbers below are those of the first datastores.
 FIRST_OWN = 100
+# The limits on image paths of a new datastore that sets neither attribute.
+_IMPORT_DIRS = {"RESTRICTED_DIRS": "/", "SAFE_DIRS": "/var/tmp"}  # noqa: S108
 _TYPES = ("IMAGE_DS", "SYSTEM_DS", "FILE_DS")
 _RESERVED: Template = [("RESERVED_CPU", ""), ("RESERVED_MEM", "")]
 _BAD_HOSTNAME = "Invalid HOSTNAME, HOSTNAME length should be greater than 1, but smaller than 64 characters"
@@ -105,7 +107,7 @@ class Datastore:
 
 def bootstrap(owner: str, drivers: Drivers) -> list[str]:
     """The datastores of a new zone, and their cluster."""
-    common: Template = [("TM_MAD", RELEASE.tm_mad), ("RESTRICTED_DIRS", "/"), ("SAFE_DIRS", "/var/tmp")]  # noqa: S108
+    common: Template = [("TM_MAD", RELEASE.tm_mad), *_IMPORT_DIRS.items()]
     file: Template = [("DISK_TYPE", "FILE")]
     rows = (("system", 1, [*common, *file]), ("default", 0, [*common, *file]), ("files", 2, common))
     statements = []
@@ -128,6 +130,8 @@ def datastore_allocate(request: Request) -> Scalar:
     name, template = pick(request.template(0), "NAME")
     new_name(request, "datastore_pool", "DATASTORE", name)
     oid = request.store.next_id("datastore_pool", FIRST_OWN)
+    if not any(value for key, value in template if key in _IMPORT_DIRS):
+        template = [*template, *_IMPORT_DIRS.items()]
     try:
         new = Datastore(oid, request.caller.name, name, "", "", IMAGE_DS, []).with_template(
             template, request.node.driver

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import uuid
 from collections.abc import Mapping
@@ -40,6 +41,13 @@ def new_source(store: Datastore, image: int) -> str:
     """Return the location of a new image."""
     disk = inherited(store)
     return f"{disk['POOL_NAME']}/one-{image}" if in_ceph(disk) else f"{FOLDER}/{store.oid}/{uuid.uuid4().hex}"
+
+
+def restricted(store: Datastore, path: str) -> bool:
+    """Return whether the datastore refuses to import a file. Directories match as prefixes of the resolved path."""
+    safe, closed = (str(dict(store.template).get(name, "")).split() for name in ("SAFE_DIRS", "RESTRICTED_DIRS"))
+    resolved = os.path.realpath(path)
+    return resolved.startswith(tuple(closed)) and not resolved.startswith(tuple(safe))
 
 
 def fill(store: Datastore, path: str, source: str) -> str:

@@ -114,7 +114,10 @@ class Hypervisor:
         """Where the leader has the file, the datastore gets it."""
         path = str(dict(image.template).get("PATH", ""))
         try:
-            shell(disks.fill(self._zone.datastore(image.datastore), path, image.source))
+            store = self._zone.datastore(image.datastore)
+            if disks.restricted(store, path):
+                raise DriverError(f"{path} is in the datastore's RESTRICTED_DIRS and outside its SAFE_DIRS")
+            shell(disks.fill(store, path, image.source))
             state = READY
         except (DriverError, subprocess.TimeoutExpired) as error:
             self._log.write("ImM", "E", f"Image {image.oid}: {error}")

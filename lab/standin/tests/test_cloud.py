@@ -103,7 +103,7 @@ def test_datastores_and_hosts_are_records_of_the_zone(trio: list[Oned]) -> None:
 
 def test_an_image_whose_file_is_missing_is_told_of(solo: Oned) -> None:
     """The leader copies it after the call."""
-    made = solo.call("one.image.allocate", 'NAME = "a"\nPATH = "/nowhere/a b"', 1, False)
+    made = solo.call("one.image.allocate", 'NAME = "a"\nPATH = "/var/tmp/nowhere/a b"', 1, False)
     assert made[0] is True
     wait_for("the image's error", lambda: "<STATE>5</STATE>" in solo.call("one.imagepool.info", -2, -1, -1)[1])
     assert solo.call("one.vm.allocate", 'DISK = [ IMAGE = "a" ]', False)[0] is False

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from lab.standin.oned import disks
 from lab.standin.oned.cloud import IMAGE_DS, Datastore
-from lab.standin.tests.zone import Oned
+from lab.standin.tests.zone import Oned, wait_for
 
 CEPH = (
     'NAME = "ceph"\nTYPE = "IMAGE_DS"\nDS_MAD = "ceph"\nTM_MAD = "ceph"\nDISK_TYPE = "RBD"\nBRIDGE_LIST = "node1"\n'
@@ -40,3 +42,21 @@ def test_a_disk_is_the_virtual_machines_own() -> None:
     file = {"DISK_ID": "0", "SOURCE": "/s", "TM_MAD": "shared"}
     assert (disks.copy(file, FOLDER), disks.remove(file, FOLDER)) == (f"cp /s {FOLDER}/disk.0", "true")
     assert "<source file='/var/lib/one/datastores/0/7/disk.0'/><target dev='vda'" in disks.libvirt(file, FOLDER)
+
+
+@pytest.mark.parametrize(
+    ("path", "refused"),
+    [("/usr/lib/os-release", True), ("/var/tmp/../../etc/hosts", True), ("/var/tmp/a", False), ("/srv/iso/a", False)],  # noqa: S108
+)
+def test_safe_dirs_override_restricted_dirs(path: str, refused: bool) -> None:
+    limits = [("RESTRICTED_DIRS", "/"), ("SAFE_DIRS", "/var/tmp /srv/iso")]  # noqa: S108
+    assert disks.restricted(Datastore(1, "", "", "fs", "shared", IMAGE_DS, [*limits]), path) is refused
+
+
+def test_an_image_from_a_restricted_directory_fails(solo: Oned) -> None:
+    """The call succeeds and the copy fails, in a default datastore and in a new one."""
+    for store in (1, solo.call("one.datastore.allocate", CEPH, -1)[1]):
+        made = solo.call("one.image.allocate", f'NAME = "in-{store}"\nPATH = "/usr/lib/os-release"', store, False)
+        assert made[0] is True
+    wait_for("both errors", lambda: solo.call("one.imagepool.info", -2, -1, -1)[1].count("<STATE>5</STATE>") == 2)
+    assert (solo.root / "var/oned.log").read_text().count("RESTRICTED_DIRS") == 2

@@ -8,6 +8,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+import pytest
+
+from lab.hosts import access
+from lab.hosts.plan import Lab
 from tests.drift.play import Run, run
 from tests.zone import ask
 
@@ -15,12 +19,20 @@ RANGES = [{"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}, {"TYPE": "IP4", "IP"
 LAN = {"VN_MAD": "vxlan", "PHYDEV": "eth1", "AUTOMATIC_VLAN_ID": True, "SECURITY_GROUPS": 100, "AR": RANGES[0]}
 SCRIPT = 'printf "ready\\n" \\\n  >/etc/motd'
 SMALL = {"CPU": 0.5, "MEMORY": "1G", "NIC": {"NETWORK": "lan"}, "DISK": {"IMAGE": "disk"}}
-# The image is a file that every front-end has.
+# By default, datastores import files only from /var/tmp.
+DISK = "var/tmp/declared.img"
 DECLARED: dict[str, Any] = {
     "one_networks": {"lan": LAN},
-    "one_images": {"disk": {"PATH": "/usr/lib/os-release"}},
+    "one_images": {"disk": {"PATH": f"/{DISK}"}},
     "one_templates": {"small": {**SMALL, "CONTEXT": {"START_SCRIPT": SCRIPT}}},
 }
+
+
+@pytest.fixture
+def image_file(lab: Lab) -> None:
+    """Put the image's file on every front-end, because any of them may be the leader."""
+    for host in lab.of("frontends"):
+        access.put(lab, host, DISK, bytes(2**20))
 
 
 def declare(inventory: Path, *options: str, **changed: Any) -> Run:
@@ -29,6 +41,7 @@ def declare(inventory: Path, *options: str, **changed: Any) -> Run:
     return run("molecule/default/resources.yml", inventory, "--extra-vars", declared, *options).must_succeed()
 
 
+@pytest.mark.usefixtures("image_file")
 def test_what_is_declared_is_made_once_and_kept_so(inventory: Path, endpoints: Mapping[str, str], session: str) -> None:
     """Check mode says it before, and writes nothing."""
     assert sum(declare(inventory, "--check").changed.values()) == 1
