@@ -17,8 +17,8 @@ from testinfra.host import Host
 
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import USER, Lab
-from plugins.module_utils.ports import Port
-from plugins.module_utils.series import NEWEST, Series, series_of
+from plugins.module_utils.network.ports import Port
+from plugins.module_utils.opennebula.series import NEWEST, Series, series_of
 from tests.client.browser import Visitor
 from tests.client.rpc import must_be_next_door
 from tests.drift.play import ROOT

@@ -19,14 +19,14 @@ import yaml
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
-from plugins.module_utils import ports
 from plugins.module_utils.cloud import checks
-from plugins.module_utils.cloud.judge import judge
-from plugins.module_utils.cloud.model import PARTS, cloud_from, machine_from
-from plugins.module_utils.cloud.picture import cloud_picture
-from plugins.module_utils.preflight.machines import DISK_MB, MEMORY_MB
-from plugins.module_utils.series import NEWEST, SERIES, of_every
-from plugins.module_utils.workarounds import TABLE
+from plugins.module_utils.cloud.diagram import render_diagram
+from plugins.module_utils.cloud.evaluation import evaluate_cloud
+from plugins.module_utils.cloud.model import PARTS, build_host, cloud_from
+from plugins.module_utils.network import ports
+from plugins.module_utils.opennebula.series import NEWEST, SERIES, of_every
+from plugins.module_utils.opennebula.workarounds import TABLE
+from plugins.module_utils.preflight.hosts import DISK_MB, MEMORY_MB
 from plugins.module_utils.zone import problems
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -217,10 +217,10 @@ def layout(inventory: Path) -> str:
     cloud = cloud_from({key: values.get(variable) for key, variable in named.items()})
     groups = {name: [host.name for host in group.get_hosts()] for name, group in hosts.groups.items()}
     machines = [
-        machine_from(name, str(hosts.get_host(name).vars["ansible_host"]), parts, None)
-        for name, parts in ports.machines(groups, PARTS).items()
+        build_host(name, str(hosts.get_host(name).vars["ansible_host"]), parts, None)
+        for name, parts in ports.map_host_groups(groups, PARTS).items()
     ]
-    return cloud_picture(judge(cloud, machines, None, now=0).as_dict())
+    return render_diagram(evaluate_cloud(cloud, machines, None, now=0).as_dict())
 
 
 def sizes(text: str) -> str:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.nebula.ha.plugins.module_utils.apt_lock import (
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import (
     find_lock_message,
     is_on_hold,
     needs_cache_update,

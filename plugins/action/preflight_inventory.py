@@ -10,10 +10,10 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.ports import machines
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.preflight import bmc
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import (
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import (
     OLD_PASSWORDS,
     SECRETS,
     Unrenderable,
@@ -49,7 +49,7 @@ class ActionModule(ActionBase):
             for name, hosts in variables["groups"].items()
             if name not in {"all", "ungrouped"}
         }
-        hosts = {name: self._values(name, variables) for name in machines(groups)}
+        hosts = {name: self._values(name, variables) for name in map_host_groups(groups)}
         faults = check_inventory(groups, hosts, self._files(hosts))
         for name in hosts:
             faults += [
@@ -64,7 +64,7 @@ class ActionModule(ActionBase):
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
-            faults += limit_faults(machines(groups), run)
+            faults += limit_faults(map_host_groups(groups), run)
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
         faults = [fault.redacted(secrets) for fault in faults]
         unknown_names = [

@@ -11,10 +11,11 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.ports import machines
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Misread, report
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.machines import (
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting, report
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     DISK_MB,
     MEMORY_MB,
     Limits,
@@ -26,12 +27,11 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.redaction impo
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.releases import (
     Choice,
     Offer,
-    Wanted,
-    packaged_machines,
+    PackageSettings,
+    select_package_hosts,
     select_release,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.resources import check_networks
-from ansible_collections.nebula.ha.plugins.module_utils.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
 
 
@@ -103,14 +103,14 @@ class ActionModule(ActionBase):
         variables: dict[str, Any],
     ) -> Choice:
         """Select the OpenNebula release for all hosts."""
-        wanted = Wanted(
+        wanted = PackageSettings(
             version=settings.version,
             source=settings.source,
             key=self._value(variables, "one_source_key", ""),
             token=bool(self._value(variables, "one_enterprise_token", "")),
             allow_standin=settings.allow_standin,
         )
-        package_hosts = packaged_machines(found, settings.parts, args["elsewhere"])
+        package_hosts = select_package_hosts(found, settings.parts, args["elsewhere"])
         offers = {name: self._offer(response) for name, response in args["offers"].items() if name in package_hosts}
         known = {name: offer for name, offer in offers.items() if offer}
         return select_release(wanted, package_hosts, known, args["silent"])
@@ -125,10 +125,10 @@ class ActionModule(ActionBase):
 
     def _value(self, variables: dict[str, Any], name: str, default: Any) -> Any:
         found = read(name, self._templar.template(variables[name])) if name in variables else default
-        return default if isinstance(found, Misread) else found
+        return default if isinstance(found, InvalidSetting) else found
 
     def _settings(self, variables: dict[str, Any]) -> Settings:
-        parts = machines(variables["groups"])
+        parts = map_host_groups(variables["groups"])
 
         def value(name: str, default: Any) -> Any:
             return self._value(variables, name, default)

@@ -47,7 +47,7 @@ _value:
 
 from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils.ports import machines
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.preflight import releases
 
 
@@ -59,8 +59,8 @@ def asked_folders(
 ) -> Dict[str, List[str]]:
     """Return the repository directories by host. Hosts without facts are left out."""
     facts = {name: result["facts"] for name, result in found.items() if "facts" in (result or {})}
-    packaged_hosts = releases.packaged_machines(facts, machines(groups), elsewhere)
-    return releases.asked_folders(version, packaged_hosts, facts)
+    packaged_hosts = releases.select_package_hosts(facts, map_host_groups(groups), elsewhere)
+    return releases.plan_queries(version, packaged_hosts, facts)
 
 
 class FilterModule:

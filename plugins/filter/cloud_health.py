@@ -73,10 +73,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.judge import best_zone, judge
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import PARTS, cloud_from, machine_from
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.ports import machines
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.evaluation import best_zone, evaluate_cloud
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import PARTS, build_host, cloud_from
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 
 
 def cloud_health(
@@ -93,14 +93,14 @@ def cloud_health(
             "cloud_health expects a dictionary, and an inventory with hosts in the group frontends"
         )
     hosts = [
-        machine_from(name, host_address(name, hostvars[name]), parts, hostvars[name].get(machine))
-        for name, parts in machines(groups, PARTS).items()
+        build_host(name, host_address(name, hostvars[name]), parts, hostvars[name].get(machine))
+        for name, parts in map_host_groups(groups, PARTS).items()
         if name not in leaving
     ]
     found = [hostvars[name].get(zone) for name in groups["frontends"]]
     zone_results = [verdict for verdict in found if isinstance(verdict, Mapping)]
     failure = next((str(verdict["msg"]) for verdict in zone_results if verdict.get("msg")), "")
-    return judge(cloud_from(cloud), hosts, best_zone(zone_results), time.time(), failure).as_dict()
+    return evaluate_cloud(cloud_from(cloud), hosts, best_zone(zone_results), time.time(), failure).as_dict()
 
 
 class FilterModule:

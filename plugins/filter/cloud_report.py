@@ -48,8 +48,8 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.diagram import render_diagram
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.page import cloud_page
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.picture import cloud_picture
 
 
 def _render_json(verdict: Mapping[str, Any]) -> str:
@@ -58,7 +58,7 @@ def _render_json(verdict: Mapping[str, Any]) -> str:
 
 RENDERERS: dict[str, Callable[[Mapping[str, Any]], str]] = {
     ".html": cloud_page,
-    ".svg": cloud_picture,
+    ".svg": render_diagram,
     ".json": _render_json,
 }
 

@@ -71,10 +71,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.firewall import networks, rules
-from ansible_collections.nebula.ha.plugins.module_utils.ports import machines
-from ansible_collections.nebula.ha.plugins.module_utils.series import of_every, series_of
+from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import networks, rules
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every, series_of
 
 
 def firewall_rules(
@@ -88,7 +88,7 @@ def firewall_rules(
     series: str = "",
 ) -> dict[str, Any]:
     """Return the trusted networks and the firewall rules of a host."""
-    addresses = {host: host_address(host, hostvars[host]) for host in machines(groups)}
+    addresses = {host: host_address(host, hostvars[host]) for host in map_host_groups(groups)}
     if name not in addresses:
         raise AnsibleFilterError(f"firewall_rules: {name} is not in any of the cloud's groups")
     known = series_of(series)

@@ -39,7 +39,7 @@ _value:
 
 from typing import Any, Callable, Dict, Mapping
 
-from ansible_collections.nebula.ha.plugins.module_utils import connection
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula import connection
 
 
 def host_address(name: str, hostvars: Mapping[str, Mapping[str, Any]]) -> str:

@@ -40,8 +40,8 @@ _value:
 
 from typing import Any, Callable, Dict
 
-from ansible_collections.nebula.ha.plugins.module_utils.releases import declared, folders, parse
-from ansible_collections.nebula.ha.plugins.module_utils.series import NEWEST
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import declared, list_directories, parse
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import NEWEST
 
 
 def release_source(version: Any, chosen: str = "") -> Dict[str, str]:
@@ -54,7 +54,7 @@ def release_source(version: Any, chosen: str = "") -> Dict[str, str]:
     return {
         "release": name,
         "versions": f"{name}-" if release else f"{name}.",
-        "folder": folders(wanted, release)[0],
+        "folder": list_directories(wanted, release)[0],
     }
 
 

@@ -44,12 +44,12 @@ _value:
 
 from typing import Any, Callable, Dict, List, Mapping, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.removal import removal_faults as judge
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.removal import check_removal
 
 
 def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[str]:
     """Return one message for each reason that prevents the removal."""
-    return [fault.sentence for fault in judge(groups, hosts, last)]
+    return [fault.sentence for fault in check_removal(groups, hosts, last)]
 
 
 class FilterModule:

@@ -38,8 +38,8 @@ _value:
 from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Misread
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read
 from jinja2 import is_undefined, pass_context
 
@@ -53,7 +53,7 @@ def setting(context: Any, name: str) -> Any:
     if is_undefined(value):
         return value
     found = read(name, value)
-    if isinstance(found, Misread):
+    if isinstance(found, InvalidSetting):
         raise AnsibleFilterError(found.fault.sentence)
     if name == "one_address":
         own = {"one_address": found, "ansible_host": context.get("ansible_host")}

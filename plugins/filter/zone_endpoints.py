@@ -44,7 +44,7 @@ _value:
 
 from typing import Any, Callable, Dict, Iterable, List, Mapping
 
-from ansible_collections.nebula.ha.plugins.module_utils.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import endpoint_url
 
 

@@ -71,8 +71,8 @@ _value:
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, Sequence, Union
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.bootstrap import member_from, plan_zone
-from ansible_collections.nebula.ha.plugins.module_utils.reading import empty, texts
+from ansible_collections.nebula.ha.plugins.module_utils.frontends.planner import member_from, plan_zone
+from ansible_collections.nebula.ha.plugins.module_utils.variables import empty, texts
 
 # A list of names, or a string that stands for one.
 Names = Union[str, Sequence[str], None]

@@ -87,7 +87,7 @@ import time
 from typing import Any, Dict, List, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.peer import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
     PeerError,
     database_name,
     database_values,

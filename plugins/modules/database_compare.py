@@ -65,7 +65,7 @@ import shlex
 from typing import Any, Dict, Iterable, Iterator, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.divergence import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.divergence import (
     Row,
     find_difference,
     log_query,
@@ -73,7 +73,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.divergence import (
     rows_query,
     unescape,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.peer import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
     PeerError,
     database_name,
     database_values,

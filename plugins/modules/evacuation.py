@@ -64,7 +64,7 @@ import time
 from typing import Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import DISABLE, Client
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Host
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (

@@ -98,7 +98,7 @@ from dataclasses import replace
 from typing import Any, Callable, Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     DISABLE,
     ENABLE,

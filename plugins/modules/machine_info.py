@@ -241,7 +241,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import probes
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.looks import ask_all
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
 
 
 def spec() -> Dict[str, Any]:
@@ -291,7 +291,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec=spec(), supports_check_mode=True)
     if module.params["timeout"] <= 0:
         module.fail_json(msg=f"timeout is {module.params['timeout']:g}: use a number of seconds above 0.")
-    module.exit_json(changed=False, looks=ask_all(probes(module.params)))
+    module.exit_json(changed=False, looks=run_probes(probes(module.params)))
 
 
 if __name__ == "__main__":

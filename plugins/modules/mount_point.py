@@ -52,7 +52,7 @@ import stat
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.mounts import read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import read_mounts
 
 CLONE_NEWNS = 0x20000
 MODE = 0o555

@@ -149,9 +149,9 @@ import os
 from typing import Any, Dict, Iterator, List, Mapping, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils import oned_conf
-from ansible_collections.nebula.ha.plugins.module_utils.oned_conf import ConfError
-from ansible_collections.nebula.ha.plugins.module_utils.text_file import make_diff, read_text, replace_text
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula import oned_conf
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import make_diff, read_text, replace_text
 
 
 def secret_values(params: Mapping[str, Any]) -> Iterator[str]:
@@ -185,7 +185,7 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
         raise ConfError(f"{params['path']}, {error}; fix the file or restore it from the package") from None
     sections = [oned_conf.section_from(section) for section in params["sections"]]
     after = oned_conf.edit(before, params["settings"], sections)
-    faults = oned_conf.faults(after) if after != before else []
+    faults = oned_conf.find_errors(after) if after != before else []
     if faults:
         raise ConfError("; ".join(faults))
     return after, oned_conf.changes(before, after)

@@ -196,13 +196,13 @@ import time
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.dpkg import installed
-from ansible_collections.nebula.ha.plugins.module_utils.machine_facts import machine_facts, read
-from ansible_collections.nebula.ha.plugins.module_utils.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import outdated, own_packages
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import parse as parse_release
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import foreign_filters
-from ansible_collections.nebula.ha.plugins.module_utils.releases import outdated, own_packages
-from ansible_collections.nebula.ha.plugins.module_utils.releases import parse as parse_release
-from ansible_collections.nebula.ha.plugins.module_utils.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
+from ansible_collections.nebula.ha.plugins.module_utils.system.facts import collect_facts, read
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -506,7 +506,7 @@ def main() -> None:
         changed=False,
         facts=facts,
         ansible_facts={
-            **machine_facts(root),
+            **collect_facts(root),
             "distribution": release.get("ID", "").capitalize(),
             "distribution_version": release.get("VERSION_ID", ""),
             "distribution_major_version": release.get("VERSION_ID", "").split(".")[0],

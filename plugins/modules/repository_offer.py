@@ -92,7 +92,7 @@ key:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.apt_question import Source, query_versions
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import Source, query_versions
 
 
 def main() -> None:

@@ -76,8 +76,8 @@ written:
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.apt_question import fetch_key, format_auth_line
-from ansible_collections.nebula.ha.plugins.module_utils.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import fetch_key, format_auth_line
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
     make_directory,
     read_or_empty,

@@ -96,12 +96,13 @@ import time
 from typing import Any, Callable, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes import get_string
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.networks import find_vlan_conflict
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.ranges import plan_ranges
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.redaction import MASK, redact_message
-from ansible_collections.nebula.ha.plugins.module_utils.resources import (
+from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import (
     DATASTORE,
     KINDS,
     PERMISSIONS,
@@ -117,7 +118,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.resources import (
     select_updates,
     template,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.unfit import Unfit
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import MERGE, Client
 from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change, first_look
 
@@ -361,7 +361,7 @@ def main() -> None:
         try:
             # Removed from the parameters, which Ansible returns with the result and prints with -vvv.
             wanted[name] = declared(module.params.pop(name))
-        except Unfit as unfit:
+        except InvalidValueError as unfit:
             errors.append(f"{name}: {unfit}.")
     run_task(module, lambda client: reconcile(module, client, wanted), "\n".join(errors))
 

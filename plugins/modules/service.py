@@ -123,10 +123,9 @@ import re
 from typing import Any, Dict, Iterable, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.dpkg import installed
-from ansible_collections.nebula.ha.plugins.module_utils.service_conf import write_settings
-from ansible_collections.nebula.ha.plugins.module_utils.text_file import write_files
-from ansible_collections.nebula.ha.plugins.module_utils.unit import (
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.service_conf import write_settings
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
+from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     CHANGED,
     STARTED,
     UNITS,
@@ -140,6 +139,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.unit import (
     unit_states,
     unloaded_drop_ins,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
 
 # Seconds to wait for a unit to become active.
 WAIT_S = 120

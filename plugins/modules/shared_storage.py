@@ -80,9 +80,9 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.looks import ask_all
-from ansible_collections.nebula.ha.plugins.module_utils.mounts import read_mounts
-from ansible_collections.nebula.ha.plugins.module_utils.shared_storage import StorageError, initialize, verify
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils.system.shared_storage import StorageError, initialize, verify
 
 
 def apply_state(params: Mapping[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -121,7 +121,7 @@ def main() -> None:
     if mount is None:
         module.fail_json(msg=f"nothing is mounted at {path}. Check that the storage server is running")
         return
-    result = ask_all({"storage": (lambda: apply_state(params, module.check_mode), params["timeout"])})["storage"]
+    result = run_probes({"storage": (lambda: apply_state(params, module.check_mode), params["timeout"])})["storage"]
     if result["failure"]:
         module.fail_json(msg=f"{result['failure']}. Check the storage server and the network path to it")
     if "error" in result:

@@ -56,7 +56,7 @@ blocks:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     make_diff,
     read_or_empty,
     replace_block,

@@ -43,7 +43,7 @@ written:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.text_file import write_files
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
 
 
 def main() -> None:

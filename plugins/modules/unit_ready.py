@@ -70,7 +70,12 @@ from urllib.error import HTTPError
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
-from ansible_collections.nebula.ha.plugins.module_utils.unit import PAUSE, crashed, fail_with_journal, unit_states
+from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+    PAUSE,
+    crashed,
+    fail_with_journal,
+    unit_states,
+)
 
 PROBE_TIMEOUT_S = 10
 # A service may crash for a moment while something that it needs is still starting.

@@ -52,8 +52,8 @@ import traceback
 from typing import Any, Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.mariadb import OPTIONS, open_offline, text
-from ansible_collections.nebula.ha.plugins.module_utils.moved import with_endpoints
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, open_offline, text
+from ansible_collections.nebula.ha.plugins.module_utils.raft.endpoints import with_endpoints
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
 
 try:

@@ -249,15 +249,15 @@ import time
 from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import open_log
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
     connection_spec,
     expected_from,
     expected_spec,
     first_endpoint,
-    parameter_fault,
+    validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.log_table import open_log
-from ansible_collections.nebula.ha.plugins.module_utils.mariadb import OPTIONS
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     CredentialsError,
     Poll,
@@ -350,7 +350,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params: Dict[str, Any] = module.params
-    fault = parameter_fault(params)
+    fault = validate_connection(params)
     if not 0 <= params["agent_port"] < 65536:
         fault = f"agent_port is {params['agent_port']}: use a port from 1 to 65535, or 0 to skip the health agents."
     if fault:

@@ -96,12 +96,12 @@ answers:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
     connection_spec,
     expected_from,
     expected_spec,
     first_endpoint,
-    parameter_fault,
+    validate_connection,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import CredentialsError, read_session, survey
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import authority
@@ -111,7 +111,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import answer
 def main() -> None:
     """Query the servers and return their responses."""
     module = AnsibleModule(argument_spec={**connection_spec(), "servers": expected_spec()}, supports_check_mode=True)
-    error_message = parameter_fault(module.params)
+    error_message = validate_connection(module.params)
     if error_message:
         module.fail_json(msg=error_message)
     try:

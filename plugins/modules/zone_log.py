@@ -69,13 +69,13 @@ from dataclasses import asdict
 from typing import Any, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import LogError, LogTable, open_log
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
     connection_spec,
     first_endpoint,
-    parameter_fault,
+    validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.log_table import LogError, LogTable, open_log
-from ansible_collections.nebula.ha.plugins.module_utils.mariadb import OPTIONS, validate_name
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     CallError,
     Client,
@@ -105,7 +105,7 @@ def skip_rejected_records(client: Client, log: LogTable, wait: float, check_mode
         if check_mode or not (rejected or skipped):
             return rejected
         if rejected:
-            log.pass_over(rejected)
+            log.skip_records(rejected)
             skipped += rejected
         if log.applied() >= skipped[-1].index:
             return skipped
@@ -132,7 +132,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    error_message = validate_name(params["database"]) or parameter_fault(params)
+    error_message = validate_name(params["database"]) or validate_connection(params)
     if error_message:
         module.fail_json(msg=error_message)
     records: List[Record] = []

@@ -168,18 +168,18 @@ import traceback
 from typing import Any, Callable, Dict, Optional, Sequence
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.divergence import pools, used_query
+from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import ABOVE
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, text, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils.frontends.member import SOLO
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
     connection_spec,
     first_endpoint,
-    parameter_fault,
+    validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.credentials import list_shared_files
-from ansible_collections.nebula.ha.plugins.module_utils.divergence import pools, used_query
-from ansible_collections.nebula.ha.plugins.module_utils.frontends.member import SOLO
-from ansible_collections.nebula.ha.plugins.module_utils.log_table import ABOVE
-from ansible_collections.nebula.ha.plugins.module_utils.mariadb import OPTIONS, text, validate_name
-from ansible_collections.nebula.ha.plugins.module_utils.oned_conf import ConfError, parse
-from ansible_collections.nebula.ha.plugins.module_utils.unit import STARTED, older_than, unit_state
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.credentials import list_shared_files
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import STARTED, older_than, unit_state
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     CredentialsError,
     ask,
@@ -319,7 +319,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    error_message = parameter_fault(module.params) or validate_name(module.params["database"])
+    error_message = validate_connection(module.params) or validate_name(module.params["database"])
     if error_message:
         module.fail_json(msg=error_message)
     home = module.params["home"]

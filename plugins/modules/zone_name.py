@@ -59,10 +59,10 @@ enabled:
 from typing import Any, Callable, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
     connection_spec,
     first_endpoint,
-    parameter_fault,
+    validate_connection,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     CallError,
@@ -89,7 +89,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    error_message = parameter_fault(params)
+    error_message = validate_connection(params)
     if error_message:
         module.fail_json(msg=error_message)
     try:

@@ -108,7 +108,7 @@ zone_id:
 from typing import Any, Callable, Dict, List, NoReturn, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client, survey
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import authority
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import (

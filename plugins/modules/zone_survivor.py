@@ -84,8 +84,8 @@ from dataclasses import asdict
 from typing import Any, Dict, NamedTuple, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.mariadb import OPTIONS, open_offline, text
-from ansible_collections.nebula.ha.plugins.module_utils.survivor import (
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, open_offline, text
+from ansible_collections.nebula.ha.plugins.module_utils.raft.survivor import (
     NOT_FEDERATED,
     RecoveryChanges,
     SurvivorError,

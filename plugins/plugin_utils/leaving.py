@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.nebula.ha.plugins.module_utils.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
 
 COLLECTION = Path(__file__).parents[2]
 

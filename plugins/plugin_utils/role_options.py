@@ -16,7 +16,7 @@ from typing import Any, Mapping
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Fault, format_value
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, format_value
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.name_lists import check_name_list
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.ranges import check_ranges, check_string
 
@@ -44,7 +44,7 @@ def options() -> Mapping[str, Mapping[str, Any]]:
     return found
 
 
-def check_role_variables(host: str, variables: Mapping[str, Any]) -> list[Fault]:
+def check_role_variables(host: str, variables: Mapping[str, Any]) -> list[Finding]:
     """Check the type and range of each role variable that the inventory sets for a host."""
     return _read_variables(host, variables)[1]
 
@@ -54,7 +54,7 @@ def role_numbers(host: str, variables: Mapping[str, Any]) -> dict[str, Any]:
     return _read_variables(host, variables)[0]
 
 
-def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, Any], list[Fault]]:
+def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, Any], list[Finding]]:
     faults = []
     numbers = {}
     for name in sorted(options().keys() & set(variables)):
@@ -70,7 +70,7 @@ def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, 
             if "choices" in option:
                 fix = f"write one of {', '.join(map(str, option['choices']))}"
             displayed = "" if any(word in name for word in SECRET) else format_value(name, value)
-            faults.append(Fault(name, displayed, host, "it is not a valid value", fix))
+            faults.append(Finding(name, displayed, host, "it is not a valid value", fix))
         elif numeric:
             numbers[name] = result.validated_parameters[name]
         else:

@@ -9,8 +9,9 @@ from pathlib import Path
 from typing import Any, Mapping
 
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Fault, Misread, format_value
-from ansible_collections.nebula.ha.plugins.module_utils.reading import Setting, Unfit
+from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, format_value
+from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting
 
 SPECIFICATION = Path(__file__).parents[2] / "roles" / "one" / "meta" / "argument_specs.yml"
 
@@ -24,10 +25,10 @@ SETTINGS = _settings()
 
 
 def read(name: str, value: Any) -> Any:
-    """Return a setting's normalized value, or a Misread with its error. Unknown variables are returned as is."""
+    """Return a setting's normalized value, or an InvalidSetting. Unknown variables are returned as is."""
     if name not in SETTINGS:
         return value
     try:
         return SETTINGS[name].read(value)
-    except Unfit as unfit:
-        return Misread(Fault(name, format_value(name, value), None, unfit.problem, unfit.fix))
+    except InvalidValueError as error:
+        return InvalidSetting(Finding(name, format_value(name, value), None, error.problem, error.fix))

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from plugins.module_utils.preflight import machines
+from plugins.module_utils.preflight import hosts
 from plugins.modules import preflight_machines
 from tools import role_docs
 
@@ -85,9 +85,9 @@ def test_the_sizes_are_those_of_preflight() -> None:
     page = text("docs/install.md")
     assert page == role_docs.sizes(page), "docs/install.md: run make docs"
     defaults = yaml.safe_load(text("roles/preflight/defaults/main.yml"))
-    assert (defaults["preflight_memory_mb"], defaults["preflight_disk_mb"]) == (machines.MEMORY_MB, machines.DISK_MB)
+    assert (defaults["preflight_memory_mb"], defaults["preflight_disk_mb"]) == (hosts.MEMORY_MB, hosts.DISK_MB)
     options = yaml.safe_load(preflight_machines.DOCUMENTATION)["options"]
-    assert (options["memory_mb"]["default"], options["disk_mb"]["default"]) == (machines.MEMORY_MB, machines.DISK_MB)
+    assert (options["memory_mb"]["default"], options["disk_mb"]["default"]) == (hosts.MEMORY_MB, hosts.DISK_MB)
 
 
 @pytest.mark.parametrize("inventory", role_docs.LAYOUTS, ids=lambda inventory: inventory.name)

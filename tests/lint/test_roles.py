@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.module_utils.reading import as_it_is
+from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 
-from plugins.module_utils.series import NEWEST, of_every
+from plugins.module_utils.opennebula.series import NEWEST, of_every
 from roles.leader_services.files.leader_services import STARTED, UPLOADS
 from tools import role_docs
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(path for path in (ROOT / "roles").iterdir() if path.is_dir())
-TYPED = {name for name, setting in SETTINGS.items() if setting.reader is not as_it_is}
+TYPED = {name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged}
 
 
 def load(path: Path) -> dict[str, Any]:

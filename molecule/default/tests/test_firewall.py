@@ -11,7 +11,7 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils import ports
+from plugins.module_utils.network import ports
 from tests.listeners import list_listeners
 
 # Asks each place once, all at the same time, and says of each what became of it. Who is refused hears it at once: the

@@ -9,7 +9,7 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils import ports
+from plugins.module_utils.network import ports
 from tests.listeners import Listener, list_listeners
 
 # Services whose ports the test double does not all open.

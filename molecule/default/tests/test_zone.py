@@ -10,7 +10,7 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils import timing
+from plugins.module_utils.raft import timing
 from tests.drift.machine import started_after_write
 from tests.interrupt.trial import CLONES
 from tests.zone import ask, database

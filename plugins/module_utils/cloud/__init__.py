@@ -3,5 +3,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Health of the whole cloud: the inventory's hosts, their probe results, and the evaluation.
 
-The probes are defined in checks/ and run on each host by looks.py. Nothing else does I/O.
+The probes are defined in checks/ and run on each host by probes.py. Nothing else does I/O.
 """

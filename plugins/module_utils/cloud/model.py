@@ -28,7 +28,7 @@ class ProbeResult:
 
 
 @dataclass(frozen=True)
-class Machine:
+class Host:
     """An inventory host. `failure` is the reason why it has no results; `asked` is false if the run excluded it."""
 
     name: str
@@ -44,9 +44,11 @@ class Machine:
         """Whether the host returned probe results."""
         return self.asked and self.failure is None
 
-    def look(self, name: str) -> ProbeResult | None:
+    def get_result(self, name: str) -> ProbeResult | None:
         """Return a probe's result, or None if the probe did not run."""
         return self.looks.get(name)
+
+    look = get_result  # former name
 
     def failed(self, look: str) -> str | None:
         """Return a probe's error, or None if it succeeded or did not run."""
@@ -98,17 +100,17 @@ def cloud_from(given: Mapping[str, Any]) -> Cloud:
     )
 
 
-def machine_from(name: str, address: str, groups: Iterable[str], result: Mapping[str, Any] | None) -> Machine:
-    """Build a Machine from its registered machine_info result, which is None if the run excluded the host."""
+def build_host(name: str, address: str, groups: Iterable[str], result: Mapping[str, Any] | None) -> Host:
+    """Build a Host from its registered machine_info result, which is None if the run excluded the host."""
     parts = tuple(part for part in PARTS if part in set(groups))
     if result is None:
-        return Machine(name, address, parts, asked=False)
+        return Host(name, address, parts, asked=False)
     looks = result.get("looks")
     if result.get("unreachable") or not isinstance(looks, Mapping):
         # The actual cause is at the end of Ansible's long SSH error.
         why = " ".join(str(result.get("msg") or "no error message").split()).rpartition("ssh: ")[2].rstrip(".")
-        return Machine(name, address, parts, reached=not result.get("unreachable"), failure=why)
-    return Machine(
+        return Host(name, address, parts, reached=not result.get("unreachable"), failure=why)
+    return Host(
         name,
         address,
         parts,
@@ -117,3 +119,8 @@ def machine_from(name: str, address: str, groups: Iterable[str], result: Mapping
             for key, value in looks.items()
         },
     )
+
+
+# Former names, kept for code outside this collection.
+Machine = Host
+machine_from = build_host

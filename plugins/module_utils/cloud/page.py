@@ -13,8 +13,8 @@ from collections.abc import Mapping, Sequence
 from html import escape
 from typing import Any
 
+from .diagram import render_diagram
 from .model import PARTS
-from .picture import cloud_picture
 
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 WORDS = {"healthy": "healthy", "degraded": "degraded", "no_service": "no service"}
@@ -65,7 +65,7 @@ def cloud_page(verdict: Mapping[str, Any]) -> str:
         f'<p class="dim">{escape(str(verdict["at"]))}{_package(verdict)}</p>',
         _endpoints(verdict),
         _problems(verdict["problems"]),
-        f"<h2>Topology</h2><figure>{cloud_picture(verdict)}</figure>",
+        f"<h2>Topology</h2><figure>{render_diagram(verdict)}</figure>",
         "<h2>Hosts</h2>" + _table(_machine_rows(verdict["machines"])),
         _zone(verdict["zone"]),
     ]
@@ -117,16 +117,16 @@ def _problems(problems: Sequence[Mapping[str, Any]]) -> str:
     return f"<h2>Problems</h2><ul>{items}</ul>"
 
 
-def _machine_rows(machines: Sequence[Mapping[str, Any]]) -> list[dict[str, str]]:
+def _machine_rows(hosts: Sequence[Mapping[str, Any]]) -> list[dict[str, str]]:
     return [
         {
-            "Host": f"<strong>{escape(str(machine['name']))}</strong>",
-            "Roles": escape(", ".join(PARTS[part["part"]] for part in machine["parts"])),
-            "Address": escape(str(machine["address"])),
-            "Health": f'<span class="state {machine["state"]}">{machine["state"]}</span>',
-            "Status": escape(str(machine["does"])),
+            "Host": f"<strong>{escape(str(host['name']))}</strong>",
+            "Roles": escape(", ".join(PARTS[part["part"]] for part in host["parts"])),
+            "Address": escape(str(host["address"])),
+            "Health": f'<span class="state {host["state"]}">{host["state"]}</span>',
+            "Status": escape(str(host["does"])),
         }
-        for machine in machines
+        for host in hosts
     ]
 
 

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any, Callable
 
 from ..zone.problems import Kind
-from .looks import Probe
-from .model import Cloud, Machine
+from .model import Cloud, Host
+from .probes import Probe
 
 
 @dataclass(frozen=True)
@@ -43,19 +43,19 @@ class View:
     def __init__(
         self,
         cloud: Cloud,
-        machines: Sequence[Machine],
+        hosts: Sequence[Host],
         zone: Mapping[str, Any] | None,
         now: float,
         zone_failure: str,
         kinds: Mapping[str, Kind],
     ) -> None:
         self.cloud = cloud
-        self.machines = machines
+        self.machines = hosts
         self.zone = zone
         self.zone_failure = zone_failure.rstrip(".")
         self.now = now
         self.kinds = kinds
-        self.by_name = {machine.name: machine for machine in machines}
+        self.by_name = {host.name: host for host in hosts}
         leader = None if zone is None else zone.get("leader")
         self.leader: str | None = None if leader is None else str(leader["name"])
         balancers = self.of("balancers")
@@ -64,18 +64,16 @@ class View:
         self.host = (cloud.service_name or self.address) if balancers else None
         self.holders = self._holders(balancers)
 
-    def of(self, group: str) -> list[Machine]:
+    def of(self, group: str) -> list[Host]:
         """Return the hosts of an inventory group."""
-        return [machine for machine in self.machines if group in machine.parts]
+        return [host for host in self.machines if group in host.parts]
 
-    def _holders(self, balancers: Sequence[Machine]) -> list[Machine]:
+    def _holders(self, balancers: Sequence[Host]) -> list[Host]:
         """Return the hosts that hold the virtual IP or, if there is none, the single load balancer."""
         if not self.cloud.floating_address:
-            return [machine for machine in balancers[:1] if machine.answered]
+            return [host for host in balancers[:1] if host.answered]
         return [
-            machine
-            for machine in self.machines
-            if self.cloud.floating_address in machine.value("addresses", "addresses", ())
+            host for host in self.machines if self.cloud.floating_address in host.value("addresses", "addresses", ())
         ]
 
     @property
@@ -89,7 +87,7 @@ class View:
         return url("https", self.host, self.cloud.web_port)
 
     def problem(
-        self, code: str, machine: Machine | None, part: str | None, sentence: str, step: int = 0, **values: object
+        self, code: str, machine: Host | None, part: str | None, sentence: str, step: int = 0, **values: object
     ) -> Problem:
         """Build a problem, filling `values` into the catalog's next step number `step`.
 
@@ -110,7 +108,7 @@ class Checks:
     kinds: Mapping[str, Kind]
     problems: Sequence[Callable[[View], Iterable[Problem]]]
     probes: Sequence[Probe] = ()
-    does: Mapping[str, Callable[[View, Machine], str]] = field(default_factory=dict)
+    does: Mapping[str, Callable[[View, Host], str]] = field(default_factory=dict)
 
 
 def url(scheme: str, host: str, port: int) -> str:

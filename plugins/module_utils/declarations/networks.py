@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping
 
-from ..unfit import Unfit
+from ..errors import InvalidValueError
 from .attributes import Attributes, get_string, is_enabled
 
 VLAN_IDS = ("VLAN_ID", "OUTER_VLAN_ID")
@@ -25,15 +25,17 @@ _ADVICE = {
 _MAX_VLAN_ID = {"802.1Q": 4094, "vxlan": 2**24 - 1}
 
 
-def check_driver(name: str, network: Attributes) -> Iterator[Unfit]:
+def check_driver(name: str, network: Attributes) -> Iterator[InvalidValueError]:
     """Yield an error for each attribute that the network's driver lacks or cannot use."""
     driver = get_string(network, "VN_MAD")
     for key in _REQUIRED.get(driver, ()):
         if key not in network and not is_enabled(network, f"AUTOMATIC_{key}"):
-            yield Unfit(f"{name} has no {key}, which the driver {driver} requires", _ADVICE[key])
+            yield InvalidValueError(f"{name} has no {key}, which the driver {driver} requires", _ADVICE[key])
     vlan, limit = get_string(network, "VLAN_ID"), _MAX_VLAN_ID.get(driver)
     if limit and vlan.isdigit() and int(vlan) > limit:
-        yield Unfit(f"VLAN_ID of {name} is {vlan}, which is too large for {driver}", f"use an ID up to {limit}")
+        yield InvalidValueError(
+            f"VLAN_ID of {name} is {vlan}, which is too large for {driver}", f"use an ID up to {limit}"
+        )
 
 
 def find_vlan_conflict(wanted: Attributes, properties: Mapping[str, str]) -> str:

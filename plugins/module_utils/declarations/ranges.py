@@ -10,7 +10,7 @@ import itertools
 from dataclasses import dataclass, field
 from typing import Dict, Iterator, List, Optional, Sequence, Tuple
 
-from ..unfit import Unfit
+from ..errors import InvalidValueError
 from .attributes import Attributes, Vector, get_vectors, satisfies
 
 _PREFIXES = ("GLOBAL_PREFIX", "ULA_PREFIX")
@@ -41,22 +41,28 @@ class RangePlan:
     warnings: List[str] = field(default_factory=list)
 
 
-def check_ranges(name: str, network: Attributes) -> Iterator[Unfit]:
+def check_ranges(name: str, network: Attributes) -> Iterator[InvalidValueError]:
     """Yield the errors of declared ranges. oned finds them only after it has created the network."""
     ranges = get_vectors(network, "AR")
     if len(ranges) != len(network.get("AR", ())):
-        yield Unfit(f"AR of {name} is not a mapping", "write AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}")
+        yield InvalidValueError(f"AR of {name} is not a mapping", "write AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}")
     internal = [(number, item) for number, item in enumerate(ranges, 1) if not _uses_ipam(network, item)]
     for number, item in internal:
         if item.get("TYPE") not in _TYPES:
-            yield Unfit(f"address range {number} of {name} has no valid TYPE", f"choose one of {', '.join(_TYPES)}")
+            yield InvalidValueError(
+                f"address range {number} of {name} has no valid TYPE", f"choose one of {', '.join(_TYPES)}"
+            )
             continue
         missing = " and ".join(key for key in _TYPES[item["TYPE"]][0] if key not in item)
         if missing:
-            yield Unfit(f"address range {number} of {name} is incomplete for TYPE {item['TYPE']}", f"set {missing}")
+            yield InvalidValueError(
+                f"address range {number} of {name} is incomplete for TYPE {item['TYPE']}", f"set {missing}"
+            )
     for (first, one), (second, other) in itertools.combinations(internal, 2):
         if _overlap(_settable(one), _settable(other)):
-            yield Unfit(f"address ranges {first} and {second} of {name} overlap", "change the first address or SIZE")
+            yield InvalidValueError(
+                f"address ranges {first} and {second} of {name} overlap", "change the first address or SIZE"
+            )
 
 
 def plan_ranges(network_id: int, network: Attributes, stored: Sequence[Vector]) -> RangePlan:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any, Dict, Iterator, List, Mapping, Optional, Set, Tuple
 
-from ..unfit import Unfit
+from ..errors import InvalidValueError
 from .attributes import Attributes, Value
 from .networks import check_driver
 from .ranges import check_ranges
@@ -20,14 +20,16 @@ _MAX_NAME_BYTES = 128
 
 
 def declared(value: Any) -> Dict[str, Attributes]:
-    """Return the attributes of each resource by name, or raise one Unfit that lists all errors and shows no secret.
+    """Return each resource's attributes by name, or raise one InvalidValueError with all errors and no secrets.
 
     Reading the result again gives the same result: the role's filter and the module both call this.
     """
     if not isinstance(value, Mapping):
-        raise Unfit("it is not a mapping", "write it in a YAML file, each name with its attributes below it")
+        raise InvalidValueError(
+            "it is not a mapping", "write it in a YAML file, each name with its attributes below it"
+        )
     resources: Dict[str, Attributes] = {}
-    errors: List[Unfit] = []
+    errors: List[InvalidValueError] = []
     for name, given in value.items():
         reader = _ResourceReader(str(name).strip())
         attributes = reader.read(given or {})
@@ -35,7 +37,7 @@ def declared(value: Any) -> Dict[str, Attributes]:
         if attributes is not None:
             resources[reader.name] = attributes
     if errors:
-        raise Unfit(".\n   ".join([*map(str, errors[:-1]), errors[-1].problem]), errors[-1].fix)
+        raise InvalidValueError(".\n   ".join([*map(str, errors[:-1]), errors[-1].problem]), errors[-1].fix)
     return resources
 
 
@@ -44,7 +46,7 @@ class _ResourceReader:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.errors: List[Unfit] = []
+        self.errors: List[InvalidValueError] = []
 
     def read(self, given: Any) -> Optional[Attributes]:
         """Return the attributes, or None for a resource that is not to be managed."""
@@ -66,7 +68,7 @@ class _ResourceReader:
         return attributes
 
     def _report(self, problem: str, fix: str) -> None:
-        self.errors.append(Unfit(problem, fix))
+        self.errors.append(InvalidValueError(problem, fix))
 
     def _check_name(self, attribute: Any) -> None:
         name = self.name
@@ -113,7 +115,7 @@ class _ResourceReader:
     def _read_string(self, path: str, given: Any) -> str:
         try:
             return read_value(path, given)
-        except Unfit as error:
+        except InvalidValueError as error:
             self._report(f"{path} of {self.name} {error.problem}", error.fix)
             # The placeholder keeps later checks from also reporting the attribute as missing.
             return "?"

@@ -10,7 +10,7 @@ import re
 from fractions import Fraction
 from typing import Any, Callable, Mapping
 
-from ..unfit import Unfit
+from ..errors import InvalidValueError
 from .attributes import PERMISSIONS
 from .redaction import is_secret
 
@@ -44,8 +44,8 @@ def read_value(path: str, value: Any) -> str:
         return text
     try:
         return convert(text.strip())
-    except Unfit as error:
-        raise Unfit(f"is {text!r}, which is {error.problem}", error.fix) from None
+    except InvalidValueError as error:
+        raise InvalidValueError(f"is {text!r}, which is {error.problem}", error.fix) from None
 
 
 def takes_one_value(name: str) -> bool:
@@ -57,23 +57,27 @@ def _to_string(value: Any) -> str:
     if isinstance(value, bool):
         return "YES" if value else "NO"
     if not isinstance(value, (str, int, float)):
-        raise Unfit("is not a string or a number", "write a single value in quotes")
+        raise InvalidValueError("is not a string or a number", "write a single value in quotes")
     text = str(value)
     if _NOT_XML.search(text):
-        raise Unfit("contains a control character or invalid UTF-8", "use single quotes, and save the file as UTF-8")
+        raise InvalidValueError(
+            "contains a control character or invalid UTF-8", "use single quotes, and save the file as UTF-8"
+        )
     if "]]>" in text:
-        raise Unfit("contains ]]>, which oned cannot store", "write ]] >, or encode a script as START_SCRIPT_BASE64")
+        raise InvalidValueError(
+            "contains ]]>, which oned cannot store", "write ]] >, or encode a script as START_SCRIPT_BASE64"
+        )
     # XML parsers, and therefore oned, normalize line endings.
     return re.sub("\r\n?", "\n", text)
 
 
 def _check_unquoted(path: str, name: str, value: float) -> None:
     if name in _WITH_COLONS or (path in _PCI_IDS and len(str(value)) != len("8086")):
-        raise Unfit(f"was read by YAML as the number {value}", "put the value in quotes")
+        raise InvalidValueError(f"was read by YAML as the number {value}", "put the value in quotes")
     if isinstance(value, float) and is_secret(name, str(value)):
-        raise Unfit("was read by YAML as a decimal number", "put the value in quotes")
+        raise InvalidValueError("was read by YAML as a decimal number", "put the value in quotes")
     if path == PERMISSIONS and isinstance(value, int) and 0 <= value <= 0o777 and value not in _USE_ONLY_MODES:
-        raise Unfit(
+        raise InvalidValueError(
             f"is {value}, which is also how YAML reads 0{value:03o}",
             f"write the three digits in quotes, such as '{value:03o}'",
         )
@@ -81,7 +85,7 @@ def _check_unquoted(path: str, name: str, value: float) -> None:
 
 def _read_permissions(text: str) -> str:
     if not re.fullmatch("(0o?)?[0-7]{3}", text):
-        raise Unfit("not a mode", "write three digits from 0 to 7 in quotes, such as '644'")
+        raise InvalidValueError("not a mode", "write three digits from 0 to 7 in quotes, such as '644'")
     return text[-3:]
 
 
@@ -89,26 +93,26 @@ def _read_mebibytes(text: str) -> str:
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]{1,2})?)\s*(?:([KMGT])(?:I?B)?)?", text.upper())
     size = Fraction(match[1]) * _MIB[match[2] or "M"] if match else None
     if size is None or size.denominator != 1:
-        raise Unfit("not a whole number of MiB", "write a size such as 4096 or 4G")
+        raise InvalidValueError("not a whole number of MiB", "write a size such as 4096 or 4G")
     return str(size)
 
 
 def _read_memory(text: str) -> str:
     size = _read_mebibytes(text)
     if size == "0":
-        raise Unfit("too small", "write a size such as 4096 or 4G")
+        raise InvalidValueError("too small", "write a size such as 4096 or 4G")
     return size
 
 
 def _read_integer(text: str) -> str:
     if not re.fullmatch(r"[0-9]+(\.0)?", text):
-        raise Unfit("not a whole number", "write digits only")
+        raise InvalidValueError("not a whole number", "write digits only")
     return str(Fraction(text))
 
 
 def _read_cpu(text: str) -> str:
     if not re.fullmatch(r"[0-9]*\.?[0-9]+", text) or not float(text):
-        raise Unfit("not a positive number", "write a number such as 2 or 0.5")
+        raise InvalidValueError("not a positive number", "write a number such as 2 or 0.5")
     return text
 
 
@@ -117,34 +121,38 @@ def _read_flag(text: str) -> str:
         return "YES"
     if text.lower() in ("no", "false", "off", "0"):
         return "NO"
-    raise Unfit("not a boolean", "write true or false")
+    raise InvalidValueError("not a boolean", "write true or false")
 
 
 def _read_netmask(text: str) -> str:
     try:
         return str(ipaddress.IPv4Network(f"0.0.0.0/{text.lstrip('/')}").netmask)
     except ValueError:
-        raise Unfit("not an IPv4 netmask", "write a mask such as 255.255.255.0, or a length such as 24") from None
+        raise InvalidValueError(
+            "not an IPv4 netmask", "write a mask such as 255.255.255.0, or a length such as 24"
+        ) from None
 
 
 def _read_ipv4(text: str) -> str:
     try:
         return str(ipaddress.IPv4Address(text))
     except ValueError:
-        raise Unfit("not an IPv4 address", "write one address without a prefix length") from None
+        raise InvalidValueError("not an IPv4 address", "write one address without a prefix length") from None
 
 
 def _read_ipv6(text: str) -> str:
     try:
         ipaddress.IPv6Address(text)
     except ValueError:
-        raise Unfit("not an IPv6 address", "write one address without a prefix length, such as '2001:db8::'") from None
+        raise InvalidValueError(
+            "not an IPv6 address", "write one address without a prefix length, such as '2001:db8::'"
+        ) from None
     return text
 
 
 def _read_mac(text: str) -> str:
     if not re.fullmatch(r"[0-9a-f]{1,2}([:-][0-9a-f]{1,2}){5}", text.lower()):
-        raise Unfit("not a MAC address", "write it in quotes, such as '02:00:00:10:20:00'")
+        raise InvalidValueError("not a MAC address", "write it in quotes, such as '02:00:00:10:20:00'")
     return ":".join(octet.zfill(2) for octet in re.split("[:-]", text.lower()))
 
 
@@ -155,7 +163,7 @@ def _read_words(text: str) -> str:
 def _read_security_groups(text: str) -> str:
     groups = _read_words(text).split()
     if not all(re.fullmatch("[0-9]+", group) for group in groups):
-        raise Unfit("not a list of IDs", "write the numbers that onesecgroup list shows")
+        raise InvalidValueError("not a list of IDs", "write the numbers that onesecgroup list shows")
     return ",".join(str(int(group)) for group in groups)
 
 
@@ -163,7 +171,7 @@ def _read_driver(text: str) -> str:
     """Correct the case of a built-in driver's name. Any other name may be a custom driver."""
     built_in = ("dummy", "bridge", "fw", "802.1Q", "vxlan", "ovswitch", "ovswitch_vxlan")
     if not re.fullmatch(r"\w+([.-]\w+)*", text, re.ASCII):
-        raise Unfit("not a driver's name", f"choose one of {', '.join(built_in)}")
+        raise InvalidValueError("not a driver's name", f"choose one of {', '.join(built_in)}")
     return next((driver for driver in built_in if driver.lower() == text.lower()), text)
 
 

@@ -25,7 +25,7 @@ class Running:
 
 
 @dataclass(frozen=True)
-class Own:
+class LocalRows:
     """Rows of one table that the zone's database never had: their number and the first few keys."""
 
     table: str
@@ -55,7 +55,7 @@ class Member:
     zone_name: str
     zone_endpoint: str
     servers: tuple[ZoneServer, ...]
-    own: Optional[tuple[Own, ...]]  # None: the database was not compared with the zone's
+    own: Optional[tuple[LocalRows, ...]]  # None: the database was not compared with the zone's
     apart: bool  # it applied records that the zone's log does not have
     acted: bool  # those records include more than the zone's own bookkeeping
     stale: bool  # its oned runs with an older configuration than the one on disk
@@ -105,7 +105,7 @@ def member_from(found: Mapping[str, Any]) -> Member:
         servers=tuple(ZoneServer(int(s["id"]), str(s["name"]), str(s["endpoint"])) for s in servers),
         own=None
         if own is None
-        else tuple(Own(str(item["table"]), int(item["count"]), tuple(map(str, item["keys"]))) for item in own),
+        else tuple(LocalRows(str(item["table"]), int(item["count"]), tuple(map(str, item["keys"]))) for item in own),
         apart=bool(found.get("apart")),
         acted=bool(found.get("acted")),
         stale=bool(found.get("stale")),
@@ -115,3 +115,7 @@ def member_from(found: Mapping[str, Any]) -> Member:
         closed=bool(found.get("closed")),
         credentials={str(name): str(digest) for name, digest in (found.get("credentials") or {}).items()},
     )
+
+
+# Former names, kept for code outside this collection.
+Own = LocalRows

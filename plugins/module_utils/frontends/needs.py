@@ -19,7 +19,7 @@ from dataclasses import asdict, dataclass, field
 from dataclasses import replace as replace_fields
 from typing import Any, Mapping, Optional, Sequence
 
-from ..moved import away
+from ..raft.endpoints import find_moved_servers
 from ..zone.model import ZoneServer, endpoint_key
 from .member import RUNS, SOLO, Member
 
@@ -104,7 +104,7 @@ def find_needs(
     - `missing`: servers that are unreachable.
     """
     endpoints = {member.name: member.endpoint for member in found}
-    moved = [member.name for member in found if away(member.servers, endpoints)]
+    moved = [member.name for member in found if find_moved_servers(member.servers, endpoints)]
     found = [_apply_new_endpoints(member, endpoints) if member.name in moved else member for member in found]
     members = [member for member in found if member.name not in forget]
     authority = _select_authority(members)

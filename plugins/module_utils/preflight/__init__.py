@@ -4,7 +4,7 @@
 """Preflight checks, which report all errors at once before any host is changed. Independent of Ansible.
 
 Two sets of checks run on the controller. `inventory`, with `cloud` and `certificate`, validates the inventory without
-contacting any host. `machines` validates the facts gathered from the hosts. Only `packet_filter` also runs on the
+contacting any host. `hosts` validates the facts gathered from the hosts. Only `packet_filter` also runs on the
 hosts, so it uses only the standard library of Python 3.9.
 """
 

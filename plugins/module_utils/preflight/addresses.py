@@ -15,58 +15,60 @@ except ImportError:
     HAS_NETADDR = False
 
 from .cloud import Cloud
-from .fault import Fault, Unrenderable, format_value
+from .findings import Finding, Unrenderable, format_value
 
 # Minimum prefix length of a trusted network, by IP version.
 MIN_TRUSTED_PREFIX = {4: 8, 6: 16}
 
 
-def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Fault]:
+def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Finding]:
     """Return all errors in the addresses of the given hosts and in the cloud's network settings."""
     if not HAS_NETADDR:
         fix = "install it in Ansible's Python environment: pip install netaddr"
-        return [Fault("netaddr", "", None, "the controller needs this library to validate addresses", fix)]
-    faults: List[Fault] = []
+        return [Finding("netaddr", "", None, "the controller needs this library to validate addresses", fix)]
+    findings: List[Finding] = []
     network = None
     subnet = cloud.values.get("one_subnet")
     if not subnet:
         if "one_subnet" not in cloud.unresolved:
             fix = "set it to the network that contains every one_address, such as 192.0.2.0/24"
-            faults.append(Fault("one_subnet", "", None, "it is not set", fix))
+            findings.append(Finding("one_subnet", "", None, "it is not set", fix))
     else:
         network = _parse_network(subnet)
         if network is None:
             fix = "use CIDR notation, such as 192.0.2.0/24"
-            faults.append(Fault("one_subnet", format_value("", subnet), None, "it is not a valid network", fix))
+            findings.append(Finding("one_subnet", format_value("", subnet), None, "it is not a valid network", fix))
         elif network.version == 6:
             problem, fix = "traffic between the hosts supports only IPv4", "set it to the hosts' IPv4 network"
-            faults.append(Fault("one_subnet", format_value("", subnet), None, problem, fix))
+            findings.append(Finding("one_subnet", format_value("", subnet), None, problem, fix))
         elif network.ip != network.cidr.ip:
             fix = f"write {network.cidr}"
-            faults.append(Fault("one_subnet", format_value("", subnet), None, "it has host bits set", fix))
+            findings.append(Finding("one_subnet", format_value("", subnet), None, "it has host bits set", fix))
     seen: Dict[Any, str] = {}
     for name in names:
         value = cloud.hosts[name].get("one_address")
         if isinstance(value, Unrenderable):
             problem, fix = f"it cannot be rendered ({value.reason})", "fix the expression in the inventory"
-            faults.append(Fault("one_address", "", name, problem, fix))
+            findings.append(Finding("one_address", "", name, problem, fix))
             continue
         address = parse_address(value)
         if address is None:
             fix = "set one_address (or ansible_host) to the IP address at which other hosts reach this host"
-            faults.append(Fault("one_address", format_value("", value), name, "it is not an IP address", fix))
+            findings.append(Finding("one_address", format_value("", value), name, "it is not an IP address", fix))
             continue
-        faults += _check_host_address("one_address", name, address, network)
+        findings += _check_host_address("one_address", name, address, network)
         if address in seen:
             fix = "give each host a unique address"
-            faults.append(
-                Fault("one_address", format_value("", str(address)), name, f"{seen[address]} has the same address", fix)
+            findings.append(
+                Finding(
+                    "one_address", format_value("", str(address)), name, f"{seen[address]} has the same address", fix
+                )
             )
         seen.setdefault(address, name)
-    return faults + _check_virtual_ip(cloud, network, seen) + _check_trusted_sources(cloud)
+    return findings + _check_virtual_ip(cloud, network, seen) + _check_trusted_sources(cloud)
 
 
-def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List[Fault]:
+def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List[Finding]:
     value = cloud.values.get("one_floating_address")
     if not value:
         return []
@@ -74,31 +76,33 @@ def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List
     address = parse_address(value)
     if address is None:
         fix = "use an unused address in one_subnet, without a prefix length"
-        return [Fault(variable, format_value("", value), None, "it is not an IP address", fix)]
+        return [Finding(variable, format_value("", value), None, "it is not an IP address", fix)]
     if address in taken:
         fix = "choose an unused address in one_subnet"
-        return [Fault(variable, format_value("", value), None, f"it is the address of {taken[address]}", fix)]
+        return [Finding(variable, format_value("", value), None, f"it is the address of {taken[address]}", fix)]
     return _check_host_address(variable, None, address, network)
 
 
-def _check_trusted_sources(cloud: Cloud) -> List[Fault]:
+def _check_trusted_sources(cloud: Cloud) -> List[Finding]:
     """Check that each trusted source is a valid address or a reasonably small network."""
     variable = "one_trusted_sources"
-    faults = []
+    findings = []
     for source in cloud.values.get(variable, ()):
         network = _parse_source(source)
         if network is None:
             fix = "use the form 192.0.2.200 or 198.51.100.0/24, because host names are not resolved"
-            faults.append(Fault(variable, format_value("", source), None, "it is not an IP address or network", fix))
+            findings.append(
+                Finding(variable, format_value("", source), None, "it is not an IP address or network", fix)
+            )
         elif network.prefixlen < MIN_TRUSTED_PREFIX[network.version]:
             problem = "it would open all ports, including oned's, to a very large network"
             shortest = MIN_TRUSTED_PREFIX[network.version]
             fix = f"list single hosts, or trusted networks with a prefix of /{shortest} or longer"
-            faults.append(Fault(variable, format_value("", source), None, problem, fix))
+            findings.append(Finding(variable, format_value("", source), None, problem, fix))
         elif network.ip != network.cidr.ip:
             fix = f"write {network.cidr}, or {network.ip} for the single address"
-            faults.append(Fault(variable, format_value("", source), None, "it has host bits set", fix))
-    return faults
+            findings.append(Finding(variable, format_value("", source), None, "it has host bits set", fix))
+    return findings
 
 
 def _parse_source(source: Any) -> Any:
@@ -107,21 +111,21 @@ def _parse_source(source: Any) -> Any:
     return _parse_network(source) if address is None else netaddr.IPNetwork(address)
 
 
-def _check_host_address(variable: str, name: Any, address: Any, network: Any) -> List[Fault]:
+def _check_host_address(variable: str, name: Any, address: Any, network: Any) -> List[Finding]:
     value = format_value("", str(address))
     if address.is_loopback() or address.is_multicast() or int(address) == 0:
         fix = "use a routable unicast address"
-        return [Fault(variable, value, name, "other hosts cannot reach this address", fix)]
+        return [Finding(variable, value, name, "other hosts cannot reach this address", fix)]
     if network is None:
         return []
     if address not in network:
         fix = "choose an address in one_subnet, or widen the subnet"
-        return [Fault(variable, value, name, f"it is outside one_subnet ({network.cidr})", fix)]
+        return [Finding(variable, value, name, f"it is outside one_subnet ({network.cidr})", fix)]
     if network.version == 4 and network.prefixlen < 31:
         special = {network.network: "network", network.broadcast: "broadcast"}
         if address in special:
             fix = "choose another address in one_subnet"
-            return [Fault(variable, value, name, f"it is the {special[address]} address of {network.cidr}", fix)]
+            return [Finding(variable, value, name, f"it is the {special[address]} address of {network.cidr}", fix)]
     return []
 
 

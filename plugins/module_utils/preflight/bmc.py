@@ -8,45 +8,45 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from .fault import Fault, Unrenderable
+from .findings import Finding, Unrenderable
 
 VARIABLE = "vm_failover_board"
 _EXAMPLE = "{agent: fence_ipmilan, ip: ..., username: ..., password: ..., lanplus: true}"
 _CREDENTIALS = ("username", "login", "password", "passwd")
 
 
-def check_bmcs(boards: Mapping[str, object]) -> list[Fault]:
+def check_bmcs(boards: Mapping[str, object]) -> list[Finding]:
     """Return the errors in the values of vm_failover_board, given by node."""
-    faults = []
+    findings = []
     owners: dict[frozenset[tuple[str, str]], str] = {}
     for node, board in boards.items():
         if not board:
             continue
         if isinstance(board, Unrenderable):
             fix = "define the variables that it uses, or write !unsafe before a password that contains {{ or {%"
-            faults.append(Fault(VARIABLE, "", node, "Ansible cannot render it", fix))
+            findings.append(Finding(VARIABLE, "", node, "Ansible cannot render it", fix))
             continue
         if not isinstance(board, Mapping):
-            faults.append(Fault(VARIABLE, "", node, "it is not a mapping", f"write it as {_EXAMPLE}"))
+            findings.append(Finding(VARIABLE, "", node, "it is not a mapping", f"write it as {_EXAMPLE}"))
             continue
-        faults += _check_options(node, board)
+        findings += _check_options(node, board)
         target = frozenset((name, str(value)) for name, value in board.items() if name not in _CREDENTIALS)
         owner = owners.setdefault(target, node)
         if owner != node:
             problem = f"it names the same BMC as that of {owner}, so fencing would power off the wrong host"
-            faults.append(Fault(VARIABLE, "", node, problem, "set each node's own BMC in its host_vars"))
-    return faults
+            findings.append(Finding(VARIABLE, "", node, problem, "set each node's own BMC in its host_vars"))
+    return findings
 
 
-def _check_options(node: str, board: Mapping[object, object]) -> Iterator[Fault]:
+def _check_options(node: str, board: Mapping[object, object]) -> Iterator[Finding]:
     agent = board.get("agent")
     if not isinstance(agent, str) or not re.fullmatch(r"\S+", agent):
         problem = "it is not the name of a program" if agent else "it is not set"
         fix = "name a fence agent without arguments, such as fence_ipmilan or fence_redfish"
-        yield Fault(f"{VARIABLE}.agent", "", node, problem, fix)
+        yield Finding(f"{VARIABLE}.agent", "", node, problem, fix)
     for position, (name, value) in enumerate(board.items(), 1):
         if not re.fullmatch(r"[A-Za-z][\w-]*", str(name)):
             fix = f"use the agent's long option names without leading dashes, as in {_EXAMPLE}"
-            yield Fault(VARIABLE, "", node, f"its key number {position} is not an option name", fix)
+            yield Finding(VARIABLE, "", node, f"its key number {position} is not an option name", fix)
         elif isinstance(value, (Mapping, list)) or re.search(r"[\r\n]", str(value).rstrip("\r\n")):
-            yield Fault(f"{VARIABLE}.{name}", "", node, "it is not a single value", "write one line, in quotes")
+            yield Finding(f"{VARIABLE}.{name}", "", node, "it is not a single value", "write one line, in quotes")

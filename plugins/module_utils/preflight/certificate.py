@@ -20,7 +20,7 @@ except ImportError:
 
 from ..cloud.checks.certificate import names_host
 from .cloud import Cloud
-from .fault import Fault, format_value
+from .findings import Finding, format_value
 from .pem import diagnose, load_with_openssl
 
 # File contents (bytes) or an error message (str), by path.
@@ -28,13 +28,13 @@ Files = Mapping[str, Union[bytes, str]]
 RERUN_SECRETS = "run playbooks/secrets.yml again, which adds only the missing secrets"
 
 
-def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None) -> List[Fault]:
+def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None) -> List[Finding]:
     """Return all errors in the certificate or CA. A cloud without load balancers needs neither."""
     if not cloud.staying("balancers"):
         return []
     if not HAS_CRYPTOGRAPHY:
         fix = "install it in Ansible's Python environment: pip install cryptography"
-        return [Fault("cryptography", "", None, "the controller needs it to validate certificates", fix)]
+        return [Finding("cryptography", "", None, "the controller needs it to validate certificates", fix)]
     moment = now or datetime.now(timezone.utc)
     given = [cloud.values.get(variable) for variable in ("one_certificate", "one_certificate_key")]
     if {"one_certificate", "one_certificate_key"} & cloud.unresolved:
@@ -44,50 +44,50 @@ def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None
     for variable, other in (("one_certificate", "one_certificate_key"), ("one_certificate_key", "one_certificate")):
         if not cloud.values.get(variable):
             fix = "set both variables, or neither to get a certificate from the cloud's own CA"
-            return [Fault(variable, "", None, f"it is empty, but {other} is set", fix)]
+            return [Finding(variable, "", None, f"it is empty, but {other} is set", fix)]
     return _check_files(cloud, files, moment)
 
 
-def _check_ca(cloud: Cloud, now: datetime) -> List[Fault]:
+def _check_ca(cloud: Cloud, now: datetime) -> List[Finding]:
     variables = ("one_ca_certificate", "one_ca_key")
     if set(variables) & cloud.unresolved:
         return []
     missing = [variable for variable in variables if not cloud.text(variable)]
     if missing:
         problem = "it is missing from the vault, and is needed to issue the load balancers' certificate"
-        return [Fault(variable, "", None, problem, RERUN_SECRETS) for variable in missing]
+        return [Finding(variable, "", None, problem, RERUN_SECRETS) for variable in missing]
     problem = validate_key_pair(cloud.text(variables[0]).encode(), cloud.text(variables[1]).encode(), now)
     fix = f"remove both one_ca_* variables from the vault and {RERUN_SECRETS}; users must then trust the new CA"
-    return [Fault("one_ca_certificate", "", None, problem, fix)] if problem else []
+    return [Finding("one_ca_certificate", "", None, problem, fix)] if problem else []
 
 
-def _check_files(cloud: Cloud, files: Files, now: datetime) -> List[Fault]:
-    faults = []
+def _check_files(cloud: Cloud, files: Files, now: datetime) -> List[Finding]:
+    findings = []
     contents = []
     for variable in ("one_certificate", "one_certificate_key"):
         path = str(cloud.values[variable])
         content = files.get(path, "the file was not loaded")
         if isinstance(content, str):
             fix = "set it to the absolute path of a readable file on the controller"
-            faults.append(Fault(variable, format_value("", path), None, f"it cannot be read ({content})", fix))
+            findings.append(Finding(variable, format_value("", path), None, f"it cannot be read ({content})", fix))
         else:
             contents.append(content)
-    if faults:
-        return faults
+    if findings:
+        return findings
     rejected = load_with_openssl(contents[0], contents[1])
     for variable, content in zip(("one_certificate", "one_certificate_key"), contents):
         if rejected and (error := diagnose(content)):
-            faults.append(Fault(variable, format_value("", str(cloud.values[variable])), None, *error))
-    if faults:
-        return faults
+            findings.append(Finding(variable, format_value("", str(cloud.values[variable])), None, *error))
+    if findings:
+        return findings
     value = format_value("", str(cloud.values["one_certificate"]))
     if error := _check_contents(contents[0], contents[1], rejected, now):
-        return [Fault("one_certificate", value, None, *error)]
+        return [Finding("one_certificate", value, None, *error)]
     name = cloud.text("one_service_name")
     if name and not names_host(names := get_subject_names(contents[0]), name):
         problem = f"it is for {', '.join(names) or 'no name'}, not for one_service_name ({name})"
         return [
-            Fault(
+            Finding(
                 "one_certificate", value, None, problem, "get a certificate for that name, or correct one_service_name"
             )
         ]

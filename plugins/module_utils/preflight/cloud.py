@@ -10,9 +10,9 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
-from ..ports import FLOATING, GROUPS, Claim, claims, collisions, machines
-from ..series import NEWEST, series_of
-from .fault import Fault, format_value
+from ..network.ports import FLOATING, GROUPS, Claim, claims, collisions, map_host_groups
+from ..opennebula.series import NEWEST, series_of
+from .findings import Finding, format_value
 
 # Similarity above which a name is treated as a typo: one extra, missing or wrong letter.
 TYPO_SIMILARITY = 0.82
@@ -54,17 +54,17 @@ class Cloud:
         return value if isinstance(value, str) else ""
 
 
-def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Fault]:
+def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Finding]:
     """Report probably misspelled group names whose hosts are missing from the intended group."""
-    faults = []
+    findings = []
     for name, members in groups.items():
         intended = find_intended_group(name)
         stray = [host for host in members if host not in groups.get(intended, ())] if intended else []
         if stray:
             problem = f"the collection does not use this group, whose name resembles {intended}"
             fix = f"rename it to {intended}, or to a less similar name if it is unrelated"
-            faults.append(Fault(f"group {name}", ", ".join(stray), None, problem, fix))
-    return faults
+            findings.append(Finding(f"group {name}", ", ".join(stray), None, problem, fix))
+    return findings
 
 
 def find_intended_group(name: str) -> str:
@@ -76,7 +76,7 @@ def find_intended_group(name: str) -> str:
     return close[0] if close else ""
 
 
-def check_topology(cloud: Cloud) -> List[Fault]:
+def check_topology(cloud: Cloud) -> List[Finding]:
     """Return all errors in the cloud's topology."""
     return [
         *_check_leaving(cloud),
@@ -88,30 +88,30 @@ def check_topology(cloud: Cloud) -> List[Fault]:
     ]
 
 
-def _check_leaving(cloud: Cloud) -> List[Fault]:
+def _check_leaving(cloud: Cloud) -> List[Finding]:
     known = {name for members in cloud.groups.values() for name in members}
     unknown = [name for name in cloud.values.get("one_leaving", ()) if name not in known]
     if not unknown:
         return []
     fix = "use inventory host names, and keep each host in the inventory until it has been removed"
-    return [Fault("one_leaving", ", ".join(unknown), None, "the inventory has no such host", fix)]
+    return [Finding("one_leaving", ", ".join(unknown), None, "the inventory has no such host", fix)]
 
 
-def _check_balancers(cloud: Cloud) -> List[Fault]:
-    faults = []
+def _check_balancers(cloud: Cloud) -> List[Finding]:
+    findings = []
     names = cloud.staying("balancers")
     floating = cloud.values.get("one_floating_address")
     if len(names) > 2:
         problem = "the virtual IP supports at most two load balancers"
-        faults.append(Fault("group balancers", ", ".join(names), None, problem, "keep two hosts in the group"))
+        findings.append(Finding("group balancers", ", ".join(names), None, problem, "keep two hosts in the group"))
     if len(names) > 1 and not floating and "one_floating_address" not in cloud.unresolved:
         problem = f"{' and '.join(names)} are load balancers, and need a virtual IP to fail over"
         fix = "set it to an unused address in one_subnet, or keep only one load balancer"
-        faults.append(Fault("one_floating_address", "", None, problem, fix))
+        findings.append(Finding("one_floating_address", "", None, problem, fix))
     if floating and not names:
         fix = "add one or two hosts to the group balancers, or leave the variable empty"
-        faults.append(
-            Fault(
+        findings.append(
+            Finding(
                 "one_floating_address",
                 format_value("", floating),
                 None,
@@ -119,22 +119,22 @@ def _check_balancers(cloud: Cloud) -> List[Fault]:
                 fix,
             )
         )
-    return faults
+    return findings
 
 
-def _check_caches(cloud: Cloud) -> List[Fault]:
+def _check_caches(cloud: Cloud) -> List[Finding]:
     if not cloud.staying("sunstones") or cloud.staying("caches"):
         return []
     problem = f"the web interface on {', '.join(cloud.staying('sunstones'))} needs a cache for its sessions"
     fix = "add a host to the group, or two for redundancy"
-    return [Fault("group caches", "empty", None, problem, fix)]
+    return [Finding("group caches", "empty", None, problem, fix)]
 
 
-def _check_ports(cloud: Cloud) -> List[Fault]:
+def _check_ports(cloud: Cloud) -> List[Finding]:
     """Report each port conflict between two services once, with all affected hosts."""
     conflicts: Dict[Tuple[str, str, int], Tuple[Claim, Claim, List[str]]] = {}
     table = (series_of(cloud.text("one_version")) or NEWEST).ports
-    for name, parts in machines({group: cloud.staying(group) for group in GROUPS}).items():
+    for name, parts in map_host_groups({group: cloud.staying(group) for group in GROUPS}).items():
         address = str(cloud.hosts[name].get("one_address", name))
         bindings = claims(table, set(parts), address, cloud.text("one_floating_address"), cloud.values)
         for one, other in collisions(bindings):
@@ -147,7 +147,7 @@ def _describe_listener(claim: Claim) -> str:
     return f"{claim.port.service} (role {claim.port.role})"
 
 
-def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cloud) -> Fault:
+def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cloud) -> Finding:
     wanted = f"{_describe_listener(one)} and {_describe_listener(other)}"
     address = one.address or other.address
     where = f" on {address}" if address and len(names) == 1 else ""
@@ -158,73 +158,73 @@ def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cl
         fixes.append("give the load balancer a virtual IP with one_floating_address")
     fixes.append("run the services on different hosts")
     problem = f"{wanted} both use it{where}"
-    return Fault(f"port {one.number}", "", ", ".join(names), problem, ", or ".join(fixes))
+    return Finding(f"port {one.number}", "", ", ".join(names), problem, ", or ".join(fixes))
 
 
-def _check_shared_storage(cloud: Cloud) -> List[Fault]:
+def _check_shared_storage(cloud: Cloud) -> List[Finding]:
     source = cloud.values.get("one_datastore_source")
     if not source:
         return []
-    faults = []
+    findings = []
     fstype = cloud.values.get("one_datastore_fstype")
     if re.search(r"\s", source) and not (fstype in ("nfs", "nfs4") and re.fullmatch(NFS_WITH_SPACES, source)):
         problem = "it contains whitespace, and only the directory names of an NFS export may contain plain spaces"
         fix = "write only the source, such as storage1:/export/one"
-        faults.append(Fault("one_datastore_source", format_value("", source), None, problem, fix))
+        findings.append(Finding("one_datastore_source", format_value("", source), None, problem, fix))
     elif fstype in ("nfs", "nfs4", "glusterfs") and not re.match(r"(?!\w+://)([^:/]+(:.*)?|\[.+\]):/", source):
         fix = f"use the form server:/directory for {fstype}"
         problem = "it does not specify a server and a directory"
-        faults.append(Fault("one_datastore_source", format_value("", source), None, problem, fix))
+        findings.append(Finding("one_datastore_source", format_value("", source), None, problem, fix))
     if fstype is not None and not (isinstance(fstype, str) and re.fullmatch(r"[a-z][a-z0-9._-]*", fstype)):
         fix = "use a type that mount supports, such as nfs or glusterfs"
-        faults.append(
-            Fault("one_datastore_fstype", format_value("", fstype), None, "it is not a file system type", fix)
+        findings.append(
+            Finding("one_datastore_fstype", format_value("", fstype), None, "it is not a file system type", fix)
         )
     elif fstype in FSTYPE_ALIASES:
         problem = "mount uses a different name for this file system type"
-        faults.append(
-            Fault("one_datastore_fstype", format_value("", fstype), None, problem, f"write {FSTYPE_ALIASES[fstype]}")
+        findings.append(
+            Finding("one_datastore_fstype", format_value("", fstype), None, problem, f"write {FSTYPE_ALIASES[fstype]}")
         )
-    return faults + _check_mount_options(cloud.values.get("one_datastore_options"))
+    return findings + _check_mount_options(cloud.values.get("one_datastore_options"))
 
 
-def _check_ceph(cloud: Cloud) -> List[Fault]:
+def _check_ceph(cloud: Cloud) -> List[Finding]:
     if not cloud.values.get("one_ceph_monitors"):
         return []
-    faults = []
+    findings = []
     for variable in ("one_ceph_pool", "one_ceph_user"):
         name = cloud.values.get(variable)
         if name is not None and not re.fullmatch(CEPH_NAME, str(name)):
             problem, fix = "it is not a valid Ceph name", "use only letters, digits, periods, hyphens and underscores"
-            faults.append(Fault(variable, format_value("", name), None, problem, fix))
+            findings.append(Finding(variable, format_value("", name), None, problem, fix))
     user = cloud.text("one_ceph_user") or "one"
     if not re.fullmatch(CEPH_KEY, cloud.text("one_ceph_key")):
         problem = "it is not a valid Ceph key" if cloud.values.get("one_ceph_key") else "it is not set"
         fix = f"store the output of `ceph auth print-key client.{user}` in the vault"
-        faults.append(Fault("one_ceph_key", "", None, problem, fix))
+        findings.append(Finding("one_ceph_key", "", None, problem, fix))
     if not cloud.values.get("one_datastore_source"):
         problem = "Ceph stores the VMs' disks, but their other files need shared storage"
         fix = "set it, for example to a CephFS of the same cluster (one_datastore_fstype: ceph)"
-        faults.append(Fault("one_datastore_source", "", None, problem, fix))
-    return faults
+        findings.append(Finding("one_datastore_source", "", None, problem, fix))
+    return findings
 
 
-def _check_mount_options(options: Optional[Any]) -> List[Fault]:
+def _check_mount_options(options: Optional[Any]) -> List[Finding]:
     variable = "one_datastore_options"
     if not options:
         return []
     if not isinstance(options, str) or re.search(r"\s", options):
         fix = "write one comma-separated string without spaces"
-        return [Fault(variable, format_value("", options), None, "it is not a valid list of mount options", fix)]
+        return [Finding(variable, format_value("", options), None, "it is not a valid list of mount options", fix)]
     named = {option.split("=")[0] for option in options.split(",")}
     for wrong in (*SOFT_MOUNT_OPTIONS, "ro"):
         if wrong in named:
             problem = f"the option {wrong} can corrupt the disks of running VMs or make them unwritable"
-            return [Fault(variable, format_value("", options), None, problem, f"remove {wrong}")]
+            return [Finding(variable, format_value("", options), None, problem, f"remove {wrong}")]
     if "x-systemd.automount" in named:
         problem = "x-systemd.automount hides whether the shared storage is mounted"
         fix = "remove that option: storage that is unavailable at boot is mounted as soon as it responds"
-        return [Fault(variable, format_value("", options), None, problem, fix)]
+        return [Finding(variable, format_value("", options), None, problem, fix)]
     return []
 
 

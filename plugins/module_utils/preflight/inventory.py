@@ -10,12 +10,12 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
-from ..ports import machines
+from ..network.ports import map_host_groups
 from ..zone.model import DEFAULT_PORT
 from .addresses import check_addresses
 from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
-from .fault import OLD_PASSWORDS, PASSWORDS, Fault, Misread, Unrenderable, format_value
+from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
 from .redaction import is_sensitive
 from .releases import check_release_settings, warn_about_source
 from .timers import check_timers, warn_about_timers
@@ -35,25 +35,25 @@ _LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)")
 
 def build_cloud(
     groups: Mapping[str, Sequence[str]], hosts: Mapping[str, Mapping[str, Any]]
-) -> Tuple[Cloud, List[Fault]]:
+) -> Tuple[Cloud, List[Finding]]:
     """Build a Cloud from the inventory, and return it with the errors in shared variables.
 
     A missing key means that the variable is not set.
     """
-    names = [name for name in machines(groups) if name in hosts]
-    faults: List[Fault] = []
+    names = [name for name in map_host_groups(groups) if name in hosts]
+    findings: List[Finding] = []
     values: Dict[str, Any] = {}
     unresolved = set()
     for variable in dict.fromkeys(variable for name in names for variable in hosts[name]):
         if variable in PER_HOST_VARIABLES:
             continue
         value, found = _read_shared_value(variable, names, hosts)
-        faults += found
+        findings += found
         if found:
             unresolved.add(variable)
         elif value is not None:
             values[variable] = value
-    return Cloud(groups, hosts, values, unresolved), faults
+    return Cloud(groups, hosts, values, unresolved), findings
 
 
 def check_inventory(
@@ -61,28 +61,28 @@ def check_inventory(
     hosts: Mapping[str, Mapping[str, Any]],
     files: Optional[Files] = None,
     now: Optional[datetime] = None,
-) -> List[Fault]:
+) -> List[Finding]:
     """Return all errors in the inventory's groups and variables, and in the files that they refer to."""
-    faults = check_group_names(groups)
+    findings = check_group_names(groups)
     names = list(groups.get(GROUP, ()))
     if not names:
         what = "it is not in the inventory" if GROUP not in groups else "it has no hosts"
         fix = "add three front-ends to it, or any larger odd number"
-        return [*faults, Fault(f"group {GROUP}", "", None, what, fix)]
-    all_hosts = list(machines(groups))
-    faults += _check_frontend_count(names)
-    faults += _check_host_names(all_hosts)
+        return [*findings, Finding(f"group {GROUP}", "", None, what, fix)]
+    all_hosts = list(map_host_groups(groups))
+    findings += _check_frontend_count(names)
+    findings += _check_host_names(all_hosts)
     cloud, found = build_cloud(groups, hosts)
-    faults += found
-    faults += check_release_settings(cloud.values)
-    faults += _check_passwords(cloud)
-    faults += check_timers(cloud)
-    faults += _check_oned_conf_strings(cloud.values)
-    faults += _check_rpc_port(cloud.values)
-    faults += check_addresses(cloud, all_hosts)
-    faults += check_topology(cloud)
-    faults += check_certificate(cloud, files or {}, now)
-    return faults
+    findings += found
+    findings += check_release_settings(cloud.values)
+    findings += _check_passwords(cloud)
+    findings += check_timers(cloud)
+    findings += _check_oned_conf_strings(cloud.values)
+    findings += _check_rpc_port(cloud.values)
+    findings += check_addresses(cloud, all_hosts)
+    findings += check_topology(cloud)
+    findings += check_certificate(cloud, files or {}, now)
+    return findings
 
 
 def collect_inventory_warnings(
@@ -95,10 +95,10 @@ def collect_inventory_warnings(
 
 def _read_shared_value(
     variable: str, names: Sequence[str], hosts: Mapping[str, Mapping[str, Any]]
-) -> Tuple[Any, List[Fault]]:
+) -> Tuple[Any, List[Finding]]:
     """Return the value of a variable shared by all hosts, or an error if it is invalid or differs."""
     seen: Dict[str, Tuple[str, Any]] = {}
-    faults = []
+    findings = []
     for name in names:
         value = hosts[name].get(variable)
         if isinstance(value, Unrenderable):
@@ -107,15 +107,15 @@ def _read_shared_value(
                 # Ansible's error may quote the secret.
                 problem = "Ansible reads it as a Jinja expression and cannot render it"
                 fix = "define the variables that it uses, or write !unsafe before a secret that contains {{ or {%"
-            faults.append(Fault(variable, "", name, problem, fix))
+            findings.append(Finding(variable, "", name, problem, fix))
             continue
         seen.setdefault(repr(value), (name, value))
-    if faults:
-        return None, faults[:1]
-    misread = [(name, value.fault) for name, value in seen.values() if isinstance(value, Misread)]
+    if findings:
+        return None, findings[:1]
+    misread = [(name, value.fault) for name, value in seen.values() if isinstance(value, InvalidSetting)]
     if misread:
-        name, fault = misread[0]
-        return None, [fault if len(seen) == 1 else replace(fault, host=name)]
+        name, finding = misread[0]
+        return None, [finding if len(seen) == 1 else replace(finding, host=name)]
     if len(seen) > 1:
         kinds = list(seen.values())
         one, other = kinds[0], kinds[1]
@@ -123,16 +123,16 @@ def _read_shared_value(
         if not is_sensitive(variable):
             differ += f", {format_value(variable, one[1])}"
         return None, [
-            Fault(variable, format_value(variable, other[1]), other[0], differ, "set it once, in group_vars/all"),
+            Finding(variable, format_value(variable, other[1]), other[0], differ, "set it once, in group_vars/all"),
         ]
     return next(iter(seen.values()))[1], []
 
 
-def _check_frontend_count(names: Sequence[str]) -> List[Fault]:
+def _check_frontend_count(names: Sequence[str]) -> List[Finding]:
     count = len(names)
     if count < 3:
         return [
-            Fault(
+            Finding(
                 f"group {GROUP}",
                 f"{', '.join(names)} ({count})",
                 None,
@@ -142,7 +142,7 @@ def _check_frontend_count(names: Sequence[str]) -> List[Fault]:
         ]
     if count % 2 == 0:
         return [
-            Fault(
+            Finding(
                 f"group {GROUP}",
                 f"{', '.join(names)} ({count})",
                 None,
@@ -153,18 +153,18 @@ def _check_frontend_count(names: Sequence[str]) -> List[Fault]:
     return []
 
 
-def _check_host_names(names: Sequence[str]) -> List[Fault]:
-    faults = []
+def _check_host_names(names: Sequence[str]) -> List[Finding]:
+    findings = []
     seen: Dict[str, str] = {}
     for name in names:
-        fault = validate_host_name(name)
-        if fault:
+        finding = validate_host_name(name)
+        if finding:
             fix = "use a name of letters, digits and hyphens, and put the address in ansible_host"
-            faults.append(Fault("inventory_hostname", format_value("", name), name, fault, fix))
+            findings.append(Finding("inventory_hostname", format_value("", name), name, finding, fix))
         short = name.lower()
         if short in seen:
-            faults.append(
-                Fault(
+            findings.append(
+                Finding(
                     "inventory_hostname",
                     format_value("", name),
                     name,
@@ -173,7 +173,7 @@ def _check_host_names(names: Sequence[str]) -> List[Fault]:
                 )
             )
         seen[short] = name
-    return faults
+    return findings
 
 
 def validate_host_name(name: str) -> str:
@@ -190,8 +190,8 @@ def validate_host_name(name: str) -> str:
     return ""
 
 
-def _check_passwords(cloud: Cloud) -> List[Fault]:
-    faults = []
+def _check_passwords(cloud: Cloud) -> List[Finding]:
+    findings = []
     for variable in PASSWORDS:
         if variable not in cloud.values:
             if variable not in cloud.unresolved:
@@ -199,19 +199,19 @@ def _check_passwords(cloud: Cloud) -> List[Fault]:
                     "run playbooks/secrets.yml once, which generates it in the inventory's vault; a second controller "
                     "needs a copy of that vault and its password, not new secrets"
                 )
-                faults.append(Fault(variable, "", None, "it is not set", fix))
+                findings.append(Finding(variable, "", None, "it is not set", fix))
             continue
         problem = validate_secret(cloud.values[variable])
         if not problem and variable == "one_oneadmin_password" and " " in cloud.values[variable]:
             problem = "it contains a space, which oned does not allow in passwords"
         if problem:
             fix = "generate it with playbooks/secrets.yml, or choose a long password of letters and digits"
-            faults.append(Fault(variable, "", None, problem, fix))
+            findings.append(Finding(variable, "", None, problem, fix))
     for variable in OLD_PASSWORDS:
         if variable in cloud.values:
             problem = "a password rotation was interrupted, and some hosts may still use the old password"
-            faults.append(Fault(variable, "", None, problem, "run playbooks/passwords.yml again to complete it"))
-    return faults
+            findings.append(Finding(variable, "", None, problem, "run playbooks/passwords.yml again to complete it"))
+    return findings
 
 
 def validate_secret(value: Any) -> str:
@@ -245,14 +245,14 @@ def _find_forbidden_character(value: str) -> str:
     return ""
 
 
-def _check_rpc_port(values: Mapping[str, Any]) -> List[Fault]:
+def _check_rpc_port(values: Mapping[str, Any]) -> List[Finding]:
     """Reject a non-default oned port, because some OpenNebula programs cannot be configured to use one."""
     port = values.get("one_rpc_port", DEFAULT_PORT)
     if port == DEFAULT_PORT:
         return []
     problem = f"OpenNebula's scheduler, drivers and CLI expect oned on port {DEFAULT_PORT}"
     return [
-        Fault(
+        Finding(
             "one_rpc_port",
             format_value("", port),
             None,
@@ -262,16 +262,16 @@ def _check_rpc_port(values: Mapping[str, Any]) -> List[Fault]:
     ]
 
 
-def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Fault]:
-    faults = []
+def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Finding]:
+    findings = []
     for variable in ONED_CONF_STRINGS:
         if variable not in values:
             continue
         value = values[variable]
         forbidden = _find_forbidden_character(value)
         if forbidden:
-            faults.append(
-                Fault(
+            findings.append(
+                Finding(
                     variable,
                     format_value("", value),
                     None,
@@ -281,5 +281,5 @@ def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Fault]:
             )
         elif variable != "one_zone_name" and not re.fullmatch(r"[A-Za-z0-9_]{1,32}", value):
             fix = "use at most 32 letters, digits and underscores"
-            faults.append(Fault(variable, format_value("", value), None, "it is not a valid MariaDB name", fix))
-    return faults
+            findings.append(Finding(variable, format_value("", value), None, "it is not a valid MariaDB name", fix))
+    return findings

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Collection, List, Mapping, Sequence
 
-from .fault import Fault
+from .findings import Finding
 
 TAGS = ("install", "configure", "service")
 
 
-def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Fault]:
+def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Finding]:
     """Report required hosts that --limit excludes.
 
     `parts` maps every inventory host to its groups, and `run` lists the hosts of this run. Caches, load balancers and
@@ -24,19 +24,19 @@ def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> Li
     if missing and len(missing) < len(frontends):
         problem = "changes to one front-end depend on the state of all front-ends"
         fix = "run without --limit, or exclude all front-ends with --limit '!frontends'"
-        return [Fault("--limit", f"without {', '.join(missing)}", None, problem, fix)]
+        return [Finding("--limit", f"without {', '.join(missing)}", None, problem, fix)]
     if missing and nodes:
         problem = "the front-ends must register each node and its SSH host keys"
         fix = f"add them to the run, as in --limit '{','.join([*nodes, 'frontends'])}'"
-        return [Fault("--limit", f"{', '.join(nodes)} without the front-ends", None, problem, fix)]
+        return [Finding("--limit", f"{', '.join(nodes)} without the front-ends", None, problem, fix)]
     return []
 
 
-def tag_faults(skipped: Collection[str]) -> List[Fault]:
+def tag_faults(skipped: Collection[str]) -> List[Finding]:
     """Report tags that cannot be skipped, because a single task installs, configures and starts each service."""
     named = [tag for tag in TAGS if tag in skipped]
     if not named:
         return []
     left = ",".join(tag for tag in TAGS if tag not in named)
     fix = f"select the steps to run with --tags {left}" if left else "remove the option"
-    return [Fault("--skip-tags", ",".join(named), None, "this would skip entire services", fix)]
+    return [Finding("--skip-tags", ",".join(named), None, "this would skip entire services", fix)]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from .fault import Fault, format_value
+from .findings import Finding, format_value
 
 _PREFIXES = (r"[A-Za-z0-9_.@-]+", "name prefixes without wildcards, such as [mariadb, haproxy]")
 # The pattern of an item, and its description.
@@ -18,11 +18,11 @@ FORMATS = {
 }
 
 
-def check_name_list(host: str, name: str, value: object) -> list[Fault]:
+def check_name_list(host: str, name: str, value: object) -> list[Finding]:
     """Check a role variable; those without an entry in FORMATS pass."""
     if name not in FORMATS:
         return []
     pattern, description = FORMATS[name]
     if isinstance(value, list) and all(isinstance(item, str) and re.fullmatch(pattern, item) for item in value):
         return []
-    return [Fault(name, format_value(name, value), host, "its format is invalid", f"write a list of {description}")]
+    return [Finding(name, format_value(name, value), host, "its format is invalid", f"write a list of {description}")]

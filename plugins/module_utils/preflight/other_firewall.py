@@ -9,9 +9,9 @@ import ipaddress
 from dataclasses import dataclass, field
 from typing import Any, Dict, Iterator, List, Mapping, Sequence, Tuple
 
-from ..firewall import rules
-from ..ports import GROUPS, SYSTEM, Port, listening
-from .fault import Fault
+from ..network.firewall import rules
+from ..network.ports import GROUPS, SYSTEM, Port, listening
+from .findings import Finding
 from .packet_filter import Packet, drops
 
 
@@ -34,10 +34,10 @@ class Network:
         return {group: [name for name, parts in self.parts.items() if group in parts] for group in GROUPS}
 
 
-def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Fault]:
+def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
     """Return an error for each firewall found by preflight_facts that drops required traffic."""
     needed = list(_list_required_connections(name, network)) if filters else []
-    faults = []
+    findings = []
     for item in filters:
         closed = [(ports, source) for ports, source, packet in needed if drops(item, packet)]
         peers = list(dict.fromkeys(ports for ports, source in closed if source))
@@ -49,8 +49,8 @@ def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Ne
         )
         problem = f"it blocks {blocked}, and this collection's rules cannot override another firewall"
         numbers = [ports.partition("/")[0] for ports in users]
-        faults.append(
-            Fault(
+        findings.append(
+            Finding(
                 "firewall",
                 item["name"],
                 name,
@@ -58,7 +58,7 @@ def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Ne
                 _suggest_commands(item, network.subnet if peers else "", numbers),
             )
         )
-    return faults
+    return findings
 
 
 def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[str, str, Packet]]:

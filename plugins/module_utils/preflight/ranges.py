@@ -9,7 +9,7 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from .fault import Fault, format_value
+from .findings import Finding, format_value
 
 
 @dataclass(frozen=True)
@@ -68,33 +68,33 @@ ORDERED = (
 )
 
 
-def check_ranges(host: str, values: Mapping[str, object], defaults: Mapping[str, object]) -> list[Fault]:
+def check_ranges(host: str, values: Mapping[str, object], defaults: Mapping[str, object]) -> list[Finding]:
     """Check the numbers and lists of numbers that the inventory sets for a host."""
-    faults = []
+    findings = []
     for name, value in values.items():
         valid = RANGES.get(name, PORT if name.endswith(("_port", "_ports")) else POSITIVE)
         for number in value if isinstance(value, list) else [value]:
             if isinstance(number, (int, float)) and (isinstance(number, bool) or not valid.low <= number <= valid.high):
-                faults.append(Fault(name, str(number), host, "it is out of range", f"write a number {valid}"))
-    effective = {**defaults, **values, **{fault.variable: None for fault in faults}}
+                findings.append(Finding(name, str(number), host, "it is out of range", f"write a number {valid}"))
+    effective = {**defaults, **values, **{finding.variable: None for finding in findings}}
     for lesser, greater, consequence in ORDERED:
         low, high = effective.get(lesser), effective.get(greater)
         if isinstance(low, int) and isinstance(high, int) and low >= high:
-            faults.append(Fault(lesser, str(low), host, consequence, f"make it less than {greater} ({high})"))
-    return faults
+            findings.append(Finding(lesser, str(low), host, consequence, f"make it less than {greater} ({high})"))
+    return findings
 
 
-def check_string(host: str, name: str, value: object) -> list[Fault]:
+def check_string(host: str, name: str, value: object) -> list[Finding]:
     """Check the string variables that accept only certain values."""
     text = "" if value is None else str(value)
     if name == "sunstone_console_port" and text and not (text.isdecimal() and PORT.low <= int(text) <= PORT.high):
         return [
-            Fault(
+            Finding(
                 name, format_value(name, value), host, "it is not a port", f"write a number {PORT}, or leave it empty"
             )
         ]
     if name == "datastore_tm_mad" and text not in ("shared", "qcow2"):
         return [
-            Fault(name, format_value(name, value), host, "it is not a shared storage driver", "write shared or qcow2")
+            Finding(name, format_value(name, value), host, "it is not a shared storage driver", "write shared or qcow2")
         ]
     return []

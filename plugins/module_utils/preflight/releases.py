@@ -9,23 +9,23 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import Any, Dict, List, Mapping, Optional, Sequence
 
-from ..ports import PACKAGED
-from ..releases import (
-    Machine,
+from ..network.ports import PACKAGED
+from ..opennebula.releases import (
+    PackageHost,
     Release,
     choose,
     declared,
-    folders,
     is_standin,
+    list_directories,
     outdated,
     packaged,
     parse,
-    questions,
     reason_kind,
     running,
+    select_hosts_to_query,
 )
-from ..series import NEWEST, SERIES, series_of
-from .fault import Fault, format_value
+from ..opennebula.series import NEWEST, SERIES, series_of
+from .findings import Finding, format_value
 
 VERSION, SOURCE, KEY, TOKEN = "one_version", "one_source", "one_source_key", "one_enterprise_token"
 
@@ -40,21 +40,21 @@ def warn_about_source(values: Mapping[str, Any]) -> List[str]:
     ]
 
 
-def check_release_settings(values: Mapping[str, Any]) -> List[Fault]:
+def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
     """Return the errors in one_version and the package source settings."""
-    faults = _check_version(values.get(VERSION))
+    findings = _check_version(values.get(VERSION))
     source = values.get(SOURCE)
     if source is not None and not _is_source(source):
         fix = "write upstream, an http(s):// URL, or the absolute path of a directory on the hosts"
-        faults.append(Fault(SOURCE, format_value("", source), None, "it is not a valid package source", fix))
+        findings.append(Finding(SOURCE, format_value("", source), None, "it is not a valid package source", fix))
     key = values.get(KEY)
     if key and not (isinstance(key, str) and (key.startswith("/") or re.match(r"https?://[^/\s]+/\S+$", key))):
         fix = "write an http(s):// URL or an absolute path on the hosts, or leave it empty"
-        faults.append(Fault(KEY, format_value("", key), None, "it is not a valid key location", fix))
-    return faults + _check_token(values.get(TOKEN), source)
+        findings.append(Finding(KEY, format_value("", key), None, "it is not a valid key location", fix))
+    return findings + _check_token(values.get(TOKEN), source)
 
 
-def _check_version(version: Any) -> List[Fault]:
+def _check_version(version: Any) -> List[Finding]:
     text = "" if version is None else str(version).strip()
     release = parse(text)
     if not text or (release is not None and release.series in SERIES):
@@ -70,7 +70,7 @@ def _check_version(version: Any) -> List[Fault]:
     else:
         problem = "this collection does not support that series"
         fix = f"choose one of {', '.join(SERIES)}, in quotes, or leave it empty"
-    return [Fault(VERSION, format_value("", text), None, problem, fix)]
+    return [Finding(VERSION, format_value("", text), None, problem, fix)]
 
 
 def _is_source(source: Any) -> bool:
@@ -81,15 +81,15 @@ def _is_source(source: Any) -> bool:
     )
 
 
-def _check_token(token: Any, source: Any) -> List[Fault]:
+def _check_token(token: Any, source: Any) -> List[Finding]:
     if not token:
         return []
     if not isinstance(token, str) or not re.fullmatch(r"[^:\s]+:\S+", token):
         fix = "write it as user:password, in quotes and without spaces"
-        return [Fault(TOKEN, "", None, "it is not a valid token", fix)]
+        return [Finding(TOKEN, "", None, "it is not a valid token", fix)]
     if str(source).startswith("http://"):
         fix = "use an https:// URL in one_source, or leave the token empty"
-        return [Fault(TOKEN, "", None, f"one_source is {source}, so the token would be sent unencrypted", fix)]
+        return [Finding(TOKEN, "", None, f"one_source is {source}, so the token would be sent unencrypted", fix)]
     return []
 
 
@@ -121,7 +121,7 @@ def _releases(versions: Sequence[str], allow_standin: bool) -> List[Release]:
 
 
 @dataclass(frozen=True)
-class Wanted:
+class PackageSettings:
     """The inventory's settings for OpenNebula's packages."""
 
     version: str = ""
@@ -146,48 +146,53 @@ class Choice:
     """The release selected for all hosts, with the resulting errors, warnings and upgrades."""
 
     release: Optional[Release] = None
-    faults: Sequence[Fault] = ()
+    faults: Sequence[Finding] = ()
     advice: Sequence[str] = ()
     # The packages of a different release, by host.
     outdated: Mapping[str, List[str]] = field(default_factory=dict)
 
 
-def packaged_machines(
+def select_package_hosts(
     found: Mapping[str, Mapping[str, Any]],
     parts: Mapping[str, Sequence[str]],
     elsewhere: Optional[Mapping[str, str]] = None,
-) -> Dict[str, Machine]:
+) -> Dict[str, PackageHost]:
     """Return the hosts that need OpenNebula packages, from the results of preflight_facts.
 
     `elsewhere` has the versions on front-ends outside this run, which determine the cloud's current release.
     """
-    machines = {
-        name: Machine({"opennebula": version}, frontend=True) for name, version in (elsewhere or {}).items() if version
+    hosts = {
+        name: PackageHost({"opennebula": version}, frontend=True)
+        for name, version in (elsewhere or {}).items()
+        if version
     }
     for name, facts in found.items():
         groups = parts.get(name, ())
         if "opennebula" in facts and set(PACKAGED) & set(groups):
             packages = facts["opennebula"].get("packages") or {}
             zone = bool(facts.get("database", {}).get("populated"))
-            machines[name] = Machine(packages, "frontends" in groups, zone, facts["opennebula"].get("held") or ())
-    return machines
+            hosts[name] = PackageHost(packages, "frontends" in groups, zone, facts["opennebula"].get("held") or ())
+    return hosts
 
 
-def asked_folders(
-    version: Any, machines: Mapping[str, Machine], found: Mapping[str, Mapping[str, Any]]
+def plan_queries(
+    version: Any, machines: Mapping[str, PackageHost], found: Mapping[str, Mapping[str, Any]]
 ) -> Dict[str, List[str]]:
     """Return the repository directories to query by host, skipping hosts whose system has no packages."""
     wanted, current = declared(version), running(machines.values())
     systems = (series_of(str(wanted or current or "")) or NEWEST).systems
     return {
-        name: folders(wanted, current)
-        for name in sorted(questions(wanted, machines) & set(found))
+        name: list_directories(wanted, current)
+        for name in sorted(select_hosts_to_query(wanted, machines) & set(found))
         if str(found[name].get("release", "")) in systems.get(str(found[name].get("system", "")), ())
     }
 
 
 def select_release(
-    wanted: Wanted, machines: Mapping[str, Machine], offers: Mapping[str, Offer], unreachable: Sequence[str] = ()
+    wanted: PackageSettings,
+    machines: Mapping[str, PackageHost],
+    offers: Mapping[str, Offer],
+    unreachable: Sequence[str] = (),
 ) -> Choice:
     """Select the release and report the hosts on which it is unavailable.
 
@@ -197,7 +202,7 @@ def select_release(
     if unreachable and current is None and (release is None or release.is_series):
         problem = f"the cloud's current release cannot be read from {', '.join(unreachable)}"
         fix = "retry when a front-end is reachable, or set it to the current release"
-        return Choice(None, [Fault(VERSION, wanted.version_text, None, problem, fix)])
+        return Choice(None, [Finding(VERSION, wanted.version_text, None, problem, fix)])
     if release is not None and current is not None and release.series != current.series:
         return Choice(None, [_describe_series_change(wanted, current)])
     failed = [name for name, offer in offers.items() if offer.failed]
@@ -212,65 +217,67 @@ def select_release(
         chosen = choose(release, machines, {})
     else:
         chosen = choose(release, machines, answers)
-    left = {name: outdated(machine.packages, chosen) for name, machine in machines.items()}
-    faults = []
+    left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
+    findings = []
     for name, offer in offers.items():
         if machines[name].release is not None and not left[name]:
             continue
         held = [package for package in left[name] if package in machines[name].held]
         if held:
-            faults.append(replace(_describe_hold(held, chosen, current), host=name))
+            findings.append(replace(_describe_hold(held, chosen, current), host=name))
         if name in failed:
-            faults.append(replace(_describe_query_failure(offer, wanted), host=name))
+            findings.append(replace(_describe_query_failure(offer, wanted), host=name))
         elif chosen is None or chosen not in answers[name]:
-            faults.append(replace(_describe_missing_release(offer, wanted, chosen, current), host=name))
-    return Choice(chosen, _merge_hosts(faults), advice, {name: packages for name, packages in left.items() if packages})
+            findings.append(replace(_describe_missing_release(offer, wanted, chosen, current), host=name))
+    return Choice(
+        chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}
+    )
 
 
-def _describe_series_change(wanted: Wanted, current: Release) -> Fault:
+def _describe_series_change(wanted: PackageSettings, current: Release) -> Finding:
     """Build the error for a change of series, which needs OpenNebula's own upgrade tools."""
     problem = f"the cloud runs {current}, and the playbooks cannot change its series"
     fix = f"leave it empty to keep {current}; the collection's docs/series.md describes how to change the series"
-    return Fault(VERSION, wanted.version_text, None, problem, fix)
+    return Finding(VERSION, wanted.version_text, None, problem, fix)
 
 
-def _describe_hold(held: Sequence[str], chosen: Optional[Release], current: Optional[Release]) -> Fault:
+def _describe_hold(held: Sequence[str], chosen: Optional[Release], current: Optional[Release]) -> Finding:
     """Build the error for held packages, on which apt would fail after the host's services have been stopped."""
     names = " ".join(held)
     fix = f"run `sudo apt-mark unhold {names}` on the host (this collection already pins the release)"
     if current is not None and chosen != current:
         fix += f", or set {VERSION} to '{current}'"
     problem = f"{', '.join(held)} cannot be changed to {chosen}, because it is on hold"
-    return Fault("apt", "", None, problem, fix)
+    return Finding("apt", "", None, problem, fix)
 
 
-def _describe_query_failure(offer: Offer, wanted: Wanted) -> Fault:
+def _describe_query_failure(offer: Offer, wanted: PackageSettings) -> Finding:
     """Build the error for a repository that could not be read."""
     network_fix = "check the host's network access and proxy (/etc/apt/apt.conf.d), or use a reachable mirror"
     if offer.key_problem:
         problem = f"the signing key of {offer.address} cannot be fetched ({offer.key_problem})"
-        return Fault(KEY, format_value("", wanted.key), None, problem, network_fix)
+        return Finding(KEY, format_value("", wanted.key), None, problem, network_fix)
     kind = reason_kind(offer.problem)
     if kind == "login" and wanted.token:
         fix = "store your subscription token in the vault (ansible-vault edit group_vars/all/vault.yml)"
-        return Fault(TOKEN, "", None, f"{offer.address} rejects it", fix)
+        return Finding(TOKEN, "", None, f"{offer.address} rejects it", fix)
     if kind == "login":
         problem = f"it is not set, and {offer.address} requires authentication"
-        return Fault(TOKEN, "", None, problem, "store user:password in the vault, or choose another one_source")
+        return Finding(TOKEN, "", None, problem, "store user:password in the vault, or choose another one_source")
     if kind == "key":
         problem = f"it does not match the signature of {offer.address} ({offer.problem})"
-        return Fault(KEY, format_value("", wanted.key), None, problem, "set it to that repository's signing key")
+        return Finding(KEY, format_value("", wanted.key), None, problem, "set it to that repository's signing key")
     if kind == "certificate":
         problem = f"the certificate of {offer.address} is not trusted ({offer.problem})"
         fix = "check the host's clock, and install ca-certificates or your own CA's certificate on it"
-        return Fault(SOURCE, format_value("", wanted.source), None, problem, fix)
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, fix)
     problem = f"{offer.address} cannot be reached ({offer.problem})"
-    return Fault(SOURCE, format_value("", wanted.source), None, problem, network_fix)
+    return Finding(SOURCE, format_value("", wanted.source), None, problem, network_fix)
 
 
 def _describe_missing_release(
-    offer: Offer, wanted: Wanted, chosen: Optional[Release], current: Optional[Release]
-) -> Fault:
+    offer: Offer, wanted: PackageSettings, chosen: Optional[Release], current: Optional[Release]
+) -> Finding:
     """Build the error for a release that the repository does not offer, listing the alternatives."""
     versions = [*offer.versions, *offer.others]
     available = _releases(versions, wanted.allow_standin)
@@ -278,24 +285,24 @@ def _describe_missing_release(
         problem = f"{offer.address} has no OpenNebula packages for this operating system"
         if any(is_standin(version) for version in versions):
             problem = f"{offer.address} has only the lab's test double, which cannot run VMs"
-        return Fault(
+        return Finding(
             SOURCE, format_value("", wanted.source), None, problem, "use a repository with OpenNebula's own packages"
         )
     if chosen is not None and chosen in _releases(offer.others, wanted.allow_standin):
         problem = f"{offer.address} does not have {chosen}"
         if wanted.release is None:
             problem += ", which is in a separate directory"
-            return Fault(VERSION, "empty", None, problem, f"set it to '{chosen}'")
+            return Finding(VERSION, "empty", None, problem, f"set it to '{chosen}'")
         series = offer.address.replace(f"/{chosen}/", f"/{chosen.series}/")
         problem += ", but the directory of its series does"
-        return Fault(SOURCE, format_value("", wanted.source), None, problem, f"set it to {series}")
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, f"set it to {series}")
     if current is not None:
         # Releases of another series are not an option for a running cloud.
         available = [release for release in available if release.series == current.series] or available
     names = ", ".join(str(release) for release in available)
     if chosen is None and any(release.series == NEWEST.name for release in available):
         problem = f"{offer.address} offers {names}, but the hosts' repositories have no release in common"
-        return Fault(SOURCE, format_value("", wanted.source), None, problem, "use the same repository on all hosts")
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, "use the same repository on all hosts")
     want = str(chosen or wanted.release or NEWEST.name)
     problem = f"{offer.address} offers {names}, but not {want}"
     if chosen is not None and chosen == current:
@@ -308,13 +315,19 @@ def _describe_missing_release(
     if wanted.source == "upstream" and not wanted.token:
         fix += f"; other releases require a subscription token, stored in the vault as {TOKEN}"
     if behind:
-        return Fault(SOURCE, format_value("", wanted.source), None, problem, fix)
-    return Fault(VERSION, wanted.version_text, None, problem, fix)
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, fix)
+    return Finding(VERSION, wanted.version_text, None, problem, fix)
 
 
-def _merge_hosts(faults: Sequence[Fault]) -> List[Fault]:
+def _merge_hosts(findings: Sequence[Finding]) -> List[Finding]:
     """Merge identical errors of several hosts into one."""
-    hosts: Dict[Fault, List[str]] = {}
-    for fault in faults:
-        hosts.setdefault(replace(fault, host=None), []).append(fault.host or "")
-    return [replace(fault, host=", ".join(names)) for fault, names in hosts.items()]
+    hosts: Dict[Finding, List[str]] = {}
+    for finding in findings:
+        hosts.setdefault(replace(finding, host=None), []).append(finding.host or "")
+    return [replace(finding, host=", ".join(names)) for finding, names in hosts.items()]
+
+
+# Former names, kept for code outside this collection.
+Wanted = PackageSettings
+packaged_machines = select_package_hosts
+asked_folders = plan_queries

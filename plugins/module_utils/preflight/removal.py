@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import List, Mapping, Sequence
 
-from ..ports import machines
-from .fault import Fault
+from ..network.ports import map_host_groups
+from .findings import Finding
 
 VARIABLE = "remove_host"
 # The consequence of removing the last host of each group.
@@ -21,26 +21,28 @@ CONSEQUENCES = {
 MIN_FRONTENDS = 3
 
 
-def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[Fault]:
+def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[Finding]:
     """Return the reasons why hosts cannot be removed. `last` allows removing the last host of a group."""
     if not hosts:
-        return [Fault(VARIABLE, "", None, "it is not set", "specify the host, as in -e remove_host=cache2")]
-    known = machines(groups)
+        return [Finding(VARIABLE, "", None, "it is not set", "specify the host, as in -e remove_host=cache2")]
+    known = map_host_groups(groups)
     unknown = [host for host in hosts if host not in known]
     if unknown:
         problem = "there is no such host in the cloud's inventory groups"
-        return [Fault(VARIABLE, f"'{', '.join(unknown)}'", None, problem, f"choose one of {', '.join(sorted(known))}")]
-    faults = []
+        return [
+            Finding(VARIABLE, f"'{', '.join(unknown)}'", None, problem, f"choose one of {', '.join(sorted(known))}")
+        ]
+    findings = []
     for group, consequence in CONSEQUENCES.items():
         leaving = [host for host in hosts if host in groups.get(group, ())]
         if leaving and len(leaving) == len(groups[group]) and not last:
             problem = f"the group {group} would be empty, and {consequence}"
             fix = "add another host first, or pass -e remove_last=true"
-            faults.append(Fault(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
-    return faults + _check_remaining_frontends(groups.get("frontends", ()), hosts)
+            findings.append(Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
+    return findings + _check_remaining_frontends(groups.get("frontends", ()), hosts)
 
 
-def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -> List[Fault]:
+def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -> List[Finding]:
     """Check that an odd number of at least three front-ends remains."""
     leaving = [host for host in hosts if host in frontends]
     left = len(frontends) - len(leaving)
@@ -52,4 +54,8 @@ def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -
     else:
         problem = f"{left} front-ends would remain, which tolerate no more failures than {left - 1}"
         fix = "remove one more, as in -e remove_host=fe4,fe5"
-    return [Fault(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix)]
+    return [Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix)]
+
+
+# Former names, kept for code outside this collection.
+removal_faults = check_removal

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Iterator, List, Mapping, Sequence, Set
 
 from ..declarations.attributes import Attributes, get_string, get_vectors
-from .fault import Fault
+from .findings import Finding
 
 VARIABLE = "one_networks"
 # These drivers add PHYDEV itself to the bridge; 802.1Q adds the VLAN interface on top of it.
@@ -22,22 +22,24 @@ def check_networks(
     found: Mapping[str, Mapping[str, Any]],
     addresses: Mapping[str, str],
     groups: Mapping[str, Sequence[str]],
-) -> List[Fault]:
+) -> List[Finding]:
     """Find networks that cannot be created or would disconnect a node. The last three arguments are keyed by host."""
     databases = [facts.get("database") for host, facts in found.items() if "frontends" in groups.get(host, ())]
     new_cloud = databases and all(database and not database.get("populated") for database in databases)
-    faults = []
+    findings = []
     for name, network in networks.items():
         # In a running cloud, a declaration may set just a few attributes of an existing network.
         if new_cloud and "VN_MAD" not in network:
-            faults.append(Fault(VARIABLE, "", None, f"{name} has no VN_MAD", "set a driver, such as VN_MAD: bridge"))
+            findings.append(
+                Finding(VARIABLE, "", None, f"{name} has no VN_MAD", "set a driver, such as VN_MAD: bridge")
+            )
         for host, facts in found.items():
             if "nodes" in groups.get(host, ()):
-                faults += _check_uplink(name, network, host, addresses.get(host, ""), facts.get("interfaces") or {})
-    return list(dict.fromkeys(faults))
+                findings += _check_uplink(name, network, host, addresses.get(host, ""), facts.get("interfaces") or {})
+    return list(dict.fromkeys(findings))
 
 
-def _check_uplink(name: str, network: Attributes, host: str, address: str, interfaces: Interfaces) -> Iterator[Fault]:
+def _check_uplink(name: str, network: Attributes, host: str, address: str, interfaces: Interfaces) -> Iterator[Finding]:
     carriers = _find_carriers(address, interfaces)
     # An address range can override these attributes of its network.
     for override in get_vectors(network, "AR") or [{}]:
@@ -48,7 +50,7 @@ def _check_uplink(name: str, network: Attributes, host: str, address: str, inter
         interface = interfaces.get(port, {})
         master = interface.get("master")
         if address in interface.get("addresses", ()) or (master in carriers and master != bridge):
-            yield Fault(
+            yield Finding(
                 VARIABLE,
                 "",
                 host,

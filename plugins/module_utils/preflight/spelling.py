@@ -9,7 +9,7 @@ import difflib
 import re
 from typing import Iterable, List, Mapping, Sequence
 
-from ..ports import GROUPS
+from ..network.ports import GROUPS
 
 PREFIX = "one_"
 # Common synonyms of the collection's groups, in the singular and without hyphens or underscores.

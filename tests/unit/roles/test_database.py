@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.plugins.module_utils.test_bootstrap import healthy
+from tests.unit.plugins.module_utils.frontends.test_planner import healthy
 from tests.unit.roles.pretended import ROOT, played
 
 PLAY = """

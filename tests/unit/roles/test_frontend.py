@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.frontends import steps
 
-from tests.unit.plugins.module_utils.test_bootstrap import endpoint, fresh, healthy, moved, servers, stopped
+from tests.unit.plugins.module_utils.frontends.test_planner import endpoint, fresh, healthy, moved, servers, stopped
 from tests.unit.roles.pretended import Call, played
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"

@@ -6,12 +6,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.firewall import rules
-from ansible_collections.nebula.ha.plugins.module_utils.ports import claims, collisions
-from ansible_collections.nebula.ha.plugins.module_utils.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import rules
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import claims, collisions
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
 
+from tests.unit.plugins.module_utils.network.test_firewall import ADDRESSES, FLOATING, GROUPS, let_in
 from tests.unit.plugins.module_utils.preflight.test_other_firewall import UFW, told
-from tests.unit.plugins.module_utils.test_firewall import ADDRESSES, FLOATING, GROUPS, let_in
 from tests.unit.roles.pretended import played, role
 
 TABLE = SERIES["7.4"].ports

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from plugins.module_utils.preflight.machines import LOGS_MB
+from plugins.module_utils.preflight.hosts import LOGS_MB
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLE = ROOT / "roles/logs"

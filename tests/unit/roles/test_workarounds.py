@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.workarounds import NAMES, TABLE
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.workarounds import NAMES, TABLE
 
 from tests.unit.roles.pretended import ROOT, played
 

@@ -13,18 +13,18 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ..looks import Probes
-from . import balancer, bmc, cache, ceph, certificate, frontend, machine, node, share, web, zone
+from ..probes import Probes
+from . import balancer, bmc, cache, ceph, certificate, frontend, host, node, storage, web, zone
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
     zone.CHECKS,
-    machine.CHECKS,
+    host.CHECKS,
     balancer.CHECKS,
     certificate.CHECKS,
     cache.CHECKS,
     web.CHECKS,
-    share.CHECKS,
+    storage.CHECKS,
     ceph.CHECKS,
     node.CHECKS,
     bmc.CHECKS,

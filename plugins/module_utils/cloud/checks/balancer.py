@@ -12,8 +12,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ...zone.problems import FATAL, RUN, WARNING, YOU, counted, listed, row
-from .. import looks
-from ..model import Machine
+from .. import probes
+from ..model import Host
 from ..view import Checks, Problem, View
 
 HAPROXY = "On {name}: systemctl status haproxy"
@@ -75,14 +75,14 @@ STATES = {"up": "up", "no": "up", "down": "down", "maint": "maint", "drain": "dr
 # Probes
 
 
-def probe_haproxy(options: looks.Options) -> looks.ProbeValues:
+def probe_haproxy(options: probes.Options) -> probes.ProbeValues:
     """Read the state of every backend server from HAProxy's runtime socket."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
         connection.settimeout(options["timeout"])
         try:
             connection.connect(options["socket"])
         except FileNotFoundError:
-            raise looks.ProbeError(f"the socket {options['socket']} does not exist") from None
+            raise probes.ProbeError(f"the socket {options['socket']} does not exist") from None
         connection.sendall(b"show stat\n")
         chunks = list(iter(lambda: connection.recv(65536), b""))
     return {"servers": haproxy_servers(b"".join(chunks).decode())}
@@ -105,9 +105,9 @@ def haproxy_servers(text: str) -> list[dict[str, str]]:
     ]
 
 
-def probe_units(options: looks.Options) -> looks.ProbeValues | None:
+def probe_units(options: probes.Options) -> probes.ProbeValues | None:
     """Read the state of keepalived's unit, if the cloud has a virtual IP."""
-    return {"units": looks.units(options["units"])} if options["units"] else None
+    return {"units": probes.units(options["units"])} if options["units"] else None
 
 
 # Checks
@@ -119,58 +119,58 @@ def holders(view: View) -> Iterator[Problem]:
     if not address or not balancers:
         return
     if len(view.holders) > 1:
-        for machine in view.holders:
-            others = " and ".join(other.name for other in view.holders if other is not machine)
+        for host in view.holders:
+            others = " and ".join(other.name for other in view.holders if other is not host)
             yield view.problem(
                 "two_holders",
-                machine,
+                host,
                 "balancers",
-                f"{machine.name} holds the virtual IP {address} at the same time as {others}: "
+                f"{host.name} holds the virtual IP {address} at the same time as {others}: "
                 "clients may reach any of them.",
             )
     # A load balancer without a probe result may hold the virtual IP. In that case the login check decides.
-    if not view.holders and all(machine.value("addresses", "addresses") for machine in balancers):
+    if not view.holders and all(host.value("addresses", "addresses") for host in balancers):
         yield view.problem(
             "no_holder",
             None,
             "balancers",
             f"No load balancer holds the virtual IP {address}: the web interface and the API are unreachable.",
-            names=", ".join(machine.name for machine in balancers),
+            names=", ".join(host.name for host in balancers),
         )
 
 
 def programs(view: View) -> Iterator[Problem]:
     """Check that HAProxy and keepalived are running."""
-    for machine in view.of("balancers"):
-        why = machine.failed("haproxy")
+    for host in view.of("balancers"):
+        why = host.failed("haproxy")
         if why is not None:
-            holds = machine in view.holders
+            holds = host in view.holders
             yield view.problem(
                 "holder_down" if holds else "balancer_down",
-                machine,
+                host,
                 "balancers",
-                f"HAProxy on {machine.name} does not respond: {why}"
-                + (f", and {machine.name} holds {view.address}." if holds else "."),
+                f"HAProxy on {host.name} does not respond: {why}"
+                + (f", and {host.name} holds {view.address}." if holds else "."),
             )
-        state = machine.value("units", "units", {}).get("keepalived")
+        state = host.value("units", "units", {}).get("keepalived")
         if state is not None and state != "active":
             yield view.problem(
                 "keepalived_down",
-                machine,
+                host,
                 "balancers",
-                f"keepalived on {machine.name} is {state}: it cannot take over the virtual IP {view.address}.",
+                f"keepalived on {host.name} is {state}: it cannot take over the virtual IP {view.address}.",
             )
 
 
 def servers_down(view: View) -> Iterator[Problem]:
     """Report each backend server that is down or drained once, preferring the active load balancer's details."""
     reports: dict[tuple[str, str, bool], list[tuple[str, Mapping[str, Any]]]] = {}
-    for machine in _holders_first(view):
-        for server in _servers(machine):
+    for host in _holders_first(view):
+        for server in _servers(host):
             backend, state = str(server["backend"]), server["state"]
             if state != "up" and not (state == "down" and backend in LEADER_BACKENDS):
                 key = (BACKENDS.get(backend, backend), str(server["server"]), state != "down")
-                reports.setdefault(key, []).append((machine.name, server))
+                reports.setdefault(key, []).append((host.name, server))
     for (part, name, drained), message in reports.items():
         names = list(dict.fromkeys(who for who, _server in message))
         backends = listed(list(dict.fromkeys(str(server["backend"]) for _who, server in message)))
@@ -189,29 +189,29 @@ def servers_down(view: View) -> Iterator[Problem]:
 
 def backends_empty(view: View) -> Iterator[Problem]:
     """Check that each backend has a server up. If the zone's state is known, `leaders` covers leader backends."""
-    for machine in view.holders:
+    for host in view.holders:
         backends: dict[str, list[str]] = {}
-        for server in _servers(machine):
+        for server in _servers(host):
             backends.setdefault(str(server["backend"]), []).append(str(server["state"]))
         for backend, states in backends.items():
             if "up" not in states and (view.zone is None or backend not in LEADER_BACKENDS):
                 yield view.problem(
                     "backend_down",
-                    machine,
+                    host,
                     "balancers",
-                    f"{machine.name} has no server up in the backend {backend} ({counted(len(states), 'server')} "
+                    f"{host.name} has no server up in the backend {backend} ({counted(len(states), 'server')} "
                     "configured).",
                 )
 
 
 def leaders(view: View) -> Iterator[Problem]:
     """Check that the load balancers route to the zone's leader, and never see more than one leader."""
-    for machine in _holders_first(view):
-        for names, backends in _leading(_servers(machine)).items():
+    for host in _holders_first(view):
+        for names, backends in _leading(_servers(host)).items():
             if len(names) < 2 and (view.leader is None or names == (view.leader,)):
                 continue
             backend_names = listed(backends)
-            holds = machine in view.holders
+            holds = host in view.holders
             if not names:
                 code, agents = "api_closed" if holds else "standby_closed", str(view.leader)
                 message = f"has no route to the leader {view.leader}: no server is up in {backend_names}"
@@ -222,10 +222,10 @@ def leaders(view: View) -> Iterator[Problem]:
                 code, agents = "api_misled", names[0]
                 message = f"routes {backend_names} to {names[0]}, but the leader is {view.leader}"
             code = code if "api" in backends else "service_closed"
-            yield view.problem(code, machine, "balancers", f"{machine.name} {message}.", agents=agents)
+            yield view.problem(code, host, "balancers", f"{host.name} {message}.", agents=agents)
 
 
-def does(view: View, machine: Machine) -> str:
+def does(view: View, machine: Host) -> str:
     """Summarize whether a load balancer is active or standby, and how many of its expected servers are up."""
     servers = _servers(machine)
     place = "active" if machine in view.holders else "standby"
@@ -237,13 +237,13 @@ def does(view: View, machine: Machine) -> str:
     return f"{place}, {sum(up)} of {len(up)} up" if up else place
 
 
-def _holders_first(view: View) -> list[Machine]:
-    return sorted(view.of("balancers"), key=lambda machine: machine not in view.holders)
+def _holders_first(view: View) -> list[Host]:
+    return sorted(view.of("balancers"), key=lambda host: host not in view.holders)
 
 
-def _servers(machine: Machine) -> list[Mapping[str, Any]]:
+def _servers(host: Host) -> list[Mapping[str, Any]]:
     """Return a load balancer's backend servers, excluding HAProxy's internal backends."""
-    return [server for server in machine.value("haproxy", "servers", ()) if server["backend"] not in INTERNAL_BACKENDS]
+    return [server for server in host.value("haproxy", "servers", ()) if server["backend"] not in INTERNAL_BACKENDS]
 
 
 def _leading(servers: Sequence[Mapping[str, Any]]) -> dict[tuple[str, ...], list[str]]:
@@ -264,8 +264,8 @@ CHECKS = Checks(
     KINDS,
     problems=(holders, programs, servers_down, backends_empty, leaders),
     probes=(
-        looks.Probe("haproxy", probe_haproxy, of="balancer"),
-        looks.Probe("units", probe_units, of="balancer"),
+        probes.Probe("haproxy", probe_haproxy, of="balancer"),
+        probes.Probe("units", probe_units, of="balancer"),
     ),
     does={"balancers": does},
 )

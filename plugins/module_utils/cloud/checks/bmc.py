@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...zone.bmc import Bmc, BmcError
 from ...zone.problems import ADVICE, YOU, listed, row
-from .. import looks
+from .. import probes
 from ..view import Checks, Problem, View
 
 # From the role vm_failover. The directory exists while its service runs; the file outlives the mode `ignore`.
@@ -41,7 +41,7 @@ KINDS = {
 }
 
 
-def probe_bmcs(options: looks.Options) -> looks.ProbeValues | None:
+def probe_bmcs(options: probes.Options) -> probes.ProbeValues | None:
     """Read each BMC's power status with the settings and the user of the failover service."""
     if not os.path.isdir(RUNTIME_DIRECTORY):
         return None
@@ -80,4 +80,4 @@ def bmcs(view: View) -> Iterator[Problem]:
             yield view.problem("bmc_mismatch", node, "nodes", message)
 
 
-CHECKS = Checks(KINDS, problems=(bmcs,), probes=(looks.Probe("bmcs", probe_bmcs, of="frontend", times=TIMEOUTS),))
+CHECKS = Checks(KINDS, problems=(bmcs,), probes=(probes.Probe("bmcs", probe_bmcs, of="frontend", times=TIMEOUTS),))

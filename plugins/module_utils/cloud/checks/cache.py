@@ -10,7 +10,7 @@ import uuid
 from collections.abc import Iterator
 
 from ...zone.problems import FATAL, RUN, WARNING, row
-from .. import looks
+from .. import probes
 from ..view import Checks, Problem, View
 
 KINDS = {
@@ -21,12 +21,12 @@ KINDS = {
 }
 
 
-def probe_cache(options: looks.Options) -> looks.ProbeValues:
+def probe_cache(options: probes.Options) -> probes.ProbeValues:
     """Probe the local memcached."""
     return verify_memcached(options["address"], options["port"], options["timeout"])
 
 
-def verify_memcached(address: str, port: int, timeout: float) -> looks.ProbeValues:
+def verify_memcached(address: str, port: int, timeout: float) -> probes.ProbeValues:
     """Verify that memcached works by setting, reading and deleting a key."""
     key = f"nebula.ha.health:{uuid.uuid4().hex}"
     with socket.create_connection((address, port), timeout) as connection, connection.makefile("rwb") as stream:
@@ -36,17 +36,17 @@ def verify_memcached(address: str, port: int, timeout: float) -> looks.ProbeValu
             stream.flush()
             line: str = stream.readline().decode().strip()
             if not line:
-                raise looks.ProbeError("the connection was closed")
+                raise probes.ProbeError("the connection was closed")
             return line
 
         version = exchange("version\r\n")
         if not version.startswith("VERSION "):
-            raise looks.ProbeError(f"unexpected response '{version[:40]}'")
+            raise probes.ProbeError(f"unexpected response '{version[:40]}'")
         stored = exchange(f"set {key} 0 10 2\r\nok\r\n")
         if stored != "STORED":
-            raise looks.ProbeError(f"cannot store a test key ({stored[:60]})")
+            raise probes.ProbeError(f"cannot store a test key ({stored[:60]})")
         if not exchange(f"get {key}\r\n").startswith(f"VALUE {key} ") or exchange("") != "ok" or exchange("") != "END":
-            raise looks.ProbeError("cannot read the test key back")
+            raise probes.ProbeError("cannot read the test key back")
         exchange(f"delete {key}\r\n")
     return {"version": version.split()[1]}
 
@@ -55,14 +55,14 @@ def caches(view: View) -> Iterator[Problem]:
     """Check that each cache responds. Without any cache, nobody can log in."""
     dead = []
     # A cache that is unreachable over SSH may still work, which the web hosts' probes show.
-    found = any(web.look("web_cache") and web.failed("web_cache") is None for web in view.of("sunstones"))
-    for machine in view.of("caches"):
-        why = machine.failed("cache")
+    found = any(web.get_result("web_cache") and web.failed("web_cache") is None for web in view.of("sunstones"))
+    for host in view.of("caches"):
+        why = host.failed("cache")
         if why is not None:
-            message = f"memcached on {machine.name} does not respond: {why}; its sessions are lost."
-            yield view.problem("cache_dead", machine, "caches", message)
-        if why is not None or (machine.asked and not machine.reached and not found):
-            dead.append(machine.name)
+            message = f"memcached on {host.name} does not respond: {why}; its sessions are lost."
+            yield view.problem("cache_dead", host, "caches", message)
+        if why is not None or (host.asked and not host.reached and not found):
+            dead.append(host.name)
     if dead and len(dead) == len(view.of("caches")):
         message = f"No session cache responds ({', '.join(dead)}): nobody can log in to the web interface."
         yield view.problem("caches_dead", None, "caches", message)
@@ -71,6 +71,6 @@ def caches(view: View) -> Iterator[Problem]:
 CHECKS = Checks(
     KINDS,
     problems=(caches,),
-    probes=(looks.Probe("cache", probe_cache, of="cache"),),
+    probes=(probes.Probe("cache", probe_cache, of="cache"),),
     does={"caches": lambda _view, _machine: "stores sessions"},
 )

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from ...zone.blocklist import LIST_COMMAND, Blocklist
 from ...zone.problems import WARNING, YOU, listed, row
-from .. import looks
+from .. import probes
 from ..view import Checks, Problem, View
 
 # A pool counts as full when less than this fraction is free.
@@ -36,44 +36,44 @@ KINDS = {
 }
 
 
-def _run_ceph(options: looks.Options, *words: str) -> str:
+def _run_ceph(options: probes.Options, *words: str) -> str:
     access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", str(int(options["timeout"]))]
-    return looks.output("ceph", *access, *words)
+    return probes.output("ceph", *access, *words)
 
 
-def probe_blocklist(options: looks.Options) -> looks.ProbeValues:
+def probe_blocklist(options: probes.Options) -> probes.ProbeValues:
     """Read the addresses and ranges on Ceph's blocklist."""
     return {"networks": list(Blocklist.parse(_run_ceph(options, *LIST_COMMAND)).networks)}
 
 
-def probe_ceph(options: looks.Options) -> looks.ProbeValues:
+def probe_ceph(options: probes.Options) -> probes.ProbeValues:
     """Read the pool's used and free space."""
     pool = options["pool"]
     message = json.loads(_run_ceph(options, "df", "--format", "json"))
     of = {one["name"]: one["stats"] for one in message["pools"]}
     if pool not in of:
-        raise looks.ProbeError(f"the pool {pool} does not exist")
+        raise probes.ProbeError(f"the pool {pool} does not exist")
     return {"pool": pool, "used": of[pool]["stored"], "free": of[pool]["max_avail"]}
 
 
 def ceph(view: View) -> Iterator[Problem]:
     """Report hosts that cannot reach Ceph, and a full pool."""
-    for machine in view.machines:
-        look = machine.look("ceph")
-        if look is None:
+    for host in view.machines:
+        result = host.get_result("ceph")
+        if result is None:
             continue
-        if look.failure is not None:
-            message = f"{machine.name} cannot access Ceph: {look.failure}."
-            yield view.problem("ceph_silent", machine, None, message, int(look.failure.endswith("is not installed")))
-        elif look.values["free"] < FULL * (look.values["free"] + look.values["used"]):
-            yield view.problem("ceph_full", machine, None, f"Ceph's pool {look.values['pool']} is nearly full.")
+        if result.failure is not None:
+            message = f"{host.name} cannot access Ceph: {result.failure}."
+            yield view.problem("ceph_silent", host, None, message, int(result.failure.endswith("is not installed")))
+        elif result.values["free"] < FULL * (result.values["free"] + result.values["used"]):
+            yield view.problem("ceph_full", host, None, f"Ceph's pool {result.values['pool']} is nearly full.")
 
 
 def blocklisted(view: View) -> Iterator[Problem]:
     """Report running hosts that are blocklisted, whoever added the entry. `ceph df` still succeeds on such a host."""
     blocklist = Blocklist(tuple({one for host in view.machines for one in host.value("blocklist", "networks", ())}))
     for host in view.machines:
-        if host.look("blocklist") is None:
+        if host.get_result("blocklist") is None:
             continue
         entries = blocklist.covering([host.address, *host.value("addresses", "addresses", ())])
         if entries:
@@ -88,5 +88,5 @@ def blocklisted(view: View) -> Iterator[Problem]:
 CHECKS = Checks(
     KINDS,
     problems=(blocklisted, ceph),
-    probes=(looks.Probe("ceph", probe_ceph, of="ceph"), looks.Probe("blocklist", probe_blocklist, of="ceph")),
+    probes=(probes.Probe("ceph", probe_ceph, of="ceph"), probes.Probe("blocklist", probe_blocklist, of="ceph")),
 )

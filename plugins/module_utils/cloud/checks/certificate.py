@@ -11,7 +11,7 @@ import ssl
 from collections.abc import Iterator, Sequence
 
 from ...zone.problems import ADVICE, FATAL, RUN, WARNING, YOU, counted, row
-from .. import looks
+from .. import probes
 from ..view import Checks, Problem, View
 
 DAY = 86400
@@ -37,13 +37,13 @@ KINDS = {
 }
 
 
-def probe_certificate(options: looks.Options) -> looks.ProbeValues:
+def probe_certificate(options: probes.Options) -> probes.ProbeValues:
     """Read the names and expiry time of the certificate file."""
     command = ("openssl", "x509", "-in", options["certificate"], "-noout", "-enddate", "-ext", "subjectAltName")
-    return read_certificate(looks.output(*command))
+    return read_certificate(probes.output(*command))
 
 
-def read_certificate(text: str) -> looks.ProbeValues:
+def read_certificate(text: str) -> probes.ProbeValues:
     """Parse the expiry time and subject alternative names from the output of `openssl x509`."""
     until = re.search(r"^notAfter=(.+)$", text, re.MULTILINE)
     if until is None:
@@ -55,28 +55,28 @@ def read_certificate(text: str) -> looks.ProbeValues:
 
 def certificates(view: View) -> Iterator[Problem]:
     """Check that each certificate is readable, does not expire soon and matches the service name."""
-    for machine in view.of("balancers"):
-        look = machine.look("certificate")
-        if look is None:
+    for host in view.of("balancers"):
+        result = host.get_result("certificate")
+        if result is None:
             continue
-        if look.failure is not None:
-            message = f"The certificate on {machine.name} cannot be read: {look.failure}."
-            yield view.problem("certificate_unknown", machine, "balancers", message)
+        if result.failure is not None:
+            message = f"The certificate on {host.name} cannot be read: {result.failure}."
+            yield view.problem("certificate_unknown", host, "balancers", message)
             continue
-        left = float(look.values["not_after"]) - view.now
+        left = float(result.values["not_after"]) - view.now
         days = counted(int(abs(left) // DAY), "day")
         if left <= AGING:
             code = "certificate_aging"
             if left <= SOON:
                 code = "certificate_ending" if left > 0 else "certificate_expired"
             message = f"expires in {days}" if left > 0 else "expired" + (f" {days} ago" if left <= -DAY else "")
-            yield view.problem(code, machine, "balancers", f"The certificate on {machine.name} {message}.")
-        if view.host and not names_host(look.values["names"], view.host):
+            yield view.problem(code, host, "balancers", f"The certificate on {host.name} {message}.")
+        if view.host and not names_host(result.values["names"], view.host):
             yield view.problem(
                 "certificate_names",
-                machine,
+                host,
                 "balancers",
-                f"The certificate on {machine.name} is valid for {', '.join(look.values['names']) or 'no name'}, "
+                f"The certificate on {host.name} is valid for {', '.join(result.values['names']) or 'no name'}, "
                 f"but users connect to {view.host}.",
             )
 
@@ -90,5 +90,5 @@ def names_host(names: Sequence[str], wanted: str) -> bool:
 CHECKS = Checks(
     KINDS,
     problems=(certificates,),
-    probes=(looks.Probe("certificate", probe_certificate, of="balancer"),),
+    probes=(probes.Probe("certificate", probe_certificate, of="balancer"),),
 )

@@ -9,8 +9,8 @@ import http.client
 from collections.abc import Iterator
 
 from ...zone.problems import RUN, WARNING, listed, plural, row
-from .. import looks
-from ..model import Machine
+from .. import probes
+from ..model import Host
 from ..view import Checks, Problem, View
 
 KINDS = {
@@ -33,18 +33,18 @@ KINDS = {
 # Probes
 
 
-def probe_package(_options: looks.Options) -> looks.ProbeValues:
+def probe_package(_options: probes.Options) -> probes.ProbeValues:
     """Read the installed OpenNebula version."""
-    return {"version": looks.package("opennebula")}
+    return {"version": probes.package("opennebula")}
 
 
-def probe_services(options: looks.Options) -> looks.ProbeValues:
+def probe_services(options: probes.Options) -> probes.ProbeValues:
     """Probe whether each installed leader-only service is running and serving.
 
     A service with a port is serving if it responds to HTTP. Any other is serving if its unit is active.
     """
-    installed = [item for item in options["services"] if not item["package"] or looks.package(item["package"])]
-    states = looks.units([item["unit"] for item in installed]) if installed else {}
+    installed = [item for item in options["services"] if not item["package"] or probes.package(item["package"])]
+    states = probes.units([item["unit"] for item in installed]) if installed else {}
     seconds = options["timeout"] / max(len(installed), 1)
     found = {}
     for item in installed:
@@ -59,8 +59,8 @@ def probe_services(options: looks.Options) -> looks.ProbeValues:
 
 def _responds(address: str, port: int, timeout: float) -> bool:
     try:
-        looks.http_request(http.client.HTTPConnection(address, port, timeout=timeout), "GET", "/")
-    except (OSError, looks.ProbeError):
+        probes.http_request(http.client.HTTPConnection(address, port, timeout=timeout), "GET", "/")
+    except (OSError, probes.ProbeError):
         return False
     return True
 
@@ -70,31 +70,31 @@ def _responds(address: str, port: int, timeout: float) -> bool:
 
 def services(view: View) -> Iterator[Problem]:
     """Check that the leader-only services run on the leader and nowhere else."""
-    for machine in view.of("frontends"):
-        found = machine.value("services", "services", {})
+    for host in view.of("frontends"):
+        found = host.value("services", "services", {})
         if view.leader is None:
             continue
         running = [name for name, service in found.items() if service["runs"] or service["serves"]]
         missing = [name for name, service in found.items() if not service["serves"]]
-        if machine.name == view.leader and missing:
+        if host.name == view.leader and missing:
             yield view.problem(
                 "services_missing",
-                machine,
+                host,
                 "frontends",
-                f"{machine.name} is the leader, but {listed(missing)} {plural(missing, 'is', 'are')} not running or "
+                f"{host.name} is the leader, but {listed(missing)} {plural(missing, 'is', 'are')} not running or "
                 "not responding there.",
                 units=" ".join(found[name]["unit"] for name in missing),
             )
-        if machine.name != view.leader and running:
+        if host.name != view.leader and running:
             yield view.problem(
                 "services_elsewhere",
-                machine,
+                host,
                 "frontends",
-                f"{machine.name} runs {listed(running)}, but the leader is {view.leader}.",
+                f"{host.name} runs {listed(running)}, but the leader is {view.leader}.",
             )
 
 
-def does(view: View, machine: Machine) -> str:
+def does(view: View, machine: Host) -> str:
     """Summarize a front-end's Raft role."""
     servers = [] if view.zone is None else view.zone["servers"]
     state = str(next((server["state"] for server in servers if server["name"] == machine.name), ""))
@@ -105,8 +105,8 @@ CHECKS = Checks(
     KINDS,
     problems=(services,),
     probes=(
-        looks.Probe("package", probe_package, of="frontend"),
-        looks.Probe("services", probe_services, of="frontend"),
+        probes.Probe("package", probe_package, of="frontend"),
+        probes.Probe("services", probe_services, of="frontend"),
     ),
     does={"frontends": does},
 )

@@ -12,8 +12,8 @@ from typing import Any
 from ...zone.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ...zone.model import HostState, host_dict
 from ...zone.problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
-from .. import looks
-from ..model import Machine
+from .. import probes
+from ..model import Host
 from ..view import Checks, Problem, View
 
 KINDS = {
@@ -62,7 +62,7 @@ FAILOVER = "/run/nebula-vm-failover/waits"
 # Probes
 
 
-def probe_failover(_options: looks.Options) -> looks.ProbeValues | None:
+def probe_failover(_options: probes.Options) -> probes.ProbeValues | None:
     """Read the VM failover problems that need an operator."""
     try:
         with open(FAILOVER, encoding="utf-8") as handle:
@@ -71,22 +71,22 @@ def probe_failover(_options: looks.Options) -> looks.ProbeValues | None:
         return None
 
 
-def probe_libvirt(options: looks.Options) -> looks.ProbeValues:
+def probe_libvirt(options: probes.Options) -> probes.ProbeValues:
     """Check that libvirt responds, and count the running VMs."""
-    return {"running": len(looks.output("virsh", "--connect", options["uri"], "list", "--name").split())}
+    return {"running": len(probes.output("virsh", "--connect", options["uri"], "list", "--name").split())}
 
 
-def probe_hosts(options: looks.Options) -> looks.ProbeValues:
+def probe_hosts(options: probes.Options) -> probes.ProbeValues:
     """Read the host pool from the local oned."""
     try:
         session = read_session(options["auth_file"])
         found = Client(endpoint_url(options["address"], options["port"]), session, options["timeout"]).hosts()
     except (CallError, CredentialsError) as error:
-        raise looks.ProbeError(str(error)) from None
+        raise probes.ProbeError(str(error)) from None
     return {"hosts": [host_dict(host) for host in found]}
 
 
-def probe_names(options: looks.Options) -> looks.ProbeValues | None:
+def probe_names(options: probes.Options) -> probes.ProbeValues | None:
     """List the host names that this host cannot resolve."""
     lost = []
     for name in options["names"]:
@@ -127,10 +127,10 @@ def nodes(view: View) -> Iterator[Problem]:
 
 def failover(view: View) -> Iterator[Problem]:
     """Report why VMs of a failed node have not been restarted."""
-    for machine in view.of("frontends"):
-        look = machine.look("failover")
-        for message in () if look is None else look.values.get("waits", ()):
-            yield view.problem("failover_waits", machine, "nodes", f"{message}.")
+    for host in view.of("frontends"):
+        result = host.get_result("failover")
+        for message in () if result is None else result.values.get("waits", ()):
+            yield view.problem("failover_waits", host, "nodes", f"{message}.")
 
 
 def unknown_hosts(view: View) -> Iterator[Problem]:
@@ -144,19 +144,19 @@ def unknown_hosts(view: View) -> Iterator[Problem]:
 
 def names(view: View) -> Iterator[Problem]:
     """Check that node names resolve on the hosts that deploy or migrate VMs."""
-    for machine in view.machines:
-        look = machine.look("names")
-        lost = [] if look is None else look.values.get("lost", [node.name for node in view.of("nodes")])
+    for host in view.machines:
+        result = host.get_result("names")
+        lost = [] if result is None else result.values.get("lost", [node.name for node in view.of("nodes")])
         if lost:
             yield view.problem(
                 "names_lost",
-                machine,
-                "frontends" if "frontends" in machine.parts else "nodes",
-                f"{machine.name} cannot resolve {listed(lost)}, so it cannot deploy or migrate VMs there.",
+                host,
+                "frontends" if "frontends" in host.parts else "nodes",
+                f"{host.name} cannot resolve {listed(lost)}, so it cannot deploy or migrate VMs there.",
             )
 
 
-def does(view: View, machine: Machine) -> str:
+def does(view: View, machine: Host) -> str:
     """Summarize a node's state in OpenNebula and its number of VMs."""
     host = _host_of(machine, _hosts(view) or ())
     return "runs libvirt" if host is None else f"{host['state']}, {counted(len(host['vms']), 'VM')}"
@@ -164,14 +164,14 @@ def does(view: View, machine: Machine) -> str:
 
 def _hosts(view: View) -> list[Mapping[str, Any]] | None:
     """Return the host pool from the leader, or else from any front-end. None if no front-end returned it."""
-    for machine in sorted(view.of("frontends"), key=lambda machine: machine.name != view.leader):
-        found = machine.value("hosts", "hosts")
+    for host in sorted(view.of("frontends"), key=lambda host: host.name != view.leader):
+        found = host.value("hosts", "hosts")
         if found is not None:
             return list(found)
     return None
 
 
-def _host_of(machine: Machine, hosts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
+def _host_of(machine: Host, hosts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
     return next((host for host in hosts if host["name"] in (machine.name, machine.address)), None)
 
 
@@ -179,10 +179,10 @@ CHECKS = Checks(
     KINDS,
     problems=(nodes, failover, unknown_hosts, names),
     probes=(
-        looks.Probe("libvirt", probe_libvirt, of="node"),
-        looks.Probe("hosts", probe_hosts, of="frontend"),
-        looks.Probe("failover", probe_failover, of="frontend"),
-        looks.Probe("names", probe_names),
+        probes.Probe("libvirt", probe_libvirt, of="node"),
+        probes.Probe("hosts", probe_hosts, of="frontend"),
+        probes.Probe("failover", probe_failover, of="frontend"),
+        probes.Probe("names", probe_names),
     ),
     does={"nodes": does},
 )

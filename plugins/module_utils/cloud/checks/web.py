@@ -21,7 +21,7 @@ from typing import Callable
 
 from ...zone.client import CredentialsError, read_session
 from ...zone.problems import ADVICE, FATAL, RUN, WARNING, YOU, row
-from .. import looks
+from .. import probes
 from ..view import Checks, Problem, View
 from .cache import verify_memcached
 
@@ -115,28 +115,28 @@ KINDS = {
 # Probes
 
 
-def probe_interface(_options: looks.Options) -> looks.ProbeValues:
+def probe_interface(_options: probes.Options) -> probes.ProbeValues:
     """Identify the web interface and its version from the installed package, which works even if it is down."""
     name = installed()
-    return {"name": name, "version": looks.package(f"opennebula-{name}") or ""}
+    return {"name": name, "version": probes.package(f"opennebula-{name}") or ""}
 
 
 def installed() -> str:
     """Return the host's web interface. Sunstone takes precedence, because it may use FireEdge for newer pages."""
-    return FIREEDGE if not looks.package("opennebula-sunstone") and looks.package("opennebula-fireedge") else SUNSTONE
+    return FIREEDGE if not probes.package("opennebula-sunstone") and probes.package("opennebula-fireedge") else SUNSTONE
 
 
-def probe_web(options: looks.Options) -> looks.ProbeValues:
+def probe_web(options: probes.Options) -> probes.ProbeValues:
     """Check that the login page is served."""
     path, words = PAGES[installed()]
     connection = http.client.HTTPConnection(options["address"], options["port"], timeout=options["timeout"])
-    status, _headers, body = looks.http_request(connection, "GET", path)
+    status, _headers, body = probes.http_request(connection, "GET", path)
     if status != 200 or words not in body.lower():
-        raise looks.ProbeError(f"no login page in the response (HTTP status {status})")
+        raise probes.ProbeError(f"no login page in the response (HTTP status {status})")
     return {}
 
 
-def probe_consoles(options: looks.Options) -> looks.ProbeValues | None:
+def probe_consoles(options: probes.Options) -> probes.ProbeValues | None:
     """Check that the VM console proxy responds. For Sunstone's proxy, any HTTP response is enough."""
     if not options["console_port"]:
         return None
@@ -144,27 +144,29 @@ def probe_consoles(options: looks.Options) -> looks.ProbeValues | None:
         socket.create_connection((LOOPBACK, GUACD_PORT), options["timeout"]).close()
         return {}
     connection = http.client.HTTPConnection(options["address"], options["console_port"], timeout=options["timeout"])
-    looks.http_request(connection, "GET", "/")
+    probes.http_request(connection, "GET", "/")
     return {}
 
 
-def probe_cache(options: looks.Options) -> looks.ProbeValues | None:
+def probe_cache(options: probes.Options) -> probes.ProbeValues | None:
     """Check that memcached is reachable through the loopback proxy."""
     return verify_memcached(LOOPBACK, options["cache_port"], options["timeout"]) if options["cache_port"] else None
 
 
-def probe_zone(options: looks.Options) -> looks.ProbeValues | None:
+def probe_zone(options: probes.Options) -> probes.ProbeValues | None:
     """Check that oned is reachable through the loopback proxy, using a request without credentials."""
     if not options["oned_port"]:
         return None
     connection = http.client.HTTPConnection(LOOPBACK, options["oned_port"], timeout=options["timeout"])
-    status, _headers, body = looks.http_request(connection, "POST", "/RPC2", {"Content-Type": "text/xml"}, PING_REQUEST)
+    status, _headers, body = probes.http_request(
+        connection, "POST", "/RPC2", {"Content-Type": "text/xml"}, PING_REQUEST
+    )
     if status != 200 or "methodResponse" not in body:
-        raise looks.ProbeError(f"HTTP status {status}")
+        raise probes.ProbeError(f"HTTP status {status}")
     return {}
 
 
-def probe_login(options: looks.Options) -> looks.ProbeValues | None:
+def probe_login(options: probes.Options) -> probes.ProbeValues | None:
     """Log in to the web interface from a front-end, as oneadmin."""
     if not options["login"]:
         return None
@@ -175,7 +177,7 @@ def probe_login(options: looks.Options) -> looks.ProbeValues | None:
 Ask = Callable[..., "tuple[int, http.client.HTTPMessage, str]"]
 
 
-def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout: float) -> looks.ProbeValues:
+def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout: float) -> probes.ProbeValues:
     """Log in as a user would, over verified TLS, fetch a protected page, and log out (Sunstone only).
 
     `ca` is trusted in addition to the system's trust store. In the result, `step` is the stage reached and `interface`
@@ -184,7 +186,7 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
     try:
         session = read_session(auth_file)
     except CredentialsError as error:
-        raise looks.ProbeError(str(error), step="login") from None
+        raise probes.ProbeError(str(error), step="login") from None
     # A certificate file may contain non-ASCII comments, and may not include the root CA.
     context = ssl.create_default_context(cadata=ca.encode("ascii", "ignore").decode() or None)
     context.verify_flags |= PARTIAL_CHAIN
@@ -198,21 +200,21 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         try:
             plain = socket.create_connection((address, port), timeout)
             connection.sock = context.wrap_socket(plain, server_hostname=name)
-            return looks.http_request(connection, method, path, headers, body)
-        except looks.ProbeError as error:
-            raise looks.ProbeError(str(error), step=step) from None
+            return probes.http_request(connection, method, path, headers, body)
+        except probes.ProbeError as error:
+            raise probes.ProbeError(str(error), step=step) from None
         except ssl.SSLCertVerificationError as error:
-            raise looks.ProbeError(f"the certificate is not trusted: {error.verify_message}", step="trust") from None
+            raise probes.ProbeError(f"the certificate is not trusted: {error.verify_message}", step="trust") from None
         except OSError as error:
-            raise looks.ProbeError(looks.reason(error), step=step) from None
+            raise probes.ProbeError(probes.reason(error), step=step) from None
 
     _status, headers, _body = ask("connect", "GET", "/")
     # FireEdge redirects from /, while Sunstone serves its page directly.
     interface = FIREEDGE if (headers["Location"] or "").endswith(PAGES[FIREEDGE][0]) else SUNSTONE
     try:
         (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(ask, session)
-    except looks.ProbeError as error:
-        raise looks.ProbeError(str(error), interface=interface, **error.values) from None
+    except probes.ProbeError as error:
+        raise probes.ProbeError(str(error), interface=interface, **error.values) from None
     return {"step": "done"}
 
 
@@ -224,7 +226,7 @@ def _visit_sunstone(ask: Ask, session: str) -> None:
     _status, _headers, page = ask("page", "GET", "/", {"Cookie": cookie})
     token = CSRF_TOKEN.search(page)
     if token is None:
-        raise looks.ProbeError("the login succeeded, but the next page requires a login again", step="page")
+        raise probes.ProbeError("the login succeeded, but the next page requires a login again", step="page")
     body = json.dumps({"csrftoken": token.group(1)})
     status, _headers, _body = ask("logout", "POST", "/logout", {"Cookie": cookie, **JSON}, body)
     _accept("logout", "POST /logout", status)
@@ -241,13 +243,13 @@ def _visit_fireedge(ask: Ask, session: str) -> None:
     _accept("login", "POST /fireedge/api/auth", status)
     status, _headers, _body = ask("page", "GET", "/fireedge/api/user/info", {"Cookie": _cookie(headers)})
     if status == http.HTTPStatus.UNAUTHORIZED:
-        raise looks.ProbeError("the login succeeded, but the next API call requires a login again", step="page")
+        raise probes.ProbeError("the login succeeded, but the next API call requires a login again", step="page")
     _accept("login", "GET /fireedge/api/user/info", status)
 
 
 def _accept(step: str, what: str, status: int) -> None:
     if status not in (http.HTTPStatus.OK, http.HTTPStatus.NO_CONTENT):
-        raise looks.ProbeError(f"{what} returned HTTP status {status}", step=step)
+        raise probes.ProbeError(f"{what} returned HTTP status {status}", step=step)
 
 
 def _cookie(headers: http.client.HTTPMessage) -> str:
@@ -262,36 +264,36 @@ def _cookie(headers: http.client.HTTPMessage) -> str:
 
 def web_hosts(view: View) -> Iterator[Problem]:
     """Check that the web interface responds on each web host and reaches its dependencies."""
-    for machine in view.of("sunstones"):
-        interface = str(machine.value("web_interface", "name", SUNSTONE))
+    for host in view.of("sunstones"):
+        interface = str(host.value("web_interface", "name", SUNSTONE))
         for probe, (code, sentence) in REQUIRED_PROBES.items():
-            why = machine.failed(probe)
+            why = host.failed(probe)
             if why is not None:
-                message = sentence.format(name=machine.name, why=why)
-                yield view.problem(code, machine, "sunstones", message, _advice(code, interface))
-        version = str(machine.value("web_interface", "version", ""))
+                message = sentence.format(name=host.name, why=why)
+                yield view.problem(code, host, "sunstones", message, _advice(code, interface))
+        version = str(host.value("web_interface", "version", ""))
         if interface == FIREEDGE and version and not re.match(SHARED, version):
             message = (
-                f"{machine.name} does not share sessions with other web hosts: "
+                f"{host.name} does not share sessions with other web hosts: "
                 f"session sharing is untested with FireEdge {version}."
             )
-            yield view.problem("logins_apart", machine, "sunstones", message)
+            yield view.problem("logins_apart", host, "sunstones", message)
 
 
 def logins(view: View) -> Iterator[Problem]:
     """Evaluate the end-to-end logins. Every front-end tries one, and each may reach a different web host."""
-    tried = [(machine, look) for machine in view.of("frontends") if (look := machine.look("login")) is not None]
-    failed = [(machine, look) for machine, look in tried if look.failure is not None]
-    for number, (machine, look) in enumerate(failed):
-        step = str(look.values.get("step", "connect"))
-        advice = STEPS[step][_advice(CODES[step], str(look.values.get("interface", SUNSTONE)))]
+    tried = [(host, result) for host in view.of("frontends") if (result := host.get_result("login")) is not None]
+    failed = [(host, result) for host, result in tried if result.failure is not None]
+    for number, (host, result) in enumerate(failed):
+        step = str(result.values.get("step", "connect"))
+        advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", SUNSTONE)))]
         if len(failed) == len(tried) and number == 0:
-            message = f"Login at {view.web} fails (tested from {machine.name}): {look.failure}."
+            message = f"Login at {view.web} fails (tested from {host.name}): {result.failure}."
             yield view.problem(CODES[step], None, "sunstones", message, KINDS[CODES[step]].steps.index(advice))
         elif len(failed) < len(tried):
             others = ", ".join(other.name for other, found in tried if found.failure is None)
-            message = f"Login at {view.web} fails from {machine.name} but works from {others}: {look.failure}."
-            yield view.problem("web_unsteady", machine, "frontends", message, KINDS["web_unsteady"].steps.index(advice))
+            message = f"Login at {view.web} fails from {host.name} but works from {others}: {result.failure}."
+            yield view.problem("web_unsteady", host, "frontends", message, KINDS["web_unsteady"].steps.index(advice))
 
 
 def _advice(code: str, interface: str) -> int:
@@ -303,13 +305,13 @@ CHECKS = Checks(
     KINDS,
     problems=(web_hosts, logins),
     probes=(
-        looks.Probe("web_interface", probe_interface, of="sunstone"),
-        looks.Probe("web", probe_web, of="sunstone"),
-        looks.Probe("consoles", probe_consoles, of="sunstone"),
-        looks.Probe("web_cache", probe_cache, of="sunstone"),
-        looks.Probe("web_zone", probe_zone, of="sunstone"),
+        probes.Probe("web_interface", probe_interface, of="sunstone"),
+        probes.Probe("web", probe_web, of="sunstone"),
+        probes.Probe("consoles", probe_consoles, of="sunstone"),
+        probes.Probe("web_cache", probe_cache, of="sunstone"),
+        probes.Probe("web_zone", probe_zone, of="sunstone"),
         # Four requests, each with its own handshake
-        looks.Probe("login", probe_login, of="frontend", times=3),
+        probes.Probe("login", probe_login, of="frontend", times=3),
     ),
     does={"sunstones": lambda _view, _machine: "serves the web UI"},
 )

@@ -28,11 +28,11 @@ def zone(view: View) -> Iterator[Problem]:
     """Report the zone's problems, or that no front-end could evaluate the zone."""
     if view.zone is not None:
         for item in view.zone["problems"]:
-            machine = item["server"] if item["server"] in view.by_name else None
+            host = item["server"] if item["server"] in view.by_name else None
             kind = KINDS[item["code"]]
-            yield Problem(item["code"], kind, machine, "frontends", item["sentence"], item["next_step"])
+            yield Problem(item["code"], kind, host, "frontends", item["sentence"], item["next_step"])
         return
-    asked = ", ".join(machine.name for machine in view.of("frontends") if machine.asked)
+    asked = ", ".join(host.name for host in view.of("frontends") if host.asked)
     if asked:
         why = f": {view.zone_failure}." if view.zone_failure else "."
         message = f"No front-end reported the zone's status ({asked} queried){why}"

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.peer import PeerError, database_values, defaults_file
+from ansible_collections.nebula.ha.plugins.module_utils.database.peer import PeerError, database_values, defaults_file
 
 from .conftest import Run
 from .mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb

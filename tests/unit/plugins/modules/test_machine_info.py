@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks, looks
+from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks, probes
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.view import Checks
 
 from tests.ports import free_port
@@ -17,7 +17,7 @@ def test_a_machine_that_carries_nothing_knows_its_addresses(run: Run) -> None:
 
 @pytest.mark.parametrize("check", [False, True])
 def test_each_part_has_its_questions(run: Run, monkeypatch: pytest.MonkeyPatch, check: bool) -> None:
-    monkeypatch.setattr(looks, "units", lambda names: {"opennebula-flow": "active", "keepalived": "active"})
+    monkeypatch.setattr(probes, "units", lambda names: {"opennebula-flow": "active", "keepalived": "active"})
     closed = free_port()
     here = {"address": "127.0.0.1", "port": closed}
     result = run(
@@ -56,7 +56,7 @@ def test_what_a_web_machine_has_not_on_its_loopback_is_not_asked(run: Run) -> No
 
 
 def test_a_question_reads_settings_and_the_options_of_its_part(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    question = looks.Probe("it", dict, of="cache")
+    question = probes.Probe("it", dict, of="cache")
     monkeypatch.setattr(checks, "CHECKS", [Checks({}, (), (question,))])
     result = run("machine_info", timeout=9, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5})
     assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 9, "failure": None}}

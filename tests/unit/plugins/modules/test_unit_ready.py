@@ -8,7 +8,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils import journal, unit
+from ansible_collections.nebula.ha.plugins.module_utils.system import journal
+from ansible_collections.nebula.ha.plugins.module_utils.system import systemd as units
 from ansible_collections.nebula.ha.plugins.modules import unit_ready
 
 ERROR = "oneflow-server.rb:70:in `require': cannot load such file -- sinatra (LoadError)"
@@ -52,7 +53,7 @@ def test_crash_is_reported_before_the_timeout(run, systemd, closed_port, state, 
 def test_crash_of_fireedge_is_reported_with_its_error_log(run, systemd, closed_port, tmp_path, monkeypatch):
     systemd("activating", crashing=True)
     log = tmp_path / "fireedge.error"
-    monkeypatch.setitem(unit.ERROR_LOGS, "opennebula-fireedge", str(log))
+    monkeypatch.setitem(units.ERROR_LOGS, "opennebula-fireedge", str(log))
     given = {"units": ["opennebula-fireedge"], "port": closed_port}
     assert run("unit_ready", **given)["msg"] == "opennebula-fireedge crashes at start."
     log.write_text(f"token={'s3cret' * journal.TAIL_BYTES}\nError: Cannot find module 'zeromq'\npassword: s3cret\n")
@@ -65,7 +66,7 @@ def test_crash_of_oned_is_reported_with_its_log(run, systemd, closed_port, monke
     """The first line is from a real 7.4.0, whose journal had only the exit status."""
     error = "[Z0][DrM][E]: Unable to start driver 'hook_exe': Driver initialization failed"
     logs = {"/var/log/one/oned.log": f"{error}\n[Z0][ONE][E]: SQL command was: '<PASSWORD>s3cret</PASSWORD>'\n"}
-    monkeypatch.setattr(unit, "read_tail", logs.get)
+    monkeypatch.setattr(units, "read_tail", logs.get)
     systemd("activating", crashing=True)
     message = run("unit_ready", units=["opennebula.service"], port=closed_port)["msg"]
     assert error in message

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.looks import Options, ProbeValues, ask_all
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import Options, ProbeValues, run_probes
 
 HERE = "127.0.0.1"
 SECONDS = 60.0  # nobody waits for it: a busy machine may
@@ -16,7 +16,7 @@ SECONDS = 60.0  # nobody waits for it: a busy machine may
 
 def ask(question: Callable[[Options], ProbeValues | None], **options: Any) -> ProbeValues:
     """What a question answers with these options."""
-    return ask_all({"it": (partial(question, {"timeout": SECONDS, **options}), SECONDS)})["it"]
+    return run_probes({"it": (partial(question, {"timeout": SECONDS, **options}), SECONDS)})["it"]
 
 
 def http(status: str, body: str) -> Callable[[socket.socket], None]:

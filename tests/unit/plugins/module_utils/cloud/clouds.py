@@ -10,10 +10,10 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import KINDS
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks.balancer import LEADER_BACKENDS
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.judge import Verdict, judge
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import Cloud, Machine, machine_from
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.evaluation import CloudHealth, evaluate_cloud
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import Cloud, Host, build_host
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.report import cloud_lines
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.view import View
-from ansible_collections.nebula.ha.plugins.module_utils.report import cloud_lines
 from ansible_collections.nebula.ha.plugins.module_utils.zone import judge as zone_judge
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import ServerState
 
@@ -149,16 +149,14 @@ class Scene:
     def only(self, names: Iterable[str]) -> None:
         self.results = {name: result if name in names else None for name, result in self.results.items()}
 
-    def machines(self) -> list[Machine]:
-        return [
-            machine_from(name, self.address[name], parts, self.results[name]) for name, parts in self.groups.items()
-        ]
+    def machines(self) -> list[Host]:
+        return [build_host(name, self.address[name], parts, self.results[name]) for name, parts in self.groups.items()]
 
     def zone(self) -> dict[str, Any] | None:
         return zone_judge.judge(self.answers, expected(3)).as_dict() if self.zone_known else None
 
-    def verdict(self) -> Verdict:
-        return judge(self.cloud, self.machines(), self.zone(), NOW)
+    def verdict(self) -> CloudHealth:
+        return evaluate_cloud(self.cloud, self.machines(), self.zone(), NOW)
 
     def view(self) -> View:
         """What the checks see."""

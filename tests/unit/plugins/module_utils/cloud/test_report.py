@@ -14,7 +14,7 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.filter.cloud_health import cloud_health
 from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_report
 from ansible_collections.nebula.ha.plugins.filter.health_table import health_table
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.picture import WIDTH
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.diagram import WIDTH
 
 from .clouds import GROUPS, Scene
 

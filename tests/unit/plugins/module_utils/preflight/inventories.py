@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Fault
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory import check_inventory
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
 from cryptography import x509
@@ -66,12 +66,12 @@ def hosts(names: tuple[str, ...] = NAMES, **common: Any) -> dict[str, dict[str, 
     return {name: {"one_address": f"192.0.2.{n + 11}", **values} for n, name in enumerate(names)}
 
 
-def faults(of: dict[str, dict[str, Any]]) -> list[Fault]:
-    found: list[Fault] = check_inventory({"frontends": list(of)}, of)
+def faults(of: dict[str, dict[str, Any]]) -> list[Finding]:
+    found: list[Finding] = check_inventory({"frontends": list(of)}, of)
     return found
 
 
-def one(of: dict[str, dict[str, Any]]) -> Fault:
+def one(of: dict[str, dict[str, Any]]) -> Finding:
     found = faults(of)
     assert len(found) == 1, [fault.sentence for fault in found]
     return found[0]
@@ -116,9 +116,9 @@ def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
     }
 
 
-def judged(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Fault]:
+def judged(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Finding]:
     """The faults of a cloud with these groups, a floating address and a CA, but for `common`."""
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
     of = hosts(names, **{"one_floating_address": "192.0.2.100", **CA, **common})
-    found: list[Fault] = check_inventory(groups, of, now=NOW)
+    found: list[Finding] = check_inventory(groups, of, now=NOW)
     return found

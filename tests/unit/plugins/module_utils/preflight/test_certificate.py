@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.certificate im
     get_subject_names,
     validate_key_pair,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Fault
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory import check_inventory
 
 from .inventories import CA, CERTIFICATE, KEY, NAMES, NOW, hosts, judged, pair, whole
@@ -20,10 +20,10 @@ GIVEN = {"one_certificate": "/tls/cloud.pem", "one_certificate_key": "/tls/cloud
 FILES: dict[str, bytes | str] = {"/tls/cloud.pem": CERTIFICATE, "/tls/cloud.key": KEY}
 
 
-def given(files: dict[str, bytes | str], **common: Any) -> list[Fault]:
+def given(files: dict[str, bytes | str], **common: Any) -> list[Finding]:
     groups = {"frontends": NAMES, "balancers": ("lb1",)}
     of = hosts((*NAMES, "lb1"), **{**GIVEN, **common})
-    found: list[Fault] = check_inventory(groups, of, files, NOW)
+    found: list[Finding] = check_inventory(groups, of, files, NOW)
     return found
 
 

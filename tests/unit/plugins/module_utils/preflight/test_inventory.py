@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import SECRETS, Unrenderable, report
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import SECRETS, Unrenderable, report
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory import (
     check_inventory,
     collect_inventory_warnings,
@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from ..test_reading import ODD
+from ..test_variables import ODD
 from .inventories import CA, NOW, SECRET, faults, hosts, one, whole
 
 

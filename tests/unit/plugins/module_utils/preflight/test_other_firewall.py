@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import NEWEST
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.other_firewall import Network, check_firewalls
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import Packet, drops, foreign_filters
-from ansible_collections.nebula.ha.plugins.module_utils.series import NEWEST
 from hypothesis import given, settings
 from hypothesis import strategies as some
 

@@ -2,7 +2,7 @@
 """No preflight message contains a secret."""
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import SECRETS, Unrenderable, format_value
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import SECRETS, Unrenderable, format_value
 from ansible_collections.nebula.ha.plugins.plugin_utils.role_options import check_role_variables, options
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 

@@ -4,24 +4,24 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import PackageHost
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.releases import (
     Offer,
-    Wanted,
-    asked_folders,
+    PackageSettings,
     check_release_settings,
-    packaged_machines,
+    plan_queries,
+    select_package_hosts,
     select_release,
     warn_about_source,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.releases import Machine
 
 UPSTREAM = "https://downloads.opennebula.io/repo/6.10/Debian/12"
 COMMUNITY = Offer(UPSTREAM, ["6.10.0.1-1", "7.4.0-1"])
-BARE = Machine()
-RUNS = Machine({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
+BARE = PackageHost()
+RUNS = PackageHost({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
 
 
-def sentences(wanted: Wanted, **offers: Offer) -> list[str]:
+def sentences(wanted: PackageSettings, **offers: Offer) -> list[str]:
     """What is said to a new cloud."""
     return [fault.sentence for fault in select_release(wanted, dict.fromkeys(offers, BARE), offers).faults]
 
@@ -29,14 +29,16 @@ def sentences(wanted: Wanted, **offers: Offer) -> list[str]:
 def test_a_new_cloud_gets_what_the_public_has() -> None:
     for version, release in (("", "7.4.0"), ("6.10", "6.10.0.1")):
         choice = select_release(
-            Wanted(version, "upstream"), {"fe1": BARE, "node1": BARE}, dict.fromkeys(("fe1", "node1"), COMMUNITY)
+            PackageSettings(version, "upstream"),
+            {"fe1": BARE, "node1": BARE},
+            dict.fromkeys(("fe1", "node1"), COMMUNITY),
         )
         assert (str(choice.release), choice.faults, choice.advice, choice.outdated) == (release, [], [], {})
 
 
 def test_a_release_that_is_not_there_is_told_once_for_all_machines() -> None:
     nothing = Offer(UPSTREAM.replace("6.10", "6.10.5"), [], ["6.10.0.1-1"], problem="404 Not Found")
-    (told,) = sentences(Wanted("6.10.5", "upstream"), fe1=nothing, fe2=nothing)
+    (told,) = sentences(PackageSettings("6.10.5", "upstream"), fe1=nothing, fe2=nothing)
     assert told == (
         "fe1, fe2: one_version is '6.10.5': https://downloads.opennebula.io/repo/6.10.5/Debian/12 offers 6.10.0.1, "
         "but not 6.10.5; set it to one of these, or leave it empty for the newest; other releases require a "
@@ -73,14 +75,14 @@ def test_a_release_that_is_not_there_is_told_once_for_all_machines() -> None:
     ],
 )
 def test_each_reason_has_its_own_sentence(offer: Offer, token: bool, variable: str, words: str) -> None:
-    (told,) = sentences(Wanted(source="upstream", token=token), fe1=offer)
+    (told,) = sentences(PackageSettings(source="upstream", token=token), fe1=offer)
     assert told.startswith(f"fe1: {variable}") and words in told
 
 
 def test_a_running_cloud_goes_on_when_nobody_can_tell_of_later_patches() -> None:
     silent = Offer(UPSTREAM, problem="Connection timed out")
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
-    follows = Wanted("6.10", "upstream")
+    follows = PackageSettings("6.10", "upstream")
     choice = select_release(follows, {"fe1": RUNS, "fe2": RUNS}, {"fe1": silent, "fe2": later})
     assert (str(choice.release), choice.faults, choice.outdated) == ("6.10.0.1", [], {})
     assert choice.advice[0].startswith("The cloud keeps OpenNebula 6.10.0.1, because the check for patches failed")
@@ -91,39 +93,42 @@ def test_a_running_cloud_goes_on_when_nobody_can_tell_of_later_patches() -> None
 def test_a_package_on_hold_is_named_before_an_upgrade_stops_anything() -> None:
     """Apt refuses it under -y, when the front-end's oned stands still for the upgrade."""
     facts = {"opennebula": {"packages": {"opennebula": "6.10.0.1-1"}, "held": ["opennebula"]}}
-    machines = packaged_machines({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
+    machines = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
-    (fault,) = select_release(Wanted("6.10"), machines, {"fe1": later, "fe2": later}).faults
+    (fault,) = select_release(PackageSettings("6.10"), machines, {"fe1": later, "fe2": later}).faults
     assert fault.sentence == (
         "fe1, fe2: apt: opennebula cannot be changed to 6.10.0.2, because it is on hold; run `sudo apt-mark unhold "
         "opennebula` on the host (this collection already pins the release), or set one_version to '6.10.0.1'."
     )
-    assert select_release(Wanted("6.10.0.1"), machines, {}).faults == []
+    assert select_release(PackageSettings("6.10.0.1"), machines, {}).faults == []
 
 
 def test_a_node_that_joins_gets_the_clouds_release_or_says_why_not() -> None:
     machines = {"fe1": RUNS, "node1": BARE}
     both = {"node1": Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])}
-    assert (str(select_release(Wanted(), machines, both).release), select_release(Wanted(), machines, both).faults) == (
+    assert (
+        str(select_release(PackageSettings(), machines, both).release),
+        select_release(PackageSettings(), machines, both).faults,
+    ) == (
         "6.10.0.1",
         [],
     )
-    (fault,) = select_release(Wanted(), machines, {"node1": Offer(UPSTREAM, ["6.10.0.2-1"])}).faults
+    (fault,) = select_release(PackageSettings(), machines, {"node1": Offer(UPSTREAM, ["6.10.0.2-1"])}).faults
     assert "offers 6.10.0.2, but not 6.10.0.1, which the cloud runs; set it to one of these" in fault.sentence
 
 
 def test_nobody_is_sent_back_to_an_older_release() -> None:
     """One front-end was upgraded by hand, and a node's mirror is behind: preflight would refuse the older one, too."""
-    machines = {"fe1": Machine({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": BARE}
+    machines = {"fe1": PackageHost({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": BARE}
     for version in ("", "6.10"):
-        (fault,) = select_release(Wanted(version, "https://mirror/one"), machines, {"node1": COMMUNITY}).faults
+        (fault,) = select_release(PackageSettings(version, "https://mirror/one"), machines, {"node1": COMMUNITY}).faults
         assert fault.variable == "one_source" and fault.fix == "use a repository that has this release"
 
 
 @pytest.mark.parametrize("version", ["7.4", "7.4.0"])
 def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> None:
     later = Offer(UPSTREAM, ["7.4.0-1"])
-    choice = select_release(Wanted(version), {"fe1": RUNS, "fe2": BARE}, {"fe1": later, "fe2": later})
+    choice = select_release(PackageSettings(version), {"fe1": RUNS, "fe2": BARE}, {"fe1": later, "fe2": later})
     (fault,) = choice.faults
     assert fault.sentence.startswith(
         f"one_version is '{version}': the cloud runs 6.10.0.1, and the playbooks cannot change its series"
@@ -132,18 +137,20 @@ def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> 
 
 
 def test_a_release_in_the_other_folder_only() -> None:
-    runs = {"fe1": Machine({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": BARE}
+    runs = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": BARE}
     older = Offer(UPSTREAM, ["6.10.5-1"], ["6.10.4-1"])
-    (fault,) = select_release(Wanted(source="upstream"), runs, {"node1": older}).faults
+    (fault,) = select_release(PackageSettings(source="upstream"), runs, {"node1": older}).faults
     assert "which is in a separate directory; set it to '6.10.4'" in fault.sentence
     own = Offer(UPSTREAM.replace("6.10", "6.10.4"), [], ["6.10.4-1"], problem="404 Not Found")
-    (fault,) = select_release(Wanted("6.10.4", "upstream"), runs, {"node1": own}).faults
+    (fault,) = select_release(PackageSettings("6.10.4", "upstream"), runs, {"node1": own}).faults
     assert fault.fix == f"set it to {UPSTREAM}"
 
 
 def test_machines_whose_repositories_differ() -> None:
     told = sentences(
-        Wanted(source="/srv/one"), fe1=Offer("file:/srv/one", ["7.4.0-1"]), fe2=Offer("file:/srv/one", ["7.4.1-1"])
+        PackageSettings(source="/srv/one"),
+        fe1=Offer("file:/srv/one", ["7.4.0-1"]),
+        fe2=Offer("file:/srv/one", ["7.4.1-1"]),
     )
     assert len(told) == 2 and "have no release in common" in told[0]
 
@@ -152,23 +159,24 @@ def test_only_those_ask_that_need_to() -> None:
     facts = {"system": "debian", "release": "12", "opennebula": {"packages": {}}}
     found = {"fe1": facts, "lb1": facts, "node1": {**facts, "release": "10"}, "web1": facts}
     parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["sunstones"]}
-    assert asked_folders("", packaged_machines(found, parts), found) == {"fe1": ["7.4"], "web1": ["7.4"]}
-    outside = packaged_machines({"web1": facts}, parts, {"fe1": "6.10.4-1", "fe2": ""})
-    assert asked_folders("", outside, {"web1": facts}) == {"web1": ["6.10", "6.10.4"]}
+    assert plan_queries("", select_package_hosts(found, parts), found) == {"fe1": ["7.4"], "web1": ["7.4"]}
+    outside = select_package_hosts({"web1": facts}, parts, {"fe1": "6.10.4-1", "fe2": ""})
+    assert plan_queries("", outside, {"web1": facts}) == {"web1": ["6.10", "6.10.4"]}
     assert (
-        str(select_release(Wanted(), outside, {"web1": Offer(UPSTREAM, ["6.10.4-1", "6.10.5-1"])}).release) == "6.10.4"
+        str(select_release(PackageSettings(), outside, {"web1": Offer(UPSTREAM, ["6.10.4-1", "6.10.5-1"])}).release)
+        == "6.10.4"
     )
 
 
 def test_a_web_machine_never_gets_ahead_of_front_ends_that_do_not_answer() -> None:
-    web, offer = {"web1": Machine({"opennebula-sunstone": "6.10.4-1"})}, {"web1": Offer(UPSTREAM, ["6.10.5-1"])}
+    web, offer = {"web1": PackageHost({"opennebula-sunstone": "6.10.4-1"})}, {"web1": Offer(UPSTREAM, ["6.10.5-1"])}
     for version in ("", "6.10"):
-        choice = select_release(Wanted(version), web, offer, ["fe1", "fe2"])
+        choice = select_release(PackageSettings(version), web, offer, ["fe1", "fe2"])
         assert choice.release is None and not choice.outdated
         assert "cannot be read from fe1, fe2" in choice.faults[0].sentence
-    assert str(select_release(Wanted("6.10.5"), web, offer, ["fe1", "fe2"]).release) == "6.10.5"
+    assert str(select_release(PackageSettings("6.10.5"), web, offer, ["fe1", "fe2"]).release) == "6.10.5"
     heard = {**web, "fe3": RUNS}
-    assert select_release(Wanted(), heard, {}, ["fe1", "fe2"]).release == RUNS.release
+    assert select_release(PackageSettings(), heard, {}, ["fe1", "fe2"]).release == RUNS.release
 
 
 @pytest.mark.parametrize("variable", ["one_source", "one_source_key"])

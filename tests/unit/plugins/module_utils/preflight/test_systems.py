@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from .test_machines import SETTINGS, of_machine
+from .test_hosts import SETTINGS, of_machine
 
 
 @pytest.mark.parametrize(

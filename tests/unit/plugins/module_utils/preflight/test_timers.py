@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.fault import Unrenderable
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Unrenderable
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory import (
     build_cloud,
     collect_inventory_warnings,

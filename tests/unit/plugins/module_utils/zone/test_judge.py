@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.report import health_lines
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.report import health_lines
 from ansible_collections.nebula.ha.plugins.module_utils.zone import checks
 from ansible_collections.nebula.ha.plugins.module_utils.zone import judge as judge_module
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import CODES, Health, Verdict, authority, judge

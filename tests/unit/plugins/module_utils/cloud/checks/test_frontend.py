@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.cloud import looks
+from ansible_collections.nebula.ha.plugins.module_utils.cloud import probes
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import frontend
 
 from tests.ports import free_port
@@ -85,8 +85,8 @@ def test_services(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) ->
         shown = {name: states.get(name.partition(".")[0], name.partition(".")[0]) for name in command[3:]}
         return "\n".join(f"Id={name}\nActiveState={state}\n" for name, state in shown.items())
 
-    output = looks.output
-    monkeypatch.setattr(looks, "output", systemctl)
+    output = probes.output
+    monkeypatch.setattr(probes, "output", systemctl)
     assert ask(frontend.probe_services, services=wanted)["services"] == {
         "there": {"unit": "there", "runs": False, "serves": True},
         "gone": {"unit": "gone", "runs": True, "serves": False},
@@ -100,8 +100,8 @@ def test_no_service_is_expected(monkeypatch: pytest.MonkeyPatch) -> None:
     """And systemd, which would tell of all units, is not asked."""
 
     def asked(_names: object) -> dict[str, str]:
-        raise looks.ProbeError("systemd was asked")
+        raise probes.ProbeError("systemd was asked")
 
-    monkeypatch.setattr(looks, "units", asked)
+    monkeypatch.setattr(probes, "units", asked)
     wanted = [{"name": "OneFlow", "unit": "a.service", "package": "no-such-package", "address": HERE, "port": 1}]
     assert ask(frontend.probe_services, services=wanted) == {"services": {}, "failure": None}

@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.cloud import looks
+from ansible_collections.nebula.ha.plugins.module_utils.cloud import probes
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import web
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.looks import ProbeValues
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import ProbeValues
 
 from tests.ports import free_port
 
@@ -271,7 +271,7 @@ def test_a_login_page(sunstone: Callable[..., int]) -> None:
 @pytest.fixture
 def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
     """This machine has the packages of 7.4."""
-    monkeypatch.setattr(looks, "package", {"opennebula-fireedge": "7.4.0-1"}.get)
+    monkeypatch.setattr(probes, "package", {"opennebula-fireedge": "7.4.0-1"}.get)
 
 
 @pytest.mark.parametrize(
@@ -284,7 +284,7 @@ def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
     ],
 )
 def test_a_machine_knows_its_interface(monkeypatch: pytest.MonkeyPatch, packages: dict[str, str], name: str) -> None:
-    monkeypatch.setattr(looks, "package", packages.get)
+    monkeypatch.setattr(probes, "package", packages.get)
     version = packages.get(f"opennebula-{name}", "")
     assert ask(web.probe_interface) == {"name": name, "version": version, "failure": None}
 

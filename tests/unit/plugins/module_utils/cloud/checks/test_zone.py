@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import zone
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.judge import judge
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.evaluation import evaluate_cloud
 from ansible_collections.nebula.ha.plugins.module_utils.zone import problems
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import ServerState
 
@@ -52,7 +52,7 @@ def test_a_fault_of_the_zone_weighs_as_it_does_there() -> None:
 
 def test_why_the_zone_is_unknown_is_said() -> None:
     scene = Scene()
-    verdict = judge(scene.cloud, scene.machines(), None, NOW, "one_auth does not exist.")
+    verdict = evaluate_cloud(scene.cloud, scene.machines(), None, NOW, "one_auth does not exist.")
     assert verdict.problems[0].sentence == (
         "No front-end reported the zone's status (fe1, fe2, fe3 queried): one_auth does not exist."
     )

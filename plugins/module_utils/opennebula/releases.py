@@ -1,0 +1,168 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Select a cloud's OpenNebula release from the requested version, the installed packages and the repositories."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from typing import Any, Dict, FrozenSet, Iterable, List, Mapping, Optional, Sequence, Tuple
+
+from .series import NEWEST
+
+
+@dataclass(frozen=True, order=True)
+class Release:
+    """X.Y.Z, or X.Y.Z.P for a patch of the Community Edition; X.Y is a series. Releases compare by number."""
+
+    numbers: Tuple[int, ...]
+
+    def __str__(self) -> str:
+        return ".".join(str(number) for number in self.numbers)
+
+    @property
+    def series(self) -> str:
+        """The series, X.Y."""
+        return ".".join(str(number) for number in self.numbers[:2])
+
+    @property
+    def is_series(self) -> bool:
+        """Whether this is a whole series and not a specific release."""
+        return len(self.numbers) == 2
+
+
+def parse(text: str) -> Optional[Release]:
+    """Parse a series or release. Return None for any other string."""
+    if not re.fullmatch(r"\d{1,4}(\.\d{1,4}){1,3}", text, re.ASCII):
+        return None
+    return Release(tuple(int(part) for part in text.split(".")))
+
+
+def packaged(version: str) -> Optional[Release]:
+    """The release in a package's version, such as 6.10.5 in 6.10.5-1+standin1."""
+    found = parse(re.split("[-+~]", version.rpartition(":")[2])[0])
+    return None if found is None or found.is_series else found
+
+
+def is_standin(version: str) -> bool:
+    """Whether a package is the lab's test double."""
+    return "standin" in version
+
+
+def declared(value: Any) -> Optional[Release]:
+    """Parse one_version. Return None if it is empty or invalid."""
+    return parse(str("" if value is None else value).strip())
+
+
+def own_packages(packages: Iterable[str]) -> List[str]:
+    """Select OpenNebula's packages from a list of package names."""
+    return sorted(name for name in packages if name.startswith("opennebula"))
+
+
+def outdated(packages: Mapping[str, str], release: Optional[Release]) -> List[str]:
+    """Return the installed OpenNebula packages that are not of the given release."""
+    return [] if release is None else [name for name in own_packages(packages) if packaged(packages[name]) != release]
+
+
+@dataclass(frozen=True)
+class PackageHost:
+    """A host that has or needs OpenNebula packages."""
+
+    # The installed packages' versions, by name.
+    packages: Mapping[str, str] = field(default_factory=dict)
+    frontend: bool = False
+    # Whether the host's database contains a zone.
+    zone: bool = False
+    # Packages on hold (apt-mark hold).
+    held: Sequence[str] = ()
+
+    @property
+    def release(self) -> Optional[Release]:
+        """The newest installed release. An interrupted upgrade can leave packages of two."""
+        found = (packaged(self.packages[name]) for name in own_packages(self.packages))
+        return max((release for release in found if release is not None), default=None)
+
+
+def running(machines: Iterable[PackageHost]) -> Optional[Release]:
+    """Return the cloud's release: the newest on a front-end that has the zone, or else on any front-end.
+
+    An interrupted upgrade leaves two releases, and a database opened by the newer one cannot be downgraded.
+    """
+    frontends = [host for host in machines if host.frontend and host.release]
+    zone = [host for host in frontends if host.zone]
+    return max((host.release for host in zone or frontends if host.release), default=None)
+
+
+def list_directories(wanted: Optional[Release], current: Optional[Release] = None) -> List[str]:
+    """Return the upstream repository directories to query, starting with the one to install from.
+
+    A series directory contains all its releases. A three-part release also has its own directory, without the four-part
+    patches. In that case the series directory is queried to list alternatives.
+    """
+    release = wanted or current
+    if release is None or len(release.numbers) != 3:
+        return [release.series if release else NEWEST.name]
+    return [str(release), release.series] if wanted else [release.series, str(release)]
+
+
+def select_hosts_to_query(wanted: Optional[Release], machines: Mapping[str, PackageHost]) -> FrozenSet[str]:
+    """Return the hosts that must query their repository, because they lack packages or may be upgraded.
+
+    If the inventory tracks a series, all hosts query on every run, because that is the only way to find new patches.
+    """
+    if wanted is not None and wanted.is_series:
+        return frozenset(machines)
+    target = wanted or running(machines.values())
+    return frozenset(
+        name
+        for name, host in machines.items()
+        if host.release is None or target is None or outdated(host.packages, target)
+    )
+
+
+def choose(
+    wanted: Optional[Release], machines: Mapping[str, PackageHost], offers: Mapping[str, Sequence[Release]]
+) -> Optional[Release]:
+    """Select one release for all hosts. Return None if their repositories share no suitable release.
+
+    `offers` has the results of the successful repository queries. An explicit release is used as given. With no version
+    set, the cloud keeps its current release. A series is upgraded to its newest patch and never downgraded.
+    """
+    current = running(machines.values())
+    if wanted is not None and not wanted.is_series:
+        return wanted
+    if wanted is None and current is not None:
+        return current
+    series = NEWEST.name if wanted is None else str(wanted)
+    if current is not None and current.series != series:
+        return None
+    common = _common(offers.values())
+    newest = max((release for release in common if release.series == series), default=None)
+    return max((release for release in (newest, current) if release is not None), default=None)
+
+
+def _common(offers: Iterable[Sequence[Release]]) -> FrozenSet[Release]:
+    """Return the releases that all repositories offer."""
+    sets = [frozenset(releases) for releases in offers]
+    return frozenset.intersection(*sets) if sets else frozenset()
+
+
+# Patterns that classify apt's error messages. The first match wins.
+_REASONS: Dict[str, str] = {
+    "login": r"\b40[137]\b|unauthori[sz]ed|forbidden",
+    "absent": r"\b404\b|not have a release file|file not found|no such file",
+    "certificate": r"certificate (verification|is)\b",
+    "key": r"no_pubkey|signature|not signed|expkeysig|badsig|keyring|clearsigned",
+}
+
+
+def reason_kind(text: str) -> str:
+    """Classify an apt error as login, absent, key, certificate or unreachable."""
+    return next((kind for kind, words in _REASONS.items() if re.search(words, text, re.IGNORECASE)), "unreachable")
+
+
+# Former names, kept for code outside this collection.
+Machine = PackageHost
+folders = list_directories
+questions = select_hosts_to_query

@@ -1,0 +1,327 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Normalize user-supplied variable values to their declared types, such as a number, list or host name.
+
+Extra variables and quoted values are always strings, INI files turn some strings into numbers or tuples, and files may
+have Windows line endings. Each reader returns the same value for all these forms, or raises InvalidValueError.
+"""
+
+from __future__ import annotations
+
+import difflib
+import ipaddress
+import re
+import unicodedata
+import zoneinfo
+from dataclasses import dataclass
+from typing import Any, Callable, List, Mapping, Tuple
+from urllib.parse import urlsplit
+
+from .errors import InvalidValueError
+from .opennebula.resources import declared
+from .opennebula.workarounds import NAMES
+
+# Whitespace, and the zero-width characters that editors and web pages leave around copied text.
+_EDGE = "[\\s\\u200b-\\u200f\\u2060\\ufeff]+"
+_EDGES = re.compile(f"^{_EDGE}|{_EDGE}$")
+_QUOTES = ('""', "''", "“”", "„“")
+TRUE = ("true", "yes", "on", "y", "t", "1")
+FALSE = ("false", "no", "off", "n", "f", "0")
+_LABEL = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)")
+MAX_NAME_LENGTH = 253
+# An option after an NTP server: a keyword or a number, not another host name.
+_OPTION = re.compile(r"[a-z]+|0x[0-9a-fA-F]+|-?[0-9.]+")
+# Entries of the time zone database that are not real zones, or that count leap seconds.
+_PSEUDO_ZONES = ("localtime", "posixrules", "posix/", "right/")
+MAX_PORT = 65535
+# A monitor as Ceph prints it, such as v2:192.0.2.71:3300/0. Only the host is required.
+_MONITOR = re.compile(r"(?:(?P<protocol>v[12]):(?!\d+$))?(?P<host>[^:/]+)(?::(?P<port>\d+)(?:/\d+)?)?")
+_MONITOR_PORTS = {"v1": "6789", "v2": "3300"}
+
+
+def trim(text: str) -> str:
+    """Strip surrounding whitespace and a redundant pair of quotes."""
+    text = _EDGES.sub("", str(text))
+    for pair in _QUOTES:
+        if len(text) > 1 and text[0] == pair[0] and text[-1] == pair[1] and text[0] not in text[1:-1]:
+            return _EDGES.sub("", text[1:-1])
+    return text
+
+
+def empty(value: Any) -> bool:
+    """Return whether a value is blank, so that the default applies."""
+    if isinstance(value, str):
+        return not trim(value)
+    return value is None or (isinstance(value, (list, tuple, dict, set)) and all(map(empty, value)))
+
+
+def boolean(value: Any) -> bool:
+    """Read a boolean."""
+    word = trim(value).lower() if isinstance(value, str) else value
+    if word in TRUE or (isinstance(value, (bool, int)) and value == 1):
+        return True
+    if word in FALSE or (isinstance(value, (bool, int)) and value == 0):
+        return False
+    raise InvalidValueError("it is not a boolean", "write true or false")
+
+
+def number(value: Any) -> int:
+    """Read a positive integer. Periods and commas are rejected, because 250.000 is ambiguous."""
+    fix = "write an integer greater than 0, using only digits"
+    if isinstance(value, str) and re.fullmatch(r"\+?\d{1,18}(_\d+)*", trim(value)):
+        value = int(trim(value))
+    if isinstance(value, bool) or not isinstance(value, int) or value <= 0:
+        raise InvalidValueError("it is not a positive integer", fix)
+    return int(value)
+
+
+def port(value: Any) -> int:
+    """Read a port number."""
+    found = number(value)
+    if found > MAX_PORT:
+        raise InvalidValueError("it is not a valid port", f"write a number from 1 to {MAX_PORT}")
+    return found
+
+
+def text(value: Any) -> str:
+    """Read a single-line string. Numbers are converted to strings."""
+    if isinstance(value, bool) or not isinstance(value, (str, int, float)):
+        raise InvalidValueError("it is not a string", "write a single value in quotes")
+    found = trim(value) if isinstance(value, str) else str(value)
+    kinds = set(map(unicodedata.category, found))
+    if "Cs" in kinds:
+        raise InvalidValueError("the file that sets it is not in UTF-8", "save the file as UTF-8, and check the value")
+    if "Cc" in kinds:
+        raise InvalidValueError("it contains a line break or another control character", "write it on one line")
+    return found
+
+
+def title(value: Any) -> str:
+    """Read a display name, normalizing whitespace and accents that look identical."""
+    return re.sub(r"\s", " ", unicodedata.normalize("NFC", text(value)))
+
+
+def release(value: Any) -> Any:
+    """Read a version. A float is kept, so that preflight can report the trailing zero that it may have lost."""
+    return value if isinstance(value, float) else text(value)
+
+
+def word(value: Any) -> str:
+    """Read a keyword and convert it to lower case."""
+    return text(value).lower()
+
+
+def texts(value: Any) -> List[str]:
+    """Read a list of strings. A string is split at commas, semicolons and whitespace."""
+    if isinstance(value, str):
+        return [text(part) for part in re.split(r"[\s,;]+", trim(value).strip("[]")) if trim(part)]
+    if not isinstance(value, (list, tuple)):
+        raise InvalidValueError("it is not a list", "write it in brackets: [one, another]")
+    return [found for element in value if not empty(element) for found in texts(text(element))]
+
+
+def address(value: Any) -> str:
+    """Read an IP address, removing the brackets used in URLs."""
+    found = text(value)
+    return found[1:-1] if found.startswith("[") and found.endswith("]") else found
+
+
+def host_name(value: Any) -> str:
+    """Read a host name or IP address. Internationalized names are converted to the ASCII form used by DNS."""
+    found = text(value)
+    if _is_address(found):
+        return found
+    host = _extract_host(found)
+    if host != found.lower():
+        fix = f"write only {host}" if host else "write only the name, such as cloud.example.org"
+        raise InvalidValueError("it contains more than a host name", fix)
+    name = _to_idna(found[:-1] if found.endswith(".") else found)
+    if len(name) > MAX_NAME_LENGTH or not all(map(_LABEL.fullmatch, name.split("."))):
+        raise InvalidValueError("it is not a valid host name", "write one name, such as cloud.example.org")
+    return name
+
+
+def _is_address(found: str) -> bool:
+    try:
+        ipaddress.ip_address(found)
+    except ValueError:
+        return False
+    return True
+
+
+def _extract_host(found: str) -> str:
+    """Extract the host name from a URL or host:port."""
+    try:
+        return (urlsplit(found if "://" in found else f"//{found}").hostname or "").strip()
+    except ValueError:
+        return ""
+
+
+def _to_idna(name: str) -> str:
+    """Return the xn-- form of a name. Python implements IDNA 2003, so reject names whose letters it would alter."""
+    if name.isascii():
+        return name
+    try:
+        found = name.encode("idna").decode("ascii")
+        lost = found.encode("ascii").decode("idna") != unicodedata.normalize("NFKC", name).lower()
+    except UnicodeError:
+        lost = True
+    if lost:
+        raise InvalidValueError("its ASCII (IDNA) form is ambiguous", "write the xn-- form that your registrar shows")
+    return found
+
+
+def servers(value: Any) -> List[str]:
+    """Read NTP servers. A list item may include chrony options after the name."""
+    found = []
+    for element in value if isinstance(value, (list, tuple)) else texts(value):
+        if empty(element):
+            continue
+        first, *options = text(element).split()
+        if options and all(map(_OPTION.fullmatch, options)):
+            found.append(" ".join([host_name(first), *options]))
+        else:
+            found += map(host_name, texts(text(element)))
+    return found
+
+
+def monitors(value: Any) -> List[str]:
+    """Read Ceph monitors as host or host:port. The mon_host line of ceph.conf is accepted, too."""
+    if isinstance(value, str):
+        value = re.sub(r"^mon[ _]host\s*=", "", trim(value))
+    elif isinstance(value, (list, tuple)):
+        # YAML reads an unquoted [v2:...,v1:...] as a nested list.
+        value = [part for item in value for part in (item if isinstance(item, (list, tuple)) else [item])]
+    return list(dict.fromkeys(_read_monitor(element.strip("[]")) for element in texts(value)))
+
+
+def _read_monitor(element: str) -> str:
+    if any(":" in part and _is_address(part) for part in re.split(r"[\[\]/]", element)):
+        # OpenNebula 7.4.0 splits each entry of CEPH_HOST at every colon.
+        raise InvalidValueError(
+            "OpenNebula cannot pass an IPv6 address to libvirt", "write the DNS names of the monitors"
+        )
+    match = _MONITOR.fullmatch(element)
+    if match is None:
+        return host_name(element)
+    if match["port"] in (None, _MONITOR_PORTS.get(match["protocol"])):
+        return host_name(match["host"])
+    return f"{host_name(match['host'])}:{port(match['port'])}"
+
+
+def ceph_user(value: Any) -> str:
+    """Read a Ceph user ID. Ceph's tools and keyrings show it as client.ID or [client.ID]."""
+    return re.sub(r"^client\.(?=.)", "", text(value).strip("[]"))
+
+
+def mount_source(value: Any) -> str:
+    """Read the source of a mount. Spaces may be escaped as in fstab or a shell."""
+    return re.sub(r"\\(040| )", " ", text(value))
+
+
+def workarounds(value: Any) -> List[str]:
+    """Read workaround names. Hyphens, as in the unit names, are accepted for underscores."""
+    found = [name.lower().replace("-", "_") for name in texts(value)]
+    unknown = [name for name in found if name not in NAMES]
+    if unknown:
+        raise InvalidValueError(
+            f"there is no workaround named {' or '.join(unknown)}", f"choose from {', '.join(NAMES)}"
+        )
+    return found
+
+
+def time_zone(value: Any) -> str:
+    """Read a time zone name. It is validated only if the controller has a time zone database."""
+    found = text(value)
+    try:
+        zoneinfo.ZoneInfo(found)
+    except (LookupError, ValueError, OSError):
+        pass
+    else:
+        if not found.startswith(_PSEUDO_ZONES):
+            return found
+    known = sorted(name for name in zoneinfo.available_timezones() if not name.startswith(_PSEUDO_ZONES))
+    if not known:
+        return found
+    near = {name.lower(): name for name in known}
+    matches = difflib.get_close_matches(found.lower().replace(" ", "_"), near, n=1, cutoff=0.8)
+    fix = (
+        f"write {near[matches[0]]}, if that is the intended zone"
+        if matches
+        else "choose one from timedatectl list-timezones"
+    )
+    raise InvalidValueError("there is no such time zone", fix)
+
+
+def keep_unchanged(value: Any) -> Any:
+    """Return the value unchanged. Secrets must not be trimmed."""
+    return value
+
+
+Reader = Callable[[Any], Any]
+BY_TYPE: Mapping[str, Reader] = {"bool": boolean, "int": number, "list": texts, "path": text, "str": text}
+# Readers for variables that need more than their type in the role's argument spec.
+BY_NAME: Mapping[str, Reader] = {
+    "one_version": release,
+    "one_zone_name": title,
+    "one_address": address,
+    "one_floating_address": address,
+    "one_service_name": host_name,
+    "one_timezone": time_zone,
+    "one_ntp_servers": servers,
+    "one_ceph_monitors": monitors,
+    "one_ceph_user": ceph_user,
+    "one_datastore_source": mount_source,
+    "one_workarounds_off": workarounds,
+    "one_networks": declared,
+    "one_images": declared,
+    "one_templates": declared,
+    "one_datastore_fstype": word,
+    "one_election_timeout_ms": number,
+    "one_election_timeout_step_ms": number,
+    "one_broadcast_timeout_ms": number,
+    "one_xmlrpc_timeout_ms": number,
+    "one_oneadmin_password": keep_unchanged,
+    "one_db_password": keep_unchanged,
+    "one_ca_certificate": keep_unchanged,
+    "one_ca_key": keep_unchanged,
+}
+
+
+@dataclass(frozen=True)
+class Setting:
+    """A cloud-wide variable with its reader, default and choices."""
+
+    name: str
+    reader: Reader
+    default: Any = None
+    choices: Tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, name: str, option: Mapping[str, Any]) -> Setting:
+        """Build a Setting from its option in the role's argument spec."""
+        choices = tuple(map(str, option.get("choices") or ()))
+        by_type = word if choices else port if name.endswith("_port") else BY_TYPE.get(option["type"], keep_unchanged)
+        # The default of one_address is a per-host expression, which cannot be evaluated here.
+        default = "" if name == "one_address" else option.get("default")
+        return cls(name, BY_NAME.get(name, by_type), default, choices)
+
+    def read(self, value: Any) -> Any:
+        """Return the normalized value, or raise InvalidValueError."""
+        if self.reader is keep_unchanged:
+            return value
+        if empty(value):
+            return list(self.default) if isinstance(self.default, list) else self.default
+        if isinstance(value, str) and re.search(r"\s#\s", value):
+            raise InvalidValueError(
+                "it includes a comment, which INI files keep in the value", "move the comment to its own line"
+            )
+        found = self.reader(value)
+        if self.choices and found not in self.choices:
+            raise InvalidValueError("it is not a valid choice", f"choose one of {', '.join(self.choices)}")
+        return found
+
+
+# Former names, kept for code outside this collection.
+as_it_is = keep_unchanged

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks of every machine."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import host
+
+from ..asking import HERE, ask
+from ..clouds import Fault, Scene, check, check_texts, fails
+
+
+def not_a_word(scene: Scene) -> None:
+    scene.results["cache2"] = {"msg": "/usr/bin/python3: not found.\n", "failed": True}
+
+
+FAULTS: dict[str, Fault] = {
+    "a machine is gone": (
+        lambda scene: scene.unreachable("node2"),
+        ["machine_unreachable"],
+        "degraded",
+        ("node2", "down", "unreachable"),
+    ),
+    "a machine cannot be looked at": (
+        not_a_word,
+        ["machine_unknown"],
+        "degraded",
+        ("cache2", "degraded", "probe failed"),
+    ),
+}
+
+
+FAULTS |= {
+    f"a machine does not tell its {question}": (
+        fails(name, question, "no response within 10.5 s"),
+        ["machine_unknown"],
+        "degraded",
+        (name, "degraded", "probe failed"),
+    )
+    for name, question in {"node1": "addresses", "lb1": "units", "fe1": "services"}.items()
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_fault(fault: str) -> None:
+    check(FAULTS[fault])
+
+
+def test_every_sentence(fixtures: Path) -> None:
+    check_texts(fixtures / "cloud/verdicts/host.txt", FAULTS, host.KINDS)
+
+
+def test_this_machine(fixtures: Path) -> None:
+    assert HERE in ask(host.probe_addresses)["addresses"]
+    found = host.interface_addresses((fixtures / "cloud/ip.address.json").read_text())
+    assert found[:2] == ["127.0.0.1", "::1"]
+    assert "10.213.99.21" in found

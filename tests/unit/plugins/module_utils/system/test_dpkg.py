@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Which packages count as installed."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
+
+
+@pytest.mark.parametrize(
+    ("state", "there"),
+    [("ii", True), ("hi", True), ("rc", False), ("un", False), ("iU", False), ("iF", False), ("", False)],
+)
+def test_a_package_on_hold_is_installed_and_half_of_one_is_not(state: str, there: bool) -> None:
+    assert installed(state) is there
