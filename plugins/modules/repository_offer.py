@@ -92,12 +92,24 @@ key:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import Source, query_versions
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
+    Source,
+    find_url_credentials,
+    query_versions,
+)
+
+
+class MaskingModule(AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs in its log entry and its result."""
+
+    def _log_invocation(self) -> None:
+        self.no_log_values.update(find_url_credentials(*self.params.values()))
+        super()._log_invocation()
 
 
 def main() -> None:
     """Query the repository and return its versions."""
-    module = AnsibleModule(
+    module = MaskingModule(
         argument_spec={
             "address": {"type": "str", "required": True},
             "folders": {"type": "list", "elements": "str", "default": []},

@@ -76,7 +76,11 @@ written:
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import fetch_key, format_auth_line
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
+    fetch_key,
+    find_url_credentials,
+    format_auth_line,
+)
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
     make_directory,
@@ -84,6 +88,14 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import 
     replace_text,
     write_files,
 )
+
+
+class MaskingModule(AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs in its log entry and its result."""
+
+    def _log_invocation(self) -> None:
+        self.no_log_values.update(find_url_credentials(*self.params.values()))
+        super()._log_invocation()
 
 
 def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:
@@ -115,7 +127,7 @@ def remove_stale_policy(module: AnsibleModule, path: str) -> bool:
 
 def main() -> None:
     """Write the repository files that differ."""
-    module = AnsibleModule(
+    module = MaskingModule(
         argument_spec={
             "source": {"type": "str", "required": True},
             "preferences": {"type": "str", "required": True},
@@ -132,6 +144,8 @@ def main() -> None:
     names = ("keyrings/opennebula.asc", "preferences.d/opennebula.pref", "sources.list.d/opennebula.sources")
     keyring, preferences, source = (os.path.join(params["folder"], name) for name in names)
     auth = os.path.join(params["folder"], "auth.conf.d/nebula-ha.conf")
+    # The diff also shows the URL that is being replaced.
+    module.no_log_values.update(find_url_credentials(read_or_empty(source)))
     files = {preferences: params["preferences"], source: params["source"]}
     key = params["key_text"]
     if not key and (

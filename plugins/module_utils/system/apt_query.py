@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Dict, Iterator, List, Sequence, Tuple
+from typing import Dict, Iterator, List, Sequence, Set, Tuple
 
 # Disable the update hooks, which would change the host.
 _NO_HOOKS = """\
@@ -42,6 +42,8 @@ Suites: {suite}
 HELPER = "/usr/lib/apt/apt-helper"
 # apt's warning on a minimal system that has no CA certificates.
 NO_CERTIFICATES = "No system certificates available"
+# The user and password of a URL. A password may contain an unescaped @.
+_USER_INFO = re.compile(r"(?<=://)([^/\s]+)@")
 
 
 @dataclass(frozen=True)
@@ -73,6 +75,15 @@ def format_auth_line(token: str, address: str) -> str:
     """Return the auth.conf line that makes apt use a token for all URLs under `address`."""
     user, _colon, password = token.partition(":")
     return f"machine {address} login {user} password {password}\n"
+
+
+def find_url_credentials(*values: object) -> Set[str]:
+    """Return the credentials of all URLs in the values, for a module's no_log_values.
+
+    Each includes its colon or @, because masking a short password by itself could corrupt a key or a version.
+    """
+    found = (info for value in values for info in _USER_INFO.findall(str(value)))
+    return {info if ":" in info else f"{info}@" for info in found}
 
 
 def query_versions(source: Source, package: str) -> QueryResult:

@@ -82,3 +82,10 @@ def test_a_key_that_does_not_fit(ask: Any, site: str, tmp_path: Path) -> None:
 def test_a_repository_that_cannot_be_reached(ask: Any) -> None:
     offer = ask("http://127.0.0.1:1/repo")
     assert offer["versions"] == [] and "refused" in offer["problem"]
+
+
+@pytest.mark.parametrize("folder", ["6.10", "6.10.9"])
+def test_a_password_in_a_url_is_masked(ask: Any, site: str, folder: str) -> None:
+    enterprise = site.replace("://", f"://{TOKEN}@") + "/enterprise"
+    offer = ask(enterprise, folders=[folder], key=f"{enterprise}/repo2.key", token_for=enterprise)
+    assert offer["address"] == site.replace("://", "://********@") + f"/enterprise/{folder}/Debian/12"

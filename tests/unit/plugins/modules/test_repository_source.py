@@ -117,3 +117,13 @@ def test_services_start_again_after_an_installation_that_was_killed(run: Run, tm
     policy.write_text("#!/bin/sh\n# what its owner wants\nexit 101\n")
     assert not run("repository_source", **given)["changed"]
     assert policy.exists()
+
+
+@pytest.mark.parametrize("credentials", ["user:s3cret", "s3cret", "user:p@s3cret"])
+def test_credentials_in_a_url_are_written_but_not_shown(run: Run, tmp_path: Path, credentials: str) -> None:
+    given = {"folder": str(tmp_path), "policy_rc_d": str(tmp_path / "policy"), "key": "/unused", "key_text": KEY}
+    # The second run removes the credentials, which are then only in the old side of the diff.
+    for url in (f"https://{credentials}@repo.example.org", "https://repo.example.org"):
+        result = run("repository_source", **given, **texts(url, "6.10", "6.10.5"))
+        assert result["changed"] and "s3cret" not in str(result)
+        assert url in (tmp_path / "sources.list.d/opennebula.sources").read_text()

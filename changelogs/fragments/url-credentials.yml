@@ -1,0 +1,3 @@
+---
+security_fixes:
+  - repository_offer, repository_source - credentials in a repository URL are masked in results, diffs and the journal.
