@@ -227,8 +227,8 @@ class _Query:
 
 
 def _normalize_url(address: str) -> str:
-    """Normalize a URL to the form that apt prints."""
-    return re.sub(r"^file://", "file:", address).rstrip("/")
+    """Normalize a URL to the form that apt prints, which has no credentials."""
+    return re.sub(r"^file://", "file:", _USER_INFO.sub("", address)).rstrip("/")
 
 
 def parse_madison(table: str, addresses: Sequence[str]) -> Dict[str, List[str]]:

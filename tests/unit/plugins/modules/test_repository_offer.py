@@ -89,3 +89,4 @@ def test_a_password_in_a_url_is_masked(ask: Any, site: str, folder: str) -> None
     enterprise = site.replace("://", f"://{TOKEN}@") + "/enterprise"
     offer = ask(enterprise, folders=[folder], key=f"{enterprise}/repo2.key", token_for=enterprise)
     assert offer["address"] == site.replace("://", "://********@") + f"/enterprise/{folder}/Debian/12"
+    assert bool(offer["versions"]) == (folder == "6.10")
