@@ -70,8 +70,6 @@ def lint() -> Iterator[Step]:
         "yamllint": ["yamllint", "--strict", "."],
         "ruff": ["ruff", "check", "."],
         "mypy": ["mypy"],
-        # All entry points have the module name __main__, so each needs a run of its own.
-        **{f"mypy-{path.parts[-3]}": ["mypy", str(path)] for path in sorted(ROOT.glob("roles/*/files/__main__.py"))},
         "ansible-lint": ["ansible-lint", "--nocolor", "--parseable"],
         "own-checks": pytest("tests/lint"),
         "changelog": ["antsibull-changelog", "lint"],

@@ -25,9 +25,10 @@ import pymysql
 from lab.standin.tests.zone import Database
 from tests.agent.watch import ENOUGH
 from tests.ports import free_port
+from tests.programs import installed
 
 ROOT = Path(__file__).resolve().parents[2]
-AGENT = ROOT / "roles/health_agent/files"
+AGENT = installed("health_agent", "cli").parent
 SESSION = "oneadmin:secret"
 STATES = {"solo": 0, "candidate": 1, "follower": 2, "leader": 3}
 # What the issue promises, whatever hangs behind the agent.

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from health_agent.config import Intervals
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import Intervals
 
 from lab.standin.tests.zone import Database
 from tests.agent.harness import AGENT, PATIENCE, Agent, cut, holds, wait_for, zone

@@ -17,30 +17,51 @@ from typing import Any
 
 import pymysql
 import pytest
-import yaml
-from health_agent import database as agent_database
-from health_agent.board import AgentState, DatabaseStatus, PeerStatus
-from health_agent.config import Allowed, ConfigError, Peer, parse
-from health_agent.database import LogScanner, QueryTimeout
-from health_agent.fence import FenceProbe
-from health_agent.front import MAX_CLIENT_CONNECTIONS, MAX_REQUEST_BYTES, HttpServer
-from health_agent.leads import LeaderFile
-from health_agent.leaving import calls, count
-from health_agent.oned import OnedProbe, digest
-from health_agent.peers import AgentConnection, PeerError, parse_peer_status
-from health_agent.rules import ONEADMIN, rules
-from health_agent.rules import main as fence_main
-from health_agent.vote import Vote, VoteReader
+from ansible_collections.nebula.ha.plugins.daemons.health_agent import database as agent_database
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.board import AgentState, DatabaseStatus, PeerStatus
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import Allowed, ConfigError, Peer, parse
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.database import LogScanner, QueryTimeout
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.fence import FenceProbe
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.front import (
+    MAX_CLIENT_CONNECTIONS,
+    MAX_REQUEST_BYTES,
+    HttpServer,
+)
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.leads import LeaderFile
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.leaving import calls, count
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.oned import OnedProbe, digest
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.peers import (
+    AgentConnection,
+    PeerError,
+    parse_peer_status,
+)
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.rules import ONEADMIN, rules
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.rules import main as fence_main
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.vote import Vote, VoteReader
+from ansible_collections.nebula.ha.plugins.module_utils.zone.leadership import (
+    NEVER,
+    Leadership,
+    Limits,
+    Observation,
+    Role,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.zone.model import (
+    Answer,
+    DatabaseState,
+    FailureKind,
+    LogFacts,
+    RaftStatus,
+    ServerState,
+)
 from hypothesis import given
 from hypothesis import settings as examples
 from hypothesis import strategies as st
-from zone.leadership import NEVER, Leadership, Limits, Observation, Role
-from zone.model import Answer, DatabaseState, FailureKind, LogFacts, RaftStatus, ServerState
 
 from lab.standin.tests.zone import Database
-from tests.agent.harness import AGENT, PATIENCE, ROOT, SESSION, FakeOned, wait_for
+from tests.agent.harness import PATIENCE, SESSION, FakeOned, wait_for
 from tests.pace import quickest
 from tests.ports import free_port
+from tests.programs import DAEMONS
 
 # The HTTP server
 
@@ -180,7 +201,7 @@ def test_a_client_that_takes_no_answers_is_let_go(served: Served) -> None:
 
 def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
     # Or else they would all end by themselves
-    monkeypatch.setattr("health_agent.front.REQUEST_SECONDS", 2 * PATIENCE)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.front.REQUEST_SECONDS", 2 * PATIENCE)
     lines = [served.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
     try:
         for line in lines:
@@ -201,7 +222,7 @@ def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, mon
 @pytest.fixture
 def long(monkeypatch: pytest.MonkeyPatch) -> None:
     """Who can wait so long is told a no only when his connection ends: what comes before came at once."""
-    monkeypatch.setattr("health_agent.front.MAX_WAIT_MS", 600_000)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.front.MAX_WAIT_MS", 600_000)
 
 
 AT_ONCE = 10.0  # seconds: less than IDLE_SECONDS
@@ -578,14 +599,14 @@ def test_addresses_and_networks(address: str, inside: bool) -> None:
 
 
 def test_a_digest_tells_credentials_apart_and_zones(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("health_agent.oned.ROUNDS", 10)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     assert digest("oneadmin:a", "one") == digest("oneadmin:a", "one")
     assert len({digest("oneadmin:a", "one"), digest("oneadmin:b", "one"), digest("oneadmin:a", "two")}) == 3
 
 
 def test_a_digest_follows_the_zones_name(monkeypatch: pytest.MonkeyPatch) -> None:
     """Else an agent that starts after the zone was renamed would tell other credentials than those that ran on."""
-    monkeypatch.setattr("health_agent.oned.ROUNDS", 10)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     oned = FakeOned("one1", 0, free_port())
     answer = oned.answer
     board = AgentState(parse(settings(endpoint=oned.endpoint, intervals={"zone": 0}), ""), 0.0)
@@ -596,15 +617,6 @@ def test_a_digest_follows_the_zones_name(monkeypatch: pytest.MonkeyPatch) -> Non
     probe()
     assert board.credentials == digest(SESSION, "new")
     oned.stop()
-
-
-def test_the_role_copies_the_whole_program() -> None:
-    listed = yaml.safe_load((ROOT / "roles/health_agent/vars/main.yml").read_text())["__health_agent_modules"]
-    own = {f"health_agent/{path.name}" for path in (AGENT / "health_agent").glob("*.py")}
-    # The agent only observes: it does not write to the zone, place VMs or fence nodes.
-    unused = {"zone/writer.py", "zone/placement.py", "zone/blocklist.py", "zone/bmc.py"}
-    zone = {f"zone/{path.name}" for path in (AGENT / "zone").glob("*.py")} - unused
-    assert sorted(listed) == sorted(own | zone)
 
 
 # The log's table
@@ -988,6 +1000,6 @@ def test_only_servers_of_the_configuration_are_kept_out(tmp_path: Path, monkeypa
     nft = tmp_path / "nft"
     nft.write_text(f"#!/bin/sh\ncat > {tmp_path}/loaded\n")
     nft.chmod(0o755)
-    monkeypatch.setattr("health_agent.rules.NFT", str(nft))
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.rules.NFT", str(nft))
     assert fence_main([str(config)]) == 0
     assert (tmp_path / "loaded").read_text() == rules([("192.0.2.2", 2633)])

@@ -12,10 +12,12 @@ from pathlib import Path
 from time import sleep
 
 import pytest
-from vm_failover import addresses, alone
-from vm_failover.alone import CephProbe, Guard
-from vm_failover.ceph import Ceph, CephError
-from vm_failover.service import main
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, alone
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.alone import CephProbe, Guard
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import main
+
+from tests.programs import DAEMONS
 
 OWN = "10.1.0.1"
 FRONTENDS = {"192.0.2.11", "192.0.2.12", "192.0.2.13"}
@@ -51,7 +53,7 @@ def node(monkeypatch: pytest.MonkeyPatch) -> Node:
     monkeypatch.setattr(addresses, "probe", lambda _host: addresses.HostAddresses((OWN,)))
     monkeypatch.setattr(Ceph, "_run", found.run)
     monkeypatch.setattr(Ceph, "monitors", lambda _ceph: {address: {3300} for address in MONITORS})
-    monkeypatch.setattr("vm_failover.alone.time.monotonic", lambda: found.now)
+    monkeypatch.setattr(f"{DAEMONS}.vm_failover.alone.time.monotonic", lambda: found.now)
     return found
 
 

@@ -12,19 +12,19 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from vm_failover.board import PowerFence
-from zone.bmc import BmcError, explain
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.board import PowerFence
+from ansible_collections.nebula.ha.plugins.module_utils.zone.bmc import BmcError, explain
 
 from tests.guests import board, ipmi
 
 README = Path(__file__).resolve().parents[2] / "roles/vm_failover/README.md"
-WRAPPER = README.parent / "files/ipmitool"
+WRAPPER = README.parents[2] / "plugins/daemons/vm_failover/ipmitool"
 LOOPBACK, PASSWORD = "127.0.0.1", "made-up-word"
 
 
 @pytest.fixture
 def ipmi_bmc(tmp_path, monkeypatch):
-    monkeypatch.setattr("zone.bmc.IPMITOOL_WRAPPER", str(WRAPPER))
+    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils.zone.bmc.IPMITOOL_WRAPPER", str(WRAPPER))
     with ipmi.serving(LOOPBACK, "cloud", PASSWORD, tmp_path) as settings:
         yield {**settings, "power_wait": 0}
 
@@ -73,7 +73,7 @@ def test_the_password_is_not_an_argument_of_ipmitool(ipmi_bmc, tmp_path, monkeyp
     spy = tmp_path / "spy"
     spy.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/arguments\nexec {WRAPPER} "$@"\n')
     spy.chmod(0o755)
-    monkeypatch.setattr("zone.bmc.IPMITOOL_WRAPPER", str(spy))
+    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils.zone.bmc.IPMITOOL_WRAPPER", str(spy))
     assert PowerFence(ipmi_bmc | {"password": None} | {"agent": agent, option: PASSWORD}).is_on()
     assert PASSWORD not in (tmp_path / "arguments").read_text()
 

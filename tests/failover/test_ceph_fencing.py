@@ -9,10 +9,10 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from vm_failover import addresses, ssh
-from vm_failover.ceph import Ceph, CephError, parse_monitors
-from vm_failover.service import HaManager
-from zone.blocklist import Blocklist, client_ip
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
+from ansible_collections.nebula.ha.plugins.module_utils.zone.blocklist import Blocklist, client_ip
 
 from tests.failover import test_service
 from tests.failover.test_service import POWEROFF, RUNNING, UNKNOWN

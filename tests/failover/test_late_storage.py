@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from vm_failover import service, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import service, ssh
 
 from tests.failover import test_service
 from tests.failover.test_service import POWEROFF, RUNNING

@@ -7,9 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
-from vm_failover.rules import (
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import (
     BLOCKLISTED,
     BLOCKLISTING,
     FAILOVER_ATTRIBUTE,
@@ -23,7 +21,16 @@ from vm_failover.rules import (
     Step,
     decide,
 )
-from zone.placement import RUNNING, START_FAILED, STARTS, UNKNOWN, Guest, Node
+from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
+    RUNNING,
+    START_FAILED,
+    STARTS,
+    UNKNOWN,
+    Guest,
+    Node,
+)
+from hypothesis import given
+from hypothesis import strategies as st
 
 GIB = 1024 * 1024
 ACTS = Policy(reports=False)

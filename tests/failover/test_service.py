@@ -4,8 +4,6 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
@@ -13,11 +11,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
-from vm_failover import service, ssh
-from vm_failover.ceph import Ceph
-from vm_failover.service import Config, HaManager, main
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import service, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import Config, HaManager, main
 
+from tests.programs import DAEMONS
 from tests.unit.plugins.modules.oned import SESSION, Refused
 from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools, attributes
 
@@ -198,7 +196,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
         (tmp_path / "config").write_text(json.dumps(values))
         found = Site(cloud, tmp_path, HaManager(Config.read(str(tmp_path / "config")), SESSION))
         monkeypatch.setattr(service, "find_reachable", lambda asked: frozenset(asked) - found.silent)
-        monkeypatch.setattr("vm_failover.service.time.monotonic", lambda: found.now)
+        monkeypatch.setattr(f"{DAEMONS}.vm_failover.service.time.monotonic", lambda: found.now)
         monkeypatch.setattr(HaManager, "_confirmed", lambda _self, _name: True)
         yield found
 
@@ -387,14 +385,3 @@ def test_one_that_hangs_is_resumed_by_its_number(site: Site, monkeypatch: pytest
     assert not (site.folder / "asked").exists()
     site.until((site.folder / "asked").exists)
     assert (site.folder / "asked").read_text() == "node0 virsh --quiet --connect qemu:///system resume one-7\n"
-
-
-def test_the_role_copies_what_the_program_imports(tmp_path: Path) -> None:
-    """So that it is whole on a front-end."""
-    role = Path(service.__file__).resolve().parents[2]
-    for name in yaml.safe_load((role / "vars/main.yml").read_text())["__vm_failover_modules"]:
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        (tmp_path / name).write_text((role / "files" / name).read_text())
-    loaded = f"import sys; sys.path.insert(0, '{tmp_path}'); import vm_failover.service"
-    done = subprocess.run([sys.executable, "-I", "-c", loaded], check=False, capture_output=True, text=True)
-    assert done.stderr == ""

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
 from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 
 from plugins.module_utils.opennebula.series import NEWEST, of_every
-from roles.leader_services.files.leader_services import STARTED, UPLOADS
 from tools import role_docs
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Query the servers of a zone (client), parse the responses (model) and evaluate zone health (checks, judge).
 
-Uses only the standard library and relative imports, so that the directory can be copied and run alone on Python 3.9.
+Uses only the standard library and relative imports, because plugins/daemons runs it on hosts with Python 3.9.
 """
 
 from __future__ import annotations

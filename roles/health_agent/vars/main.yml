@@ -25,50 +25,12 @@ __health_agent_units: >-
   {'nebula-health-agent': {'restart': __health_agent_read}}) }}
 __health_agent_turns: "{{ '__health_agent_service' | nebula.ha.turns }}"
 
-# The entry point is written last, so its presence means that the program is complete.
-__health_agent_start: __main__.py
-__health_agent_modules:
-  - health_agent/__init__.py
-  - health_agent/board.py
-  - health_agent/config.py
-  - health_agent/database.py
-  - health_agent/disk.py
-  - health_agent/fence.py
-  - health_agent/files.py
-  - health_agent/front.py
-  - health_agent/guard.py
-  - health_agent/held.py
-  - health_agent/leads.py
-  - health_agent/leaving.py
-  - health_agent/loops.py
-  - health_agent/oned.py
-  - health_agent/outlived.py
-  - health_agent/pages.py
-  - health_agent/parting.py
-  - health_agent/peers.py
-  - health_agent/rules.py
-  - health_agent/service.py
-  - health_agent/systemd.py
-  - health_agent/vote.py
-  - zone/__init__.py
-  - zone/checks.py
-  - zone/client.py
-  - zone/fence.py
-  - zone/http_answer.py
-  - zone/judge.py
-  - zone/leadership.py
-  - zone/model.py
-  - zone/problems.py
-  - zone/refusals.py
-  - zone/refused.py
-  - zone/tail.py
-  - zone/view.py
-
-__health_agent_files: "{{ __health_agent_modules + [__health_agent_start] }}"
+__health_agent_code: >-
+  {{ lookup('nebula.ha.program', 'health_agent', directory=__health_agent_folder,
+  launchers={__health_agent_folder ~ '/__main__.py': 'cli'}) }}
 # All files that the agent reads at startup, including oneadmin's password.
 __health_agent_read: >-
-  {{ __health_agent_files | map('regex_replace', '^', __health_agent_folder ~ '/') | list
-  + [__health_agent_config, __health_agent_unit, __health_agent_one_auth] }}
+  {{ __health_agent_code | list + [__health_agent_config, __health_agent_unit, __health_agent_one_auth] }}
 
 __health_agent_templates:
   health-agent.json.j2: "{{ __health_agent_config }}"
@@ -84,5 +46,4 @@ __health_agent_templates:
 # The contents of all files that the role writes, by path.
 __health_agent_texts: >-
   {{ dict(__health_agent_templates.values() | zip(query('ansible.builtin.template', *__health_agent_templates)))
-  | combine(dict(__health_agent_files | map('regex_replace', '^', __health_agent_folder ~ '/')
-  | zip(query('ansible.builtin.file', *__health_agent_files, rstrip=false)))) }}
+  | combine(__health_agent_code) }}

@@ -22,3 +22,15 @@
     - not ansible_check_mode
     - __leader_services_made is changed
   tags: [service]
+
+- name: Remove earlier versions of the leader's programs
+  ansible.builtin.command: >-
+    find {{ __leader_services_folder | dirname }} -mindepth 2 -maxdepth 2 -type d
+    ( -path '{{ __leader_services_folder }}/*' -o -path {{ __leader_services_old_library }} )
+    ! -path {{ __leader_services_code | first | dirname | dirname }} -print -exec rm -r {} +
+  register: __leader_services_removed
+  changed_when: __leader_services_removed.stdout | default('') | length > 0
+  when:
+    - not ansible_check_mode
+    - __leader_services_made is succeeded
+  tags: [install, configure, service]

@@ -3,10 +3,13 @@
 __leader_services_leads: /run/nebula-health-agent/leads
 
 __leader_services_program: /usr/local/lib/nebula-ha/leader_services
-
 __leader_services_lost_uploads: /usr/local/lib/nebula-ha/lost_uploads
-# The health agent's directory, from which the oned client is imported.
-__leader_services_python: /usr/local/lib/nebula-ha/health-agent
+__leader_services_folder: /usr/local/lib/nebula-ha/leader-services
+__leader_services_code: >-
+  {{ lookup('nebula.ha.program', 'leader_services', directory=__leader_services_folder,
+  launchers={__leader_services_program: 'reconcile', __leader_services_lost_uploads: 'lost_uploads'}) }}
+# Earlier releases of lost_uploads imported this package from the health agent's directory.
+__leader_services_old_library: /usr/local/lib/nebula-ha/health-agent/zone
 # Each web host stores uploaded files in a subdirectory with its name (role sunstone).
 __leader_services_uploads: /var/tmp/sunstone
 
@@ -25,8 +28,7 @@ __leader_services_own:
 
 # The contents of all programs and systemd files that the role writes, by path.
 __leader_services_texts: >-
-  {{ {__leader_services_program: lookup('ansible.builtin.file', 'leader_services.py', rstrip=false),
-  __leader_services_lost_uploads: lookup('ansible.builtin.file', 'lost_uploads.py', rstrip=false)}
+  {{ __leader_services_code
   | combine(dict(__leader_services_own | map('regex_replace', '^', '/etc/systemd/system/')
   | zip(query('ansible.builtin.template', *(__leader_services_own | map('regex_replace', '$', '.j2'))))),
   dict(__leader_services_guarded | select('search', 'service$')

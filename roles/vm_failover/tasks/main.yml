@@ -20,4 +20,17 @@
     files: "{{ __vm_failover_texts if __vm_failover_units else {} }}"
     units: "{{ __vm_failover_units }}"
     stopped: "{{ [__vm_failover_unit, __vm_failover_guard] }}"
+  register: __vm_failover_service
+  tags: [install, configure, service]
+
+- name: Remove earlier versions of the VM failover services
+  ansible.builtin.command: >-
+    find {{ __vm_failover_folder }} -mindepth 1 -maxdepth 1 -type d
+    ! -path {{ __vm_failover_code | first | dirname | dirname }} -print -exec rm -r {} +
+  register: __vm_failover_removed
+  changed_when: __vm_failover_removed.stdout | default('') | length > 0
+  when:
+    - not ansible_check_mode
+    - __vm_failover_service is succeeded
+    - __vm_failover_units | length > 0
   tags: [install, configure, service]

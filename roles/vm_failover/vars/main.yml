@@ -24,34 +24,12 @@ __vm_failover_units: >-
 __vm_failover_boards: >-
   {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('extract', hostvars, 'vm_failover_board') | map('default', {}))) }}
 
-__vm_failover_modules:
-  - vm_failover/__init__.py
-  - vm_failover/addresses.py
-  - vm_failover/alone.py
-  - vm_failover/board.py
-  - vm_failover/ceph.py
-  - vm_failover/guests.py
-  - vm_failover/journal.py
-  - vm_failover/locks.py
-  - vm_failover/ping.py
-  - vm_failover/rules.py
-  - vm_failover/service.py
-  - vm_failover/ssh.py
-  - vm_failover/writers.py
-  - zone/__init__.py
-  - zone/blocklist.py
-  - zone/bmc.py
-  - zone/client.py
-  - zone/http_answer.py
-  - zone/model.py
-  - zone/placement.py
-  - zone/refusals.py
-  - __main__.py
-  - ipmitool
+__vm_failover_code: >-
+  {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_folder,
+  launchers={__vm_failover_folder ~ '/__main__.py': 'service'}) }}
 
 __vm_failover_texts: >-
-  {{ dict(__vm_failover_modules | map('regex_replace', '^', __vm_failover_folder ~ '/')
-  | zip(query('ansible.builtin.file', *__vm_failover_modules, rstrip=false)))
+  {{ __vm_failover_code
   | combine({__vm_failover_command: lookup('ansible.builtin.template', 'nebula-vm-failover.j2'),
   '/etc/systemd/system/' ~ __vm_failover_unit: lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2'),
   '/etc/systemd/system/' ~ __vm_failover_guard: lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2'),

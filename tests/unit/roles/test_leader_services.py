@@ -10,8 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-
-from roles.leader_services.files.leader_services import (
+from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import (
     EACH_TERM,
     HOOKS,
     RUNNING_STATES,
@@ -24,7 +23,9 @@ from roles.leader_services.files.leader_services import (
     plan,
 )
 
-PROGRAM = Path(__file__).resolve().parents[3] / "roles" / "leader_services" / "files" / "leader_services.py"
+from tests.programs import installed
+
+PROGRAM = installed("leader_services", "reconcile")
 FLOW, GATE, _, TIMER, _ = STARTED
 SHOWBACK = STOPPED[-1]
 

@@ -10,8 +10,7 @@ from pathlib import Path
 from xmlrpc.server import SimpleXMLRPCServer
 
 import pytest
-
-from roles.leader_services.files.lost_uploads import lost, main
+from ansible_collections.nebula.ha.plugins.daemons.leader_services.lost_uploads import lost, main
 
 FOLDER, ELECTED = "/srv/uploads", 1000
 

@@ -12,14 +12,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_logs import forwarder
+from ansible_collections.nebula.ha.plugins.daemons.vm_logs.forwarder import WebHost, entries, merge, newest, scan
 from hypothesis import given
 from hypothesis import strategies as st
 
-from roles.vm_logs.files import vm_logs
-from roles.vm_logs.files.vm_logs import WebHost, entries, merge, newest, scan
-from tests.unit.roles.pretended import ROOT, played, role
+from tests.programs import installed
+from tests.unit.roles.pretended import played, role
 
-PROGRAM = ROOT / "roles/vm_logs/files/vm_logs.py"
+PROGRAM = installed("vm_logs", "forwarder")
 
 
 def line(second: int, text: str = "New state is ACTIVE") -> str:
@@ -47,7 +48,7 @@ def test_pieces_of_several_leaders_come_in_the_order_of_time(moments: list[int],
 
 
 def test_the_newest_part_of_a_long_log_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(vm_logs, "MAX_CHARACTERS", 3 * len(line(1)))
+    monkeypatch.setattr(forwarder, "MAX_CHARACTERS", 3 * len(line(1)))
     assert newest([line(second) for second in range(1, 6)]) == [line(3), line(4), line(5)]
     assert merge(line(1) + line(2) + line(3), line(4)) == line(2) + line(3) + line(4)
 
@@ -109,7 +110,7 @@ def test_front_ends_send_to_every_web_machine(tmp_path: Path) -> None:
 
     def service(*web_servers: str) -> Any:
         given = {"one_version": "7.4", "vm_logs_web_servers": web_servers}
-        ((_host, _module, service),) = played(tmp_path, role("vm_logs"), {"fe1": {}}, answers, **given)
+        (_host, _module, service), _cleanup = played(tmp_path, role("vm_logs"), {"fe1": {}}, answers, **given)
         return service
 
     given = service("fe1", "web1")

@@ -1,0 +1,127 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The latest probe results, shared between threads.
+
+Each field is written by one probe, in a single assignment. Other threads only read it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from ...module_utils.zone.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
+from ...module_utils.zone.model import Answer, DatabaseState, Held, LogFacts, MachineFacts, Zone
+from . import files
+from .config import Config
+
+# Fast polling stops after FAST_POLL_SECONDS seconds without a leader. It starts when no leader was seen for LEADER_SEEN
+# seconds.
+FAST_POLL_SECONDS = 60.0
+LEADER_SEEN = 1.0
+
+
+@dataclass(frozen=True)
+class ZoneReads:
+    """The zone document and version last read from oned, and the time of the request."""
+
+    zone: Zone | None = None
+    version: str | None = None
+    seen: float = NEVER
+
+
+@dataclass(frozen=True)
+class DatabaseStatus:
+    """The result of the latest test write to MariaDB, and the time of the last successful one."""
+
+    state: DatabaseState = DatabaseState.DEAD
+    detail: str = "not probed yet"
+    written: float = NEVER
+
+    @property
+    def fault(self) -> str:
+        """The error of the latest test write, or an empty string if it succeeded."""
+        return "" if self.state is DatabaseState.OK else self.detail or self.state.value
+
+
+@dataclass(frozen=True)
+class DiskStatus:
+    """Free and total bytes of the disk with the least free space."""
+
+    free: int | None = None
+    total: int | None = None
+    seen: float = NEVER
+
+
+@dataclass(frozen=True)
+class PeerStatus:
+    """The latest report from a peer's agent: the state of its oned (`view`, `answer`) and its host facts."""
+
+    view: Observation
+    answer: Answer
+    machine: MachineFacts | None = None
+    # The send time of the latest request that the agent answered, and since when it has been continuously responsive.
+    heard: float = NEVER
+    since: float = NEVER
+    # The start ID of the peer's oned.
+    start: str = ""
+    # The peer's host refused the connection, so its agent is not running.
+    refused: bool = False
+    # The time at which the peer's agent last polled its oned, successfully or not.
+    asked: float = NEVER
+
+
+class AgentState:
+    """The agent's state, shared by the probe threads and the HTTP server."""
+
+    def __init__(self, config: Config, now: float) -> None:
+        self.config = config
+        self.own = Observation(config.name, config.endpoint)
+        # The send time of the latest completed poll of the local oned, successful or not.
+        self.own_polled = now
+        self.reads = ZoneReads()
+        self.credentials: str | None = None
+        self.database = DatabaseStatus()
+        self.log: LogFacts | None = None
+        # The time at which the bounds of the Raft log were last read.
+        self.log_read = NEVER
+        self.swept: int | None = None
+        self.disk = DiskStatus()
+        self.held: Held | None = None
+        # Whether oned, and whether this agent, is shutting down gracefully.
+        self.oned_draining = self.draining = False
+        # The start IDs of deposed leaders whose oned must stop.
+        self.overtaken: tuple[str, ...] = ()
+        self.peers = [PeerStatus(Observation(peer.name, peer.endpoint), Answer(peer.endpoint)) for peer in config.peers]
+        self.requests = 0
+        self._members: tuple[Zone | None, Membership] | None = None
+        self._led = now
+
+    @property
+    def start(self) -> str:
+        """The start ID of the local oned. Not cached, because oned may have restarted since the last poll."""
+        return files.target(self.config.start_link)
+
+    @property
+    def limits(self) -> Limits:
+        """The configured age and disk space limits."""
+        return self.config.limits
+
+    @property
+    def views(self) -> list[Observation]:
+        """The peers' Raft states, as reported by their agents."""
+        return [peer.view for peer in self.peers]
+
+    def members(self) -> Membership:
+        """Return the zone's membership, cached until the zone document changes."""
+        zone = self.reads.zone
+        if self._members is None or self._members[0] is not zone:
+            configured = [self.config.endpoint, *(peer.endpoint for peer in self.config.peers)]
+            self._members = zone, membership(zone, configured)
+        return self._members[1]
+
+    def hurry(self, now: float) -> bool:
+        """Return whether an election is expected, in which case the probes temporarily poll faster."""
+        if not leaderless([self.own, *self.views], now, LEADER_SEEN):
+            self._led = now
+        return 0 < now - self._led < FAST_POLL_SECONDS

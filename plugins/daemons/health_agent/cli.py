@@ -1,0 +1,29 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Command line of the health agent: python3 -I <directory> [guard | fence | parting] CONFIG"""
+
+from __future__ import annotations
+
+import sys
+
+
+def main(arguments: list[str]) -> int:
+    """Run the agent or a subcommand. Only its own modules are imported, because fencing must start quickly."""
+    # Saves 8 MB: pymysql imports cryptography for password logins, which socket authentication does not use.
+    sys.modules["cryptography"] = None  # type: ignore[assignment]
+    if arguments[:1] == ["guard"]:
+        from . import guard
+
+        return guard.main(arguments[1:])
+    if arguments[:1] == ["fence"]:
+        from . import rules
+
+        return rules.main(arguments[1:])
+    if arguments[:1] == ["parting"]:
+        from . import parting
+
+        return parting.main(arguments[1:])
+    from . import service
+
+    return service.main(arguments)

@@ -1,0 +1,123 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Probe the local oned: liveness often, Raft state when it may have changed, and the zone document rarely."""
+
+from __future__ import annotations
+
+import hashlib
+import time
+from dataclasses import replace
+from typing import Callable
+
+from ...module_utils.zone.client import CallError, Client
+from ...module_utils.zone.leadership import catching_up
+from ...module_utils.zone.model import FailureKind, RaftStatus, ServerState
+from . import held, leaving
+from .board import AgentState, ZoneReads
+from .vote import Vote, VoteReader
+
+# PBKDF2 iterations, which slow down password guessing by anyone who reads the digest.
+ROUNDS = 100_000
+# Seconds for which oned's version is cached, unless oned is seen to stop.
+VERSION_AGE = 60.0
+
+
+def digest(session: str, zone: str) -> str:
+    """Return a digest that allows credentials to be compared without revealing them."""
+    return hashlib.pbkdf2_hmac("sha256", session.encode(), b"nebula.ha " + zone.encode(), ROUNDS).hex()
+
+
+class OnedProbe:
+    """Poll the local oned, one call at a time."""
+
+    def __init__(self, agent: AgentState, session: str, changed: Callable[[], None]) -> None:
+        config = agent.config
+        self._agent = agent
+        self._session = session
+        self._changed = changed
+        timeouts = config.timeouts
+        self._client = Client(config.endpoint, session, timeouts.oned, timeouts.connect)
+        self._fast_client = Client(config.endpoint, session, timeouts.first, timeouts.connect)
+        self._zone_due = self._version_due = self._state_due = 0.0
+        self._votes = VoteReader(agent)
+        # The vote stored in MariaDB and oned's start ID when oned last reported its Raft state.
+        self._last_reported: tuple[Vote | None, str] = None, ""
+        # The zone name with which the credentials digest was computed.
+        self._digested: str | None = None
+        self.refused_since: float | None = None
+        self._shutdown_marker = leaving.marker_path(config.held_file)
+
+    def __call__(self) -> None:
+        """Poll oned once and update the shared state."""
+        agent, polled = self._agent, time.monotonic()
+        before = agent.own
+        try:
+            raft = self._state(polled)
+        except CallError as error:
+            failed = before.failed(error.failure)
+            # Set this first, so that load balancers see "draining" before they can see "down".
+            agent.oned_draining = failed.gone and leaving.announced(self._shutdown_marker)
+            agent.own = failed
+            agent.own_polled = polled
+            agent.held = held.read(agent.config.held_file) if agent.own.gone else None
+            self._version_due = 0.0
+            refused = error.failure.kind is FailureKind.CREDENTIALS
+            self.refused_since = (self.refused_since or polled) if refused else None
+            if before.failure is None:
+                self._changed()
+            return
+        # Votes for a new term were cast after the last poll that showed the previous term.
+        new_term = before.raft is not None and before.raft.term < raft.term
+        entered = before.seen if new_term else before.entered
+        agent.own = replace(before, raft=raft, seen=polled, failure=None, entered=entered)
+        agent.own_polled = polled
+        agent.held = None
+        agent.oned_draining = False
+        self.refused_since = None
+        caught_up = bool(catching_up(before, polled)) and not catching_up(agent.own, polled)
+        if caught_up or before.raft is None or (before.raft.state, before.raft.term) != (raft.state, raft.term):
+            self._changed()
+        if polled >= self._zone_due:
+            self._read(polled)
+
+    def _state(self, polled: float) -> RaftStatus:
+        """Return oned's Raft status, reusing the previous one if the stored vote shows that it is still valid."""
+        agent, own = self._agent, self._agent.own
+        # Read the vote before calling oned, so that a vote cast in between is detected by the next poll.
+        vote, start = self._votes.read(), agent.start
+        agent.requests += 1
+        if own.failure is None and own.raft is not None and vote is not None and polled < self._state_due:
+            last_vote, last_start = self._last_reported
+            settled = own.raft.state in (ServerState.LEADER, ServerState.FOLLOWER) and not catching_up(own, polled)
+            if settled and last_vote is not None and (last_vote.body, last_start) == (vote.body, start):
+                self._fast_client.knock()
+                if vote.log_index <= own.raft.log_index:
+                    return own.raft
+                return replace(own.raft, log_index=vote.log_index, log_term=vote.log_term)
+        # Use the full timeout after a failure, or a slow oned would never be seen to respond.
+        raft = (self._fast_client if own.failure is None else self._client).raft_status()
+        self._last_reported = vote, start
+        self._state_due = polled + agent.config.intervals.state
+        return raft
+
+    def _read(self, polled: float) -> None:
+        agent = self._agent
+        self._zone_due = polled + agent.config.intervals.zone
+        reads = agent.reads
+        try:
+            agent.requests += 1
+            zone = self._client.zone(agent.config.zone_id)
+            agent.reads = reads = ZoneReads(reads.zone if zone == reads.zone else zone, reads.version, polled)
+            if polled >= self._version_due:
+                agent.requests += 1
+                agent.reads = replace(reads, version=self._client.version())
+                self._version_due = polled + VERSION_AGE
+        except CallError:
+            # oned does not report its version without a leader, and a failed document read shows in the document's age.
+            # Request the Raft state in the next poll to detect rejected credentials.
+            self._state_due = 0.0
+            return
+        if self._digested != zone.name:
+            agent.credentials = digest(self._session, zone.name)
+            self._digested = zone.name

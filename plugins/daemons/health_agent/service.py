@@ -1,0 +1,171 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The health agent daemon: probe threads, the leader marker file and systemd notifications."""
+
+from __future__ import annotations
+
+import os
+import signal
+import threading
+import time
+import traceback
+from typing import Any
+
+from ...module_utils.zone.client import CredentialsError, read_session
+from ...module_utils.zone.model import endpoint_key
+from . import leaving
+from .board import AgentState
+from .config import Config, ConfigError, parse
+from .database import DatabaseProbe
+from .disk import DiskProbe
+from .fence import FenceProbe
+from .front import HttpServer
+from .leads import LeaderFile
+from .loops import Loop
+from .oned import OnedProbe
+from .outlived import QuorumProbe
+from .pages import Pages
+from .peers import PeerProbe
+from .systemd import Systemd, log
+
+# TICK is the interval in seconds for updating the marker file and systemd. READY_SECONDS limits the wait for the first
+# probe results before the agent reports that it is ready.
+TICK = 0.2
+DRAIN_TICK = 0.03
+READY_SECONDS = 3.0
+ALIVE_SECONDS = 2.0
+EX_TEMPFAIL = 75
+EX_SOFTWARE = 70
+EX_CONFIG = 78
+
+
+def _exit_on_crash(failure: Any) -> None:
+    """Exit when a probe thread crashes, so that systemd restarts the agent and no stale result is served forever."""
+    traceback.print_exception(failure.exc_type, failure.exc_value, failure.exc_traceback)
+    os._exit(EX_SOFTWARE)
+
+
+class HealthAgent:
+    """Run the health agent's probes and HTTP server."""
+
+    def __init__(self, config: Config, session: str) -> None:
+        now = time.monotonic()
+        self._config = config
+        self._agent = agent = AgentState(config, now)
+        self._pages = Pages(agent)
+        self._leads = LeaderFile(config.leads_file, now)
+        self._oned = OnedProbe(agent, session, self._changed)
+        every = config.intervals
+        # The local oned and the peers are polled faster while there is no leader.
+        self._own_loop = Loop("oned", self._oned, lambda now: every.hurry if agent.hurry(now) else every.oned)
+        self._peer_loops = [
+            Loop(
+                f"peer {peer.name}",
+                PeerProbe(agent, place, self._peer_changed),
+                lambda now: every.hurry if agent.hurry(now) else every.peers,
+            )
+            for place, peer in enumerate(config.peers)
+        ]
+        database = Loop("database", DatabaseProbe(agent), lambda _now: every.database)
+        self._loops = [
+            self._own_loop,
+            *self._peer_loops,
+            database,
+            Loop("disk", DiskProbe(agent), lambda _now: every.disk),
+            Loop("majority", QuorumProbe(agent, session, database.soon), lambda _now: every.peers),
+        ]
+        self._fence = FenceProbe(agent)
+        self._systemd = Systemd()
+        self._began = now
+        self._ready = False
+        self._alive_due = 0.0
+        self._role = ""
+        self._server = HttpServer((config.address, config.port), config.allowed, self._pages, self._tick, TICK)
+        self._oned_port = endpoint_key(config.endpoint)[2]
+        self._drain_deadline = 0.0
+
+    def _changed(self) -> None:
+        """Handle a change of the local Raft state: poll the peers immediately to confirm it."""
+        for loop in self._peer_loops:
+            loop.soon()
+        self._server.wake()
+
+    def _peer_changed(self) -> None:
+        """Handle a change of a peer's Raft state, which may mean that the local server has become the leader."""
+        self._own_loop.soon()
+        self._server.wake()
+
+    def drain(self) -> None:
+        """Begin a graceful shutdown, or exit immediately on a second request.
+
+        The agent exits once no load balancer considers this server up and no call is in progress. Exiting earlier would
+        fail the health check and abort those calls.
+        """
+        if self._agent.draining:
+            os._exit(0)
+        self._agent.draining = True
+        self._drain_deadline = time.monotonic() + leaving.MAX_DRAIN_SECONDS
+        self._server.hurry(DRAIN_TICK)
+
+    def _is_drained(self, now: float) -> bool:
+        if now > self._drain_deadline:
+            return True
+        return not self._server.is_considered_up(now) and not leaving.calls(self._oned_port, except_uid=os.getuid())
+
+    def run(self) -> None:
+        """Start the probes and serve requests until systemd stops the agent."""
+        signal.signal(signal.SIGTERM, lambda _number, _frame: self.drain())
+        threading.excepthook = _exit_on_crash
+        for loop in self._loops:
+            loop.start()
+        self._server.serve()
+
+    def _tick(self) -> None:
+        now = time.monotonic()
+        if self._agent.draining and self._is_drained(now):
+            os._exit(0)
+        if not self._ready:
+            if now - self._began < READY_SECONDS and not all(loop.asked.is_set() for loop in self._loops):
+                return
+            self._ready = True
+            self._systemd.notify("READY=1")
+        self._fence()
+        self._pages.sample(now)
+        leading = self._pages.leading(now)
+        changed = self._leads.follow(leading, now, self._config.limits)
+        if changed or leading.role.value != self._role:
+            self._role = leading.role.value
+            log(leading.reason)
+            self._systemd.notify(f"STATUS={leading.reason}")
+        if now >= self._alive_due:
+            self._alive_due = now + ALIVE_SECONDS
+            self._systemd.notify("WATCHDOG=1")
+            refused = self._oned.refused_since
+            if refused is not None and now - refused > self._config.timeouts.refused:
+                # systemd passes credentials to a service only at startup.
+                log("oned rejects oneadmin's credentials: restarting the health agent to reload them")
+                os._exit(EX_TEMPFAIL)
+
+
+def main(arguments: list[str]) -> int:
+    """Run the agent with the given configuration file. Return EX_CONFIG (78) if it is unusable."""
+    if len(arguments) != 1:
+        log("usage: python3 -I <directory> CONFIG.json")
+        return EX_CONFIG
+    signal.signal(signal.SIGTERM, lambda _number, _frame: os._exit(0))
+    credential = os.path.join(os.environ.get("CREDENTIALS_DIRECTORY", "/var/lib/one/.one"), "one_auth")
+    try:
+        with open(arguments[0], encoding="utf-8") as handle:
+            config = parse(handle.read(), credential)
+        session = read_session(config.session_file)
+    except (ConfigError, CredentialsError, OSError, UnicodeDecodeError) as error:
+        log(f"{arguments[0]}: {error}")
+        return EX_CONFIG
+    try:
+        service = HealthAgent(config, session)
+    except OSError as error:
+        log(f"Cannot listen on {config.address} port {config.port}: {error.strerror or error}")
+        return EX_CONFIG
+    service.run()
+    return 0

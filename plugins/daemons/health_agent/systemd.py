@@ -1,0 +1,33 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""systemd notifications and journal logging."""
+
+from __future__ import annotations
+
+import os
+import socket
+import sys
+
+
+class Systemd:
+    """An sd_notify client. Does nothing if NOTIFY_SOCKET is not set."""
+
+    def __init__(self) -> None:
+        self._address = os.environ.get("NOTIFY_SOCKET", "")
+        self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
+        self._socket.setblocking(False)
+
+    def notify(self, *fields: str) -> None:
+        """Send a notification. Errors are ignored, because notifications are repeated."""
+        if self._address:
+            address = "\0" + self._address[1:] if self._address.startswith("@") else self._address
+            try:
+                self._socket.sendto("\n".join(fields).encode(), address)
+            except OSError:
+                return
+
+
+def log(text: str) -> None:
+    """Write a line to the journal."""
+    print(text, file=sys.stderr, flush=True)

@@ -1,0 +1,56 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Delete uploaded images that a previous leader was copying. OpenNebula would leave them locked forever.
+
+Runs on the leader once per term. The web host that still has the uploaded file recreates the image (role sunstone).
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
+
+AUTH = "/var/lib/one/.one/one_auth"
+# Request timeout, long enough for a large image pool.
+TIMEOUT_S = 30.0
+LOCKED = "4"
+ALL_OWNERS = -2
+
+
+def lost(pool: str, folder: str, elected: float) -> list[int]:
+    """Return the IDs of locked images whose source is in `folder` and that were registered before `elected`."""
+    return [
+        int(image.findtext("ID", ""))
+        for image in ElementTree.fromstring(pool).iter("IMAGE")
+        if image.findtext("STATE") == LOCKED
+        and image.findtext("PATH", "").startswith(f"{folder}/")
+        and int(image.findtext("REGTIME", "")) < int(elected)
+    ]
+
+
+def main(arguments: list[str]) -> int:
+    """Delete the interrupted uploads and log each deletion."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("leads", type=Path, help="the health agent's leader marker file")
+    parser.add_argument("endpoint", help="XML-RPC endpoint of the local oned")
+    parser.add_argument("folder", help="directory in which web hosts store uploaded files")
+    parser.add_argument("--auth", default=AUTH, help="credentials file (user:password)")
+    options = parser.parse_args(arguments)
+    try:
+        oned = Client(options.endpoint, read_session(options.auth), TIMEOUT_S)
+        elected = options.leads.stat().st_mtime
+        for number in lost(oned.call("one.imagepool.info", ALL_OWNERS, -1, -1), options.folder, elected):
+            oned.call("one.image.delete", number, True)
+            print(f"<5>deleted image {number}: its upload was interrupted by a change of leader", flush=True)
+    except (CallError, CredentialsError, OSError) as error:
+        print(
+            f"<4>images whose upload was interrupted by a change of leader may still be locked: {error}",
+            file=sys.stderr,
+        )
+        return 1
+    return 0

@@ -1,0 +1,206 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The node's guard: freeze the local VMs while the node is isolated or fenced, because they may be running elsewhere.
+
+SIGSTOP works at once and without storage, and neither libvirt nor OpenNebula notices it. When the node returns, the
+leader destroys the VMs that lost their disks and then removes the blocklist entries; the guard resumes the rest.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import socket
+import time
+from collections.abc import Collection, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import dataclass, field
+from enum import Enum
+from pathlib import Path
+
+from . import addresses
+from .ceph import TIMEOUT_S, Ceph, CephError
+from .journal import WARNING, log
+from .ping import find_reachable
+
+POLL_S = 1.0
+# The guard reacts after this fraction of the time that the leader waits before it suspects a node.
+HEAD_START = 0.75
+# The shortest delay that counts as a stall. It exceeds the pause between polls and the ping's timeout.
+MIN_STALL_S = 2.0
+QUICK_TIMEOUT_S = 3.0
+CONNECT_TIMEOUT_S = 2.0
+# If the blocklist is unreadable after an isolation, the leader gets this long to destroy stale VMs before they resume.
+CLEANUP_S = 90.0
+REFRESH_S = 60.0
+PROCESSES = Path("/proc")
+STOPPED = "T"
+
+
+class Access(Enum):
+    """What the node knows about its access to Ceph. The values are for the journal."""
+
+    ALLOWED = "This node is not blocklisted in Ceph"
+    BLOCKLISTED = "This node is blocklisted in Ceph"
+    UNREACHABLE = "This node cannot reach Ceph's monitors"
+    # A wrong key or an overloaded cluster, for example: no evidence of fencing or isolation.
+    UNKNOWN = "This node reaches Ceph's monitors but cannot read the blocklist"
+
+
+@dataclass(frozen=True)
+class Process:
+    """The qemu process of an OpenNebula VM."""
+
+    pid: int
+    name: str
+    frozen: bool
+    uses_ceph: bool
+
+
+def find_vms() -> Iterator[Process]:
+    """List the processes of OpenNebula's VMs on this node."""
+    for directory in PROCESSES.glob("[0-9]*"):
+        try:
+            words = (directory / "cmdline").read_text(errors="replace").split("\0")
+            state = (directory / "stat").read_text(errors="replace").rpartition(")")[2].split()[0]
+        except (OSError, IndexError):  # the process has exited
+            continue
+        name = next((word for word in words if word.startswith("guest=one-")), "").partition(",")[0]
+        if name:
+            uses_ceph = any('"driver":"rbd"' in word for word in words)
+            yield Process(int(directory.name), name.partition("=")[2], state == STOPPED, uses_ceph)
+
+
+def set_frozen(vms: Collection[Process], frozen: bool, reason: str) -> None:
+    """Freeze or resume VMs. All get the signal, because /proc may not show the previous signal's effect yet."""
+    for vm in vms:
+        with suppress(ProcessLookupError):
+            os.kill(vm.pid, signal.SIGSTOP if frozen else signal.SIGCONT)
+    if names := sorted(vm.name for vm in vms if vm.frozen != frozen):
+        log(f"{reason}: {'freezing' if frozen else 'resuming'} {', '.join(names)}.")
+
+
+def accepts(address: str, port: int) -> bool:
+    """Return whether a TCP port accepts connections. The kernel accepts them even for a stalled daemon."""
+    with suppress(OSError), socket.create_connection((address, port), CONNECT_TIMEOUT_S):
+        return True
+    return False
+
+
+@dataclass
+class CephProbe:
+    """Tell a blocklisted or isolated node from one whose Ceph is slow or misconfigured."""
+
+    ceph: Ceph
+    virtual_ips: Collection[str] = ()
+    own: frozenset[str] = frozenset()
+    monitors: Mapping[str, Collection[int]] = field(default_factory=dict)
+
+    def refresh(self) -> None:
+        """Read this node's addresses and resolve the monitors in advance: an isolated node has no DNS."""
+        if found := addresses.probe(addresses.LOCAL):
+            self.own = found.all - set(self.virtual_ips)
+        self.monitors = self.ceph.monitors() or self.monitors
+
+    def access(self) -> Access:
+        """Report unreachable monitors quickly, and give reachable ones time to respond."""
+        with ThreadPoolExecutor(1) as pool:
+            reachable = pool.submit(self._reaches_monitors)
+            found = self.read_blocklist(QUICK_TIMEOUT_S)
+        if found is not Access.UNKNOWN:
+            return found
+        return self.read_blocklist(TIMEOUT_S) if reachable.result() else Access.UNREACHABLE
+
+    def read_blocklist(self, timeout: float) -> Access:
+        """Look for this node's addresses on the blocklist."""
+        try:
+            return Access.BLOCKLISTED if self.ceph.blocklist(timeout).covering(self.own) else Access.ALLOWED
+        except CephError:
+            return Access.UNKNOWN
+
+    def _reaches_monitors(self) -> bool:
+        """Return whether at least half of the monitors on other hosts respond to TCP or ping."""
+        remote = {address: address for address in self.monitors if address not in self.own}
+        with ThreadPoolExecutor(32) as pool:
+            attempts = [(ip, pool.submit(accepts, ip, port)) for ip in remote for port in self.monitors[ip]]
+            reached = find_reachable(remote) | {ip for ip, attempt in attempts if attempt.result()}
+        return bool(reached) and 2 * len(reached) >= len(remote)
+
+
+class Guard:
+    """Freeze and resume this node's VMs. While the front-ends respond, the state of Ceph alone freezes nothing."""
+
+    def __init__(self, frontends: Mapping[str, str], probe: CephProbe, timeout: float) -> None:
+        self._frontends = frontends
+        self._probe = probe
+        self._timeout = timeout
+        probe.refresh()
+        self._last_contact = self._last_poll = self._last_refresh = self._last_evidence = time.monotonic()
+        # A previous guard may have left VMs frozen.
+        self._holding = any(vm.frozen for vm in find_vms())
+
+    def poll(self) -> None:
+        """Poll once."""
+        stalled = self._freeze_if_stalled(self._last_poll)
+        pinged = time.monotonic()
+        # Front-ends that are cut off together with this node do not keep the quorum from fencing it.
+        connected = 2 * len(find_reachable(self._frontends)) >= len(self._frontends)
+        # While one front-end is down, the guard spends more time waiting for its reply than pausing.
+        stalled |= self._freeze_if_stalled(pinged)
+        now = time.monotonic()
+        if connected:
+            self._last_contact = now
+        cut_off = now - self._last_contact >= self._timeout
+        if cut_off or stalled or self._holding:
+            access = self._probe.access()
+            self._holding = self._must_hold(access, connected)
+            set_frozen(list(find_vms()), self._holding, access.value)
+        if connected and now - self._last_refresh >= REFRESH_S:
+            self._probe.refresh()
+            self._last_refresh = now
+        self._last_poll = time.monotonic()
+
+    def _freeze_if_stalled(self, since: float) -> bool:
+        stalled = time.monotonic() - since >= max(self._timeout, MIN_STALL_S)
+        if stalled:
+            # The whole node may have hung and been fenced meanwhile, so its VMs must not run until Ceph was asked.
+            set_frozen(list(find_vms()), True, "This node stalled")
+        return stalled
+
+    def _must_hold(self, access: Access, connected: bool) -> bool:
+        if access is Access.BLOCKLISTED or (access is Access.UNREACHABLE and not connected):
+            self._last_evidence = time.monotonic()
+            return True
+        return self._holding and access is not Access.ALLOWED and time.monotonic() - self._last_evidence < CLEANUP_S
+
+
+def release(probe: CephProbe) -> None:
+    """Resume the VMs after the guard has stopped, except those that Ceph confirms to be fenced from their disks."""
+    vms = list(find_vms())
+    at_risk = [vm for vm in vms if vm.frozen and vm.uses_ceph]
+    if at_risk:
+        probe.refresh()
+        if probe.read_blocklist(TIMEOUT_S) is Access.BLOCKLISTED:
+            names = ", ".join(sorted(vm.name for vm in at_risk))
+            log(f"{Access.BLOCKLISTED.value}: not resuming {names}, which may be running elsewhere.", WARNING)
+            vms = [vm for vm in vms if vm not in at_risk]
+    set_frozen(vms, False, "The guard has stopped")
+
+
+def main(config: str, stopped: bool = False) -> None:
+    """Run the guard, or clean up after it has stopped."""
+    values = json.loads(Path(config).read_text(encoding="utf-8"))
+    # On a host that is also a front-end, the file may have lost its Ceph settings before the guard is stopped.
+    probe = CephProbe(Ceph(**values["ceph"]) if values["ceph"] else Ceph("", "", ""), values.get("virtual_ips", ()))
+    if stopped:
+        # After a crash systemd restarts the guard, which takes over the frozen VMs.
+        if os.environ.get("SERVICE_RESULT", "success") in ("success", "timeout"):
+            release(probe)
+        return
+    guard = Guard(values["frontends"], probe, HEAD_START * values["policy"]["silence"])
+    while True:
+        guard.poll()
+        time.sleep(POLL_S)

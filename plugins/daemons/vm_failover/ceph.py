@@ -1,0 +1,98 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Query Ceph and edit its blocklist with the ceph and rbd commands."""
+
+from __future__ import annotations
+
+import json
+import re
+import socket
+import subprocess
+from collections.abc import Iterable
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ...module_utils.zone.blocklist import LIST_COMMAND, Blocklist
+
+TIMEOUT_S = 15.0
+# A blocklist entry expires after an hour by default, and a node may stay cut off for months.
+TEN_YEARS_S = "315360000"
+NO_SUCH_IMAGE = 2
+MONITOR_PORTS = (3300, 6789)
+_MON_HOST = re.compile(r"^\s*mon[ _]host\s*=([^#\n]*)", re.MULTILINE)
+_ENDPOINT = re.compile(r"\[?(?:v[12]:)?(?:\[?([0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:]*)\]?|([\w.-]+))(?::(\d+))?")
+
+
+class CephError(Exception):
+    """A Ceph command failed or timed out."""
+
+
+def parse_monitors(conf: str) -> list[tuple[str, int]]:
+    """Return the hosts and ports in the mon_host option of a ceph.conf."""
+    arguments = re.split(r'[\s,;"]+', " ".join(_MON_HOST.findall(conf)))
+    return [
+        (match[1] or match[2], port)
+        for match in filter(None, map(_ENDPOINT.match, arguments))
+        for port in ((int(match[3]),) if match[3] else MONITOR_PORTS)
+    ]
+
+
+@dataclass(frozen=True)
+class Ceph:
+    """This host's access to the Ceph cluster."""
+
+    conf: str
+    user: str
+    pool: str
+
+    def add_to_blocklist(self, addresses: Iterable[str]) -> None:
+        """Blocklist every client at the addresses."""
+        for address in addresses:
+            self._run("ceph", "osd", "blocklist", "add", address, TEN_YEARS_S)
+
+    def remove_from_blocklist(self, addresses: Iterable[str]) -> None:
+        """Remove the addresses from the blocklist, if they are on it."""
+        for address in addresses:
+            # Earlier releases recorded IPv6 addresses in brackets, which the ceph command rejects.
+            self._run("ceph", "osd", "blocklist", "rm", address.strip("[]"))
+
+    def blocklist(self, timeout: float = TIMEOUT_S) -> Blocklist:
+        """Read the blocklist. Monitors serve it even to a blocklisted host, and no pool or OSD is involved."""
+        return Blocklist.parse(self._run("ceph", *LIST_COMMAND, timeout=timeout))
+
+    def monitors(self) -> dict[str, set[int]]:
+        """Return the ports of each configured monitor by IP address, omitting names that do not resolve."""
+        found: dict[str, set[int]] = {}
+        with suppress(OSError):
+            for host, port in parse_monitors(Path(self.conf).read_text(encoding="utf-8", errors="replace")):
+                with suppress(OSError, UnicodeError):
+                    for *_kind, address in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM):
+                        found.setdefault(str(address[0]), set()).add(port)
+        return found
+
+    def watchers(self, image: str) -> set[str]:
+        """Return the clients that have an image open. A watch expires 30 s after its client is cut off."""
+        return {watcher["address"] for watcher in self._query(image, "status").get("watchers", ())}
+
+    def lockers(self, image: str) -> set[str]:
+        """Return the clients that hold a lock on an image. A lock outlasts its client."""
+        return {lock["address"] for lock in self._query(image, "lock", "ls")}
+
+    def _query(self, image: str, *arguments: str) -> Any:
+        """Run an rbd query. The result is empty if the image does not exist."""
+        return json.loads(self._run("rbd", *arguments, image, "--format", "json", accepted=(0, NO_SUCH_IMAGE)) or "{}")
+
+    def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
+        command = [program, "--conf", self.conf, "--id", self.user, *arguments]
+        try:
+            done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=timeout)
+        except subprocess.TimeoutExpired:
+            raise CephError(f"{program} timed out after {timeout:g} s") from None
+        except OSError as error:
+            raise CephError(str(error)) from None
+        if done.returncode not in accepted:
+            raise CephError((done.stderr.strip().splitlines() or [f"status {done.returncode}"])[-1])
+        return done.stdout

@@ -1,0 +1,15 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Logging to the systemd journal."""
+
+from __future__ import annotations
+
+import sys
+
+ERROR, WARNING, NOTICE = 3, 4, 5
+
+
+def log(message: str, level: int = NOTICE) -> None:
+    """Log a message with a syslog priority."""
+    print(f"<{level}>{message}", file=sys.stderr, flush=True)

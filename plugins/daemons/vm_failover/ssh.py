@@ -1,0 +1,66 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run commands on other hosts over SSH as oneadmin."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Collection
+from contextlib import suppress
+
+SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=3")
+CLOSE = ("ssh", "-O", "exit")
+VIRSH = "virsh --quiet --connect qemu:///system"
+DATASTORES = "/var/lib/one/datastores"
+TIMEOUT_S = 10.0
+# Timeout for destroying VMs, which is slow if their processes are frozen.
+DESTROY_TIMEOUT_S = 60.0
+
+
+def run(host: str, command: str, timeout: float = TIMEOUT_S) -> subprocess.CompletedProcess[str] | None:
+    """Run a command on a host. Return None if it times out."""
+    try:
+        return subprocess.run([*SSH, host, command], capture_output=True, text=True, check=False, timeout=timeout)
+    except subprocess.TimeoutExpired:
+        return None
+
+
+def succeeds(host: str, command: str) -> bool:
+    """Run a command on a host and return whether it succeeded."""
+    done = run(host, command)
+    return done is not None and done.returncode == 0
+
+
+def disconnect(node: str) -> None:
+    """Close the SSH master connection that OpenNebula's drivers share for a node, if there is one.
+
+    With the SSH configuration of 6.10 and 7.4, the drivers would otherwise wait 30 s or more for a dead node.
+    """
+    with suppress(subprocess.TimeoutExpired):
+        # No -F option, because oneadmin's SSH configuration has the path of the control socket.
+        subprocess.run([*CLOSE, node], capture_output=True, check=False, timeout=TIMEOUT_S)
+
+
+def domains(node: str) -> set[str] | None:
+    """Return the libvirt domain names of OpenNebula's VMs on a node, or None if the query fails."""
+    done = run(node, f"{VIRSH} list --name")
+    if done is None or done.returncode:
+        return None
+    return {name for name in done.stdout.split() if name.startswith("one-")}
+
+
+def has_storage(node: str) -> bool:
+    """Return whether a node has mounted its shared storage, or needs none."""
+    expected = f"findmnt --fstab --nocanonicalize --mountpoint {DATASTORES}"
+    return succeeds(node, f"! {expected} || timeout --signal KILL 2 mountpoint {DATASTORES}")
+
+
+def destroy_vms(node: str, stay: Collection[int]) -> bool:
+    """Destroy all VMs on a node except those in `stay`. Return whether that succeeded."""
+    stays = {f"one-{number}" for number in stay}
+    found = domains(node)
+    if found and found - stays:
+        run(node, f"for name in {' '.join(sorted(found - stays))}; do {VIRSH} destroy $name; done", DESTROY_TIMEOUT_S)
+        found = domains(node)
+    return found is not None and found <= stays

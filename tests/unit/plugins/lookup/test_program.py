@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The lookup nebula.ha.program, and the roles' removal of earlier versions."""
+
+from __future__ import annotations
+
+import ast
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible.errors import AnsibleLookupError
+
+from plugins.lookup import program
+from plugins.lookup.program import PLUGINS, RELATIVE_IMPORT, program_files
+from tests.programs import write
+
+ENTRIES = {
+    "health_agent": ["cli"],
+    "vm_failover": ["service"],
+    "leader_services": ["reconcile", "lost_uploads"],
+    "vm_logs": ["forwarder"],
+}
+
+
+@pytest.mark.parametrize("name", ENTRIES)
+def test_a_program_is_complete_without_the_collection(name: str, tmp_path: Path) -> None:
+    files = program_files(name, str(tmp_path), {f"{tmp_path}/{module}": module for module in ENTRIES[name]})
+    write(files)
+    modules = [f"nebula_ha.daemons.{name}.{path.stem}" for path in (PLUGINS / "daemons" / name).glob("[a-z]*.py")]
+    library = Path(next(iter(files))).parents[1]
+    code = f"import sys; sys.path.insert(0, '{library}'); import {', '.join(modules)}"
+    done = subprocess.run([sys.executable, "-IBc", code], capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_the_pattern_finds_every_relative_import() -> None:
+    for path in [*PLUGINS.glob("daemons/**/*.py"), *PLUGINS.glob("module_utils/zone/*.py")]:
+        source = path.read_text()
+        imports = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.ImportFrom) and node.level]
+        assert len(RELATIVE_IMPORT.findall(source)) == len(imports), path
+
+
+def test_a_program_gets_only_what_it_imports() -> None:
+    names = {Path(path).name for path in program_files("health_agent", "/opt", {"/opt/run": "cli"})}
+    assert "judge.py" in names
+    assert not names & {"writer.py", "placement.py", "blocklist.py", "bmc.py", "ipmitool"}
+
+
+def test_the_ipmitool_wrapper_keeps_its_path() -> None:
+    assert program_files("vm_failover", "/opt", {"/opt/run": "service"})["/opt/ipmitool"].startswith("#!/bin/sh")
+
+
+@pytest.mark.parametrize(("name", "launchers"), [("none", {"/a": "cli"}), ("vm_logs", {"/a": "none"}), ("vm_logs", {})])
+def test_unknown_names_are_refused(name: str, launchers: dict[str, str]) -> None:
+    with pytest.raises(AnsibleLookupError, match="launchers must name modules"):
+        program_files(name, "/opt", launchers)
+
+
+def test_an_interrupted_update_runs_the_previous_version(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(program, "PLUGINS", tmp_path / "plugins")
+    package, host = tmp_path / "plugins/daemons/demo", tmp_path / "host"
+
+    def release(number: int) -> dict[str, str]:
+        entry = f"from . import part\ndef main(arguments): print({number}, part.VERSION)"
+        write({f"{package}/cli.py": entry, f"{package}/part.py": f"VERSION = {number}"})
+        return program_files("demo", str(host), {f"{host}/__main__.py": "cli"})
+
+    write(release(1))
+    outputs = []
+    for path, text in release(2).items():
+        write({path: text})
+        outputs.append(subprocess.check_output([sys.executable, "-IBS", host], text=True))
+    assert outputs == ["1 1\n"] * (len(outputs) - 1) + ["2 2\n"]
+
+
+def test_the_roles_remove_earlier_versions_only(tmp_path: Path) -> None:
+    """Run each role's own variables and cleanup task on a copy of the earlier layout."""
+    host = tmp_path / "host"
+    folders = ("health-agent", "vm-failover", "leader-services", "vm-logs")
+    stale = ["health-agent/health_agent", "health-agent/zone", "vm-failover/vm_failover", "vm-failover/zone"]
+    stale += [f"{folder}/lib-0" for folder in folders]
+    write({f"{host}/{name}/old.py": "" for name in [*stale, "other/lib-0"]})
+    plays = []
+    for name in ENTRIES:
+        role = PLUGINS.parent / "roles" / name
+        variables = yaml.safe_load((role / "vars/main.yml").read_text().replace("/usr/local/lib/nebula-ha", str(host)))
+        tasks = yaml.safe_load((role / "tasks/main.yml").read_text())
+        result = next(task["register"] for task in tasks if "nebula.ha.service" in task)
+        install = {"nebula.ha.text_files": {"files": f"{{{{ __{name}_code }}}}"}, "register": result}
+        variables["__vm_failover_units"] = ["running"]
+        plays.append({"hosts": "all", "gather_facts": False, "vars": variables, "tasks": [install, tasks[-1]]})
+    (tmp_path / "play.yml").write_text(yaml.safe_dump(plays))
+    playbook = shutil.which("ansible-playbook", path=Path(sys.executable).parent)
+    command = [playbook, "--inventory=localhost,", "--connection=local", tmp_path / "play.yml"]
+    environment = {**os.environ, "ANSIBLE_CONFIG": str(PLUGINS.parent / "ansible.cfg")}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert list(host.rglob("old.py")) == [host / "other/lib-0/old.py"]
+    assert [len(list(host.glob(f"{folder}/lib-*"))) for folder in folders] == [1] * 4
+    assert os.access(host / "vm-failover/ipmitool", os.X_OK)
+    assert subprocess.check_output([sys.executable, "-BS", host / "vm_logs", "known", host, "fe1"]) == b"{}\n"
