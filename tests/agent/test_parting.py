@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.leaving import announced, marker_path
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.parting import MAX_DRAIN_SECONDS, main, rules
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.draining import announced, marker_path
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.stop_hook import MAX_DRAIN_SECONDS, main, rules
 
 from tests.agent.harness import ROOT, SESSION, FakeOned, holds
 from tests.ports import free_port
@@ -73,7 +73,7 @@ def settings(tmp_path: Path, followers: list[FakeOned], monkeypatch: pytest.Monk
     nft = tmp_path / "nft"
     nft.write_text(f"#!/bin/sh\ncat > {tmp_path}/loaded\n")
     nft.chmod(0o755)
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.rules.NFT", str(nft))
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.nftables.NFT", str(nft))
     (tmp_path / "one_auth").write_text(f"{SESSION}\n")
     (tmp_path / "leads").write_text("5\n")
     peers = [{"name": oned.name, "endpoint": oned.endpoint, "address": "127.0.0.1", "port": 1} for oned in followers]
@@ -102,8 +102,8 @@ def part(tmp_path: Path, settings: dict[str, Any]) -> tuple[int, float]:
 def test_a_leader_waits_until_its_followers_hold_the_same(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.parting.MAX_DRAIN_SECONDS", 20.0)
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.parting.TIMEOUT", 20.0)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
     followers[1].index -= 1
     with ThreadPoolExecutor(1) as pool:
         parts = pool.submit(part, tmp_path, settings)
@@ -116,7 +116,7 @@ def test_a_leader_waits_until_its_followers_hold_the_same(
 def test_it_does_not_wait_for_ever(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.parting.TIMEOUT", 20.0)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
     followers[0].index -= 1
     code, seconds = part(tmp_path, settings)
     assert code == 0
@@ -126,7 +126,7 @@ def test_it_does_not_wait_for_ever(
 def test_who_does_not_answer_is_not_waited_for(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.parting.MAX_DRAIN_SECONDS", 20.0)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
     followers[0].silent.set()
     assert part(tmp_path, settings)[1] < 15
 
@@ -135,7 +135,7 @@ def test_a_leader_waits_until_those_that_are_in_have_their_answers(
     tmp_path: Path, settings: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Somebody else's connections: its agent asks all the time, and is no user."""
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.parting.MAX_DRAIN_SECONDS", 20.0)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
     os.chown(settings["leads_file"], 65534, -1)
     with socket.create_server(("127.0.0.1", 0)) as oned:
         port = oned.getsockname()[1]

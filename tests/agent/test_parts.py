@@ -18,25 +18,25 @@ from typing import Any
 import pymysql
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.health_agent import database as agent_database
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.board import AgentState, DatabaseStatus, PeerStatus
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import Allowed, ConfigError, Peer, parse
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.database import LogScanner, QueryTimeout
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.draining import calls, count
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.fence import FenceProbe
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.front import (
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.http_server import (
     MAX_CLIENT_CONNECTIONS,
     MAX_REQUEST_BYTES,
     HttpServer,
 )
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.leads import LeaderFile
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.leaving import calls, count
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.leader_file import LeaderFile
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.nftables import ONEADMIN, rules
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.nftables import main as fence_main
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.oned import OnedProbe, digest
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.peers import (
     AgentConnection,
     PeerError,
     parse_peer_status,
 )
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.rules import ONEADMIN, rules
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.rules import main as fence_main
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import AgentState, DatabaseStatus, PeerStatus
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.vote import Vote, VoteReader
 from ansible_collections.nebula.ha.plugins.module_utils.zone.leadership import (
     NEVER,
@@ -73,8 +73,8 @@ class Served:
         self.ticks = 0
         self.leads = False
         allowed = Allowed(["127.0.0.1", "127.0.1.0/24"])
-        self.front = HttpServer(("127.0.0.1", self.port), allowed, self.page, self.tick, beat)
-        threading.Thread(target=self.front.serve, daemon=True).start()
+        self.server = HttpServer(("127.0.0.1", self.port), allowed, self.page, self.tick, beat)
+        threading.Thread(target=self.server.serve, daemon=True).start()
 
     def page(self, path: str) -> tuple[int, str, bytes]:
         if path == "/leader":
@@ -189,7 +189,7 @@ def test_a_client_that_takes_no_answers_is_let_go(served: Served) -> None:
             ticks = served.ticks
             assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n"), "nobody else waits"
             wait_for("the time to go on", lambda: served.ticks - ticks > 20)
-            wait_for("his end", lambda: not served.front._clients)
+            wait_for("his end", lambda: not served.server._clients)
             took = 0
             with contextlib.suppress(ConnectionError):
                 while more := line.recv(1_000_000):
@@ -201,7 +201,7 @@ def test_a_client_that_takes_no_answers_is_let_go(served: Served) -> None:
 
 def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
     # Or else they would all end by themselves
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.front.REQUEST_SECONDS", 2 * PATIENCE)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.REQUEST_SECONDS", 2 * PATIENCE)
     lines = [served.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
     try:
         for line in lines:
@@ -222,7 +222,7 @@ def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, mon
 @pytest.fixture
 def long(monkeypatch: pytest.MonkeyPatch) -> None:
     """Who can wait so long is told a no only when his connection ends: what comes before came at once."""
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.front.MAX_WAIT_MS", 600_000)
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.MAX_WAIT_MS", 600_000)
 
 
 AT_ONCE = 10.0  # seconds: less than IDLE_SECONDS
@@ -243,7 +243,7 @@ def test_a_balancer_that_has_this_server_down_hears_the_first_yes_at_once(long: 
             line.recv(1)
         assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n"), "nobody else waits"
         served.leads = True
-        served.front.wake()
+        served.server.wake()
         line.settimeout(AT_ONCE)
         assert b" 200 " in answer(line)
 
@@ -280,7 +280,7 @@ def test_who_goes_on_talking_does_not_wait(served: Served, long: None) -> None:
         line.sendall(GET)
         assert [b" 503 " in answer(line), b" 200 " in answer(line)] == [True, True]
         line.sendall(patient())
-    wait_for("nobody waits", lambda: not served.front._waiting, AT_ONCE)
+    wait_for("nobody waits", lambda: not served.server._waiting, AT_ONCE)
 
 
 def test_a_balancer_relies_on_the_last_yes_that_it_heard() -> None:
@@ -288,11 +288,11 @@ def test_a_balancer_relies_on_the_last_yes_that_it_heard() -> None:
     served.leads = True
     for wait in ("1", "2"):
         assert b" 200 " in served.ask(patient(wait, "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
-    assert served.front.is_considered_up(time.monotonic())
-    assert not served.front.is_considered_up(time.monotonic() + PATIENCE), "it has gone"
+    assert served.server.is_considered_up(time.monotonic())
+    assert not served.server.is_considered_up(time.monotonic() + PATIENCE), "it has gone"
     served.leads = False
     assert b" 503 " in served.ask(patient("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
-    assert not served.front.is_considered_up(time.monotonic())
+    assert not served.server.is_considered_up(time.monotonic())
 
 
 # Calls that are under way
@@ -510,11 +510,11 @@ def test_an_agent_that_starts_again_takes_the_file_over(tmp_path: Path) -> None:
 def test_a_start_of_oned_is_not_remembered(tmp_path: Path) -> None:
     """Or else the next one would be ended in place of it."""
     link = tmp_path / "start"
-    board = AgentState(parse(settings(start_link=str(link)), ""), 0.0)
-    assert board.start == ""
+    agent = AgentState(parse(settings(start_link=str(link)), ""), 0.0)
+    assert agent.start == ""
     for start in ("first", "second"):
         link.symlink_to(start)
-        assert board.start == start
+        assert agent.start == start
         link.unlink()
 
 
@@ -522,14 +522,14 @@ def test_a_silent_leader_is_named_unless_that_is_switched_off(tmp_path: Path) ->
     places = [{"name": name, "endpoint": f"http://{name}:2633/RPC2", "address": name, "port": 1} for name in ("b", "c")]
     now = time.monotonic()
     for file, named in (("", []), (str(tmp_path / "fence"), ["b"])):
-        board = AgentState(parse(settings(peers=places, fence_file=file), ""), now)
-        silent, heard = board.peers
+        agent = AgentState(parse(settings(peers=places, fence_file=file), ""), now)
+        silent, heard = agent.peers
         led = dataclasses.replace(silent.view, raft=RaftStatus(1, ServerState.LEADER, 7, 1, 9, 9, 7, -1))
-        board.peers = [
+        agent.peers = [
             dataclasses.replace(silent, view=led, start="s", heard=now - 60, since=now - 90),
             dataclasses.replace(heard, heard=now, since=now - 90),
         ]
-        FenceProbe(board)()
+        FenceProbe(agent)()
         assert [path.read_text().strip() for path in tmp_path.iterdir()] == named
 
 
@@ -609,13 +609,13 @@ def test_a_digest_follows_the_zones_name(monkeypatch: pytest.MonkeyPatch) -> Non
     monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     oned = FakeOned("one1", 0, free_port())
     answer = oned.answer
-    board = AgentState(parse(settings(endpoint=oned.endpoint, intervals={"zone": 0}), ""), 0.0)
-    probe = OnedProbe(board, SESSION, lambda: None)
+    agent = AgentState(parse(settings(endpoint=oned.endpoint, intervals={"zone": 0}), ""), 0.0)
+    probe = OnedProbe(agent, SESSION, lambda: None)
     probe()
-    assert board.credentials == digest(SESSION, "OpenNebula")
+    assert agent.credentials == digest(SESSION, "OpenNebula")
     monkeypatch.setattr(oned, "answer", lambda *call: [True, answer(*call)[1].replace("OpenNebula", "new"), 0])
     probe()
-    assert board.credentials == digest(SESSION, "new")
+    assert agent.credentials == digest(SESSION, "new")
     oned.stop()
 
 
@@ -674,9 +674,9 @@ def test_oned_is_asked_for_its_state_when_that_may_have_changed(
         intervals={"state": 1000, "zone": 1000},
         timeouts={"vote": 30, "first": 30, "oned": 30},
     )
-    board = AgentState(parse(text, ""), 0.0)
-    board.database = DatabaseStatus(DatabaseState.OK)
-    probe = OnedProbe(board, SESSION, lambda: None)
+    agent = AgentState(parse(text, ""), 0.0)
+    agent.database = DatabaseStatus(DatabaseState.OK)
+    probe = OnedProbe(agent, SESSION, lambda: None)
 
     def asked(vote: str) -> str:
         log.sql(f"REPLACE INTO system_attributes VALUES ('RAFT_STATE', '{vote}')")
@@ -687,7 +687,7 @@ def test_oned_is_asked_for_its_state_when_that_may_have_changed(
     assert [asked("5"), asked("5")] == ["raftstatus", "knock"]
     log.records(1, 120)
     assert asked("5") == "knock"
-    assert board.own.raft is not None and board.own.raft.log_index == 120
+    assert agent.own.raft is not None and agent.own.raft.log_index == 120
     (tmp_path / "start").symlink_to("another")
     assert [asked("5"), asked("5")] == ["raftstatus", "knock"], "another start of oned"
     oned.term, oned.state = 6, "candidate"
@@ -706,9 +706,9 @@ def test_a_vote_is_read_without_a_look_at_the_whole_log(databases: list[Database
     log.sql("CREATE TABLE system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)")
     log.sql("INSERT INTO system_attributes VALUES ('RAFT_STATE', 'one'), ('USER_QUOTAS', 'two')")
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
-    board = AgentState(parse(settings(database=where, timeouts={"vote": 30}), ""), 0.0)
-    board.database = DatabaseStatus(DatabaseState.OK)
-    reader = VoteReader(board)
+    agent = AgentState(parse(settings(database=where, timeouts={"vote": 30}), ""), 0.0)
+    agent.database = DatabaseStatus(DatabaseState.OK)
+    reader = VoteReader(agent)
     assert reader.read() == Vote("one", 0, 0)
     log.records(1, 5000)
 
@@ -894,9 +894,9 @@ def test_a_write_that_mariadb_gives_up_is_refused_and_ends_no_agent(monkeypatch:
         raise pymysql.OperationalError(agent_database.STATEMENT_TIMEOUT, "max_statement_time exceeded")
 
     monkeypatch.setattr(agent_database.Connection, "query", query)
-    board = AgentState(parse(settings(), ""), 0.0)
-    agent_database.DatabaseProbe(board)()
-    assert (board.database.state, board.database.fault) == (
+    agent = AgentState(parse(settings(), ""), 0.0)
+    agent_database.DatabaseProbe(agent)()
+    assert (agent.database.state, agent.database.fault) == (
         DatabaseState.REFUSES_WRITES,
         "max_statement_time exceeded",
     )
@@ -1000,6 +1000,6 @@ def test_only_servers_of_the_configuration_are_kept_out(tmp_path: Path, monkeypa
     nft = tmp_path / "nft"
     nft.write_text(f"#!/bin/sh\ncat > {tmp_path}/loaded\n")
     nft.chmod(0o755)
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.rules.NFT", str(nft))
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.nftables.NFT", str(nft))
     assert fence_main([str(config)]) == 0
     assert (tmp_path / "loaded").read_text() == rules([("192.0.2.2", 2633)])

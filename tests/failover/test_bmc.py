@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.board import PowerFence
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.bmc import PowerFence
 from ansible_collections.nebula.ha.plugins.module_utils.zone.bmc import BmcError, explain
 
 from tests.guests import board, ipmi

@@ -13,17 +13,17 @@ def main(arguments: list[str]) -> int:
     # Saves 8 MB: pymysql imports cryptography for password logins, which socket authentication does not use.
     sys.modules["cryptography"] = None  # type: ignore[assignment]
     if arguments[:1] == ["guard"]:
-        from . import guard
+        from . import start_guard
 
-        return guard.main(arguments[1:])
+        return start_guard.main(arguments[1:])
     if arguments[:1] == ["fence"]:
-        from . import rules
+        from . import nftables
 
-        return rules.main(arguments[1:])
+        return nftables.main(arguments[1:])
     if arguments[:1] == ["parting"]:
-        from . import parting
+        from . import stop_hook
 
-        return parting.main(arguments[1:])
+        return stop_hook.main(arguments[1:])
     from . import service
 
     return service.main(arguments)

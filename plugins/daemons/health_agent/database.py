@@ -19,8 +19,8 @@ import pymysql
 from pymysql.constants import CR, ER
 
 from ...module_utils.zone.model import DatabaseState, LogFacts
-from .board import AgentState, DatabaseStatus
 from .config import Database
+from .state import AgentState, DatabaseStatus
 
 # Maximum number of skipped record indexes to report (MAX_REPORTED) and to keep in memory (MAX_TRACKED).
 MAX_REPORTED = 20

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import time
 
-from .board import AgentState, DiskStatus
+from .state import AgentState, DiskStatus
 
 
 class DiskProbe:

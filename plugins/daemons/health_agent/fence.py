@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fence an unresponsive leader from the local oned.
 
-The agent writes the leader's name to a file, and rules.py, running as root, blocks the traffic.
+The agent writes the leader's name to a file, and nftables.py, running as root, blocks the traffic.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import time
 
 from ...module_utils.zone.fence import Fence, PeerState, Snapshot
 from . import files
-from .board import AgentState
+from .state import AgentState
 from .systemd import log
 
 # systemd misses a file change while it handles the previous one. The file is therefore rewritten after REPEAT seconds,

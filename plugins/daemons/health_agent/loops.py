@@ -20,18 +20,18 @@ class Loop(threading.Thread):
         super().__init__(name=name, daemon=True)
         self._probe = probe
         self._interval = interval
-        self._soon = threading.Event()
-        self.asked = threading.Event()
+        self._triggered = threading.Event()
+        self.has_run = threading.Event()
 
     def run(self) -> None:
         while True:
             started = time.monotonic()
             self._probe()
-            self.asked.set()
+            self.has_run.set()
             now = time.monotonic()
-            self._soon.wait(max(started + self._interval(now) - now, MIN_PAUSE))
-            self._soon.clear()
+            self._triggered.wait(max(started + self._interval(now) - now, MIN_PAUSE))
+            self._triggered.clear()
 
-    def soon(self) -> None:
+    def trigger(self) -> None:
         """Run the probe again as soon as its current run has finished."""
-        self._soon.set()
+        self._triggered.set()

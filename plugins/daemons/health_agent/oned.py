@@ -13,8 +13,8 @@ from typing import Callable
 from ...module_utils.zone.client import CallError, Client
 from ...module_utils.zone.leadership import catching_up
 from ...module_utils.zone.model import FailureKind, RaftStatus, ServerState
-from . import held, leaving
-from .board import AgentState, ZoneReads
+from . import draining, guard_status
+from .state import AgentState, ZoneReads
 from .vote import Vote, VoteReader
 
 # PBKDF2 iterations, which slow down password guessing by anyone who reads the digest.
@@ -46,7 +46,7 @@ class OnedProbe:
         # The zone name with which the credentials digest was computed.
         self._digested: str | None = None
         self.refused_since: float | None = None
-        self._shutdown_marker = leaving.marker_path(config.held_file)
+        self._shutdown_marker = draining.marker_path(config.held_file)
 
     def __call__(self) -> None:
         """Poll oned once and update the shared state."""
@@ -57,10 +57,10 @@ class OnedProbe:
         except CallError as error:
             failed = before.failed(error.failure)
             # Set this first, so that load balancers see "draining" before they can see "down".
-            agent.oned_draining = failed.gone and leaving.announced(self._shutdown_marker)
+            agent.oned_draining = failed.gone and draining.announced(self._shutdown_marker)
             agent.own = failed
             agent.own_polled = polled
-            agent.held = held.read(agent.config.held_file) if agent.own.gone else None
+            agent.held = guard_status.read(agent.config.held_file) if agent.own.gone else None
             self._version_due = 0.0
             refused = error.failure.kind is FailureKind.CREDENTIALS
             self.refused_since = (self.refused_since or polled) if refused else None

@@ -14,8 +14,8 @@ from ...module_utils.zone.fence import responsive_since
 from ...module_utils.zone.http_answer import read_response, receive_chunk
 from ...module_utils.zone.leadership import Observation
 from ...module_utils.zone.model import AgentStatus, Answer, Failure, FailureKind, StatusReader, parse_status
-from .board import AgentState, PeerStatus
 from .config import Peer
+from .state import AgentState, PeerStatus
 
 MAX_RESPONSE_BYTES = 256 * 1024
 
@@ -36,7 +36,7 @@ class AgentConnection:
     """A persistent connection to one agent. The timeout limits the total duration of each `get`."""
 
     def __init__(self, address: str, port: int, timeout: float) -> None:
-        self._place = (address, port)
+        self._address = (address, port)
         self._timeout = timeout
         self._socket: socket.socket | None = None
         host = f"[{address}]" if ":" in address else address
@@ -81,7 +81,7 @@ class AgentConnection:
 
     def _exchange(self, path: str, deadline: float) -> bytes:
         if self._socket is None:
-            self._socket = socket.create_connection(self._place, _time_left(deadline))
+            self._socket = socket.create_connection(self._address, _time_left(deadline))
             self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sock = self._socket
         sock.settimeout(_time_left(deadline))
@@ -134,10 +134,10 @@ def parse_peer_status(
 class PeerProbe:
     """Poll one peer's agent for the status of its host."""
 
-    def __init__(self, agent: AgentState, place: int, changed: Callable[[], None]) -> None:
+    def __init__(self, agent: AgentState, index: int, changed: Callable[[], None]) -> None:
         self._agent = agent
-        self._place = place
-        self._peer = agent.config.peers[place]
+        self._index = index
+        self._peer = agent.config.peers[index]
         self._changed = changed
         self._read = StatusReader()
         self._connection = AgentConnection(self._peer.address, self._peer.port, agent.config.timeouts.peers)
@@ -145,14 +145,14 @@ class PeerProbe:
     def __call__(self) -> None:
         """Poll the peer once and update the shared state."""
         asked = time.monotonic()
-        before = self._agent.peers[self._place]
+        before = self._agent.peers[self._index]
         try:
             text = self._connection.get("/status")
             seen = parse_peer_status(text, self._peer, asked, before, self._agent.limits.silence, self._read)
         except PeerError as error:
             self._connection.close()
             failure = Failure(error.kind, str(error))
-            self._agent.peers[self._place] = replace(
+            self._agent.peers[self._index] = replace(
                 before,
                 view=replace(before.view, failure=failure),
                 answer=Answer(self._peer.endpoint, failure=failure),
@@ -160,7 +160,7 @@ class PeerProbe:
                 refused=isinstance(error, NoAgentError),
             )
             return
-        self._agent.peers[self._place] = seen
+        self._agent.peers[self._index] = seen
         old, new = before.view.raft, seen.view.raft
         if new is not None and (old is None or (old.state, old.term) != (new.state, new.term)):
             self._changed()

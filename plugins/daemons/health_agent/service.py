@@ -14,19 +14,19 @@ from typing import Any
 
 from ...module_utils.zone.client import CredentialsError, read_session
 from ...module_utils.zone.model import endpoint_key
-from . import leaving
-from .board import AgentState
+from . import draining
 from .config import Config, ConfigError, parse
 from .database import DatabaseProbe
 from .disk import DiskProbe
+from .endpoints import Endpoints
 from .fence import FenceProbe
-from .front import HttpServer
-from .leads import LeaderFile
+from .http_server import HttpServer
+from .leader_file import LeaderFile
 from .loops import Loop
 from .oned import OnedProbe
-from .outlived import QuorumProbe
-from .pages import Pages
 from .peers import PeerProbe
+from .quorum import QuorumProbe
+from .state import AgentState
 from .systemd import Systemd, log
 
 # TICK is the interval in seconds for updating the marker file and systemd. READY_SECONDS limits the wait for the first
@@ -53,19 +53,21 @@ class HealthAgent:
         now = time.monotonic()
         self._config = config
         self._agent = agent = AgentState(config, now)
-        self._pages = Pages(agent)
-        self._leads = LeaderFile(config.leads_file, now)
+        self._endpoints = Endpoints(agent)
+        self._leader_file = LeaderFile(config.leads_file, now)
         self._oned = OnedProbe(agent, session, self._changed)
         every = config.intervals
         # The local oned and the peers are polled faster while there is no leader.
-        self._own_loop = Loop("oned", self._oned, lambda now: every.hurry if agent.hurry(now) else every.oned)
+        self._own_loop = Loop(
+            "oned", self._oned, lambda now: every.hurry if agent.expects_election(now) else every.oned
+        )
         self._peer_loops = [
             Loop(
                 f"peer {peer.name}",
-                PeerProbe(agent, place, self._peer_changed),
-                lambda now: every.hurry if agent.hurry(now) else every.peers,
+                PeerProbe(agent, index, self._peer_changed),
+                lambda now: every.hurry if agent.expects_election(now) else every.peers,
             )
-            for place, peer in enumerate(config.peers)
+            for index, peer in enumerate(config.peers)
         ]
         database = Loop("database", DatabaseProbe(agent), lambda _now: every.database)
         self._loops = [
@@ -73,7 +75,7 @@ class HealthAgent:
             *self._peer_loops,
             database,
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
-            Loop("majority", QuorumProbe(agent, session, database.soon), lambda _now: every.peers),
+            Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)
         self._systemd = Systemd()
@@ -81,19 +83,19 @@ class HealthAgent:
         self._ready = False
         self._alive_due = 0.0
         self._role = ""
-        self._server = HttpServer((config.address, config.port), config.allowed, self._pages, self._tick, TICK)
+        self._server = HttpServer((config.address, config.port), config.allowed, self._endpoints, self._tick, TICK)
         self._oned_port = endpoint_key(config.endpoint)[2]
         self._drain_deadline = 0.0
 
     def _changed(self) -> None:
         """Handle a change of the local Raft state: poll the peers immediately to confirm it."""
         for loop in self._peer_loops:
-            loop.soon()
+            loop.trigger()
         self._server.wake()
 
     def _peer_changed(self) -> None:
         """Handle a change of a peer's Raft state, which may mean that the local server has become the leader."""
-        self._own_loop.soon()
+        self._own_loop.trigger()
         self._server.wake()
 
     def drain(self) -> None:
@@ -105,13 +107,13 @@ class HealthAgent:
         if self._agent.draining:
             os._exit(0)
         self._agent.draining = True
-        self._drain_deadline = time.monotonic() + leaving.MAX_DRAIN_SECONDS
-        self._server.hurry(DRAIN_TICK)
+        self._drain_deadline = time.monotonic() + draining.MAX_DRAIN_SECONDS
+        self._server.set_interval(DRAIN_TICK)
 
     def _is_drained(self, now: float) -> bool:
         if now > self._drain_deadline:
             return True
-        return not self._server.is_considered_up(now) and not leaving.calls(self._oned_port, except_uid=os.getuid())
+        return not self._server.is_considered_up(now) and not draining.calls(self._oned_port, except_uid=os.getuid())
 
     def run(self) -> None:
         """Start the probes and serve requests until systemd stops the agent."""
@@ -126,14 +128,14 @@ class HealthAgent:
         if self._agent.draining and self._is_drained(now):
             os._exit(0)
         if not self._ready:
-            if now - self._began < READY_SECONDS and not all(loop.asked.is_set() for loop in self._loops):
+            if now - self._began < READY_SECONDS and not all(loop.has_run.is_set() for loop in self._loops):
                 return
             self._ready = True
             self._systemd.notify("READY=1")
         self._fence()
-        self._pages.sample(now)
-        leading = self._pages.leading(now)
-        changed = self._leads.follow(leading, now, self._config.limits)
+        self._endpoints.sample(now)
+        leading = self._endpoints.leading(now)
+        changed = self._leader_file.follow(leading, now, self._config.limits)
         if changed or leading.role.value != self._role:
             self._role = leading.role.value
             log(leading.reason)

@@ -14,8 +14,8 @@ from typing import NamedTuple
 
 import pymysql
 
-from .board import AgentState
 from .database import INDEX_LIMIT, Connection
+from .state import AgentState
 
 
 class Vote(NamedTuple):

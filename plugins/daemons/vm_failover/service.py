@@ -22,11 +22,10 @@ from xml.etree import ElementTree
 from ...module_utils.zone.client import ENABLE, OFFLINE, CallError, Client, CredentialsError, read_session
 from ...module_utils.zone.model import HostState, parse_hosts
 from ...module_utils.zone.placement import UNKNOWN, Node, parse_nodes, parse_own_images
-from . import alone, guests, locks, ssh, writers
+from . import guard, locks, ssh, vms, writers
 from .addresses import AddressBook
-from .board import PowerFence
+from .bmc import PowerFence
 from .ceph import Ceph, CephError
-from .guests import Progress
 from .journal import ERROR, WARNING, log
 from .ping import find_reachable
 from .rules import (
@@ -45,6 +44,7 @@ from .rules import (
     manual_fencing_hint,
     suspects,
 )
+from .vms import Progress
 
 CONFIG = "/etc/nebula-ha/vm-failover.json"
 AUTH = "/var/lib/one/.one/one_auth"
@@ -265,7 +265,7 @@ class HaManager:
 
     def _plan(self, state: ClusterState) -> Decision:
         """Decide, and decide again without the VMs whose disks turn out to have another writer."""
-        waiting = {vm for name, vms in state.waiting.items() if state.marks[name] == ON for vm in vms}
+        waiting = {vm for name, ids in state.waiting.items() if state.marks[name] == ON for vm in ids}
         down = waiting | {guest.id for guest in state.guests if guest.state == UNKNOWN}
         self._blocked = {vm: entry for vm, entry in self._blocked.items() if vm in down}
         reasons = {vm: why for vm, (_when, why) in self._blocked.items() if vm in waiting}
@@ -322,7 +322,7 @@ class HaManager:
         stores = self._oned.datastores()
         return ClusterState(
             parse_nodes(pool),
-            guests.active(self._oned),
+            vms.active(self._oned),
             disabled=frozenset(host.name for host in hosts if host.state.disabled),
             marks={name: words[0] for name, words in marks.items()},
             waiting=self._waiting,
@@ -341,7 +341,7 @@ class HaManager:
     def _failing_bmcs(self, now: float) -> frozenset[str]:
         """Return the nodes whose BMC failed recently, if Ceph can fence them instead."""
         failed = self._bmc_failures.items() if self._config.ceph else ()
-        return frozenset(name for name, (when, _said) in failed if now - when < BMC_RETRY_S)
+        return frozenset(name for name, (when, _message) in failed if now - when < BMC_RETRY_S)
 
     def _confirmed(self, name: str) -> bool:
         """Return whether another front-end responds and none reaches the node."""
@@ -374,15 +374,15 @@ class HaManager:
         elif step.action is Action.FORCE_PROBE:
             self._force_probe(node, now)
         elif step.action is Action.MOVE and step.guest is not None and step.target is not None:
-            guests.move(self._oned, step.guest, step.target)
+            vms.move(self._oned, step.guest, step.target)
         elif step.action is Action.RETRY and step.guest is not None and step.target is not None:
             if now - self._retried.get(step.guest.id, -START_RETRY_S) >= START_RETRY_S and self._has_storage(
                 step.target
             ):
                 self._retried[step.guest.id] = now
-                guests.retry(self._oned, step.guest)
+                vms.retry(self._oned, step.guest)
         elif step.action is Action.UNPAUSE and step.guest is not None:
-            guests.unpause(step.guest, node)
+            vms.unpause(step.guest, node)
         elif step.action is Action.START:
             self._power_on(node, step.waiting)
         elif step.action is Action.CHECK:
@@ -483,7 +483,7 @@ class HaManager:
         for number in dict.fromkeys(waiting):
             try:
                 item = ElementTree.fromstring(self._oned.call("one.vm.info", number, False))
-                progress = guests.progress(item, node, domains, number in self._resumed)
+                progress = vms.progress(item, node, domains, number in self._resumed)
                 unnoticed |= progress is Progress.UNNOTICED
                 if progress is Progress.DOWN:
                     progress = self._restart(node, number, item, now)
@@ -509,7 +509,7 @@ class HaManager:
             return Progress.SETTLED
         if self._blocker(node, ON, number, parse_own_images(item)):
             return Progress.DOWN
-        guests.resume(self._oned, number, item, node)
+        vms.resume(self._oned, number, item, node)
         self._resumed[number] = [*attempts, now]
         return Progress.STARTING
 
@@ -544,7 +544,7 @@ def main(arguments: list[str]) -> int:
         return 0 if find_reachable({"it": arguments[1]}) else 1
     path = os.environ.get("VM_FAILOVER_CONFIG", CONFIG)
     if arguments[:1] == ["guard"]:
-        alone.main(path, stopped=arguments[1:] == ["stopped"])
+        guard.main(path, stopped=arguments[1:] == ["stopped"])
         return 0
     config = Config.read(path)
     try:

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copy VM logs from all front-ends to the web hosts.
 
-    vm_logs send FOLDER NAME MACHINE...    runs continuously on the front-end NAME
-    vm_logs known|receive FOLDER NAME      runs on a web host, called by the front-end NAME over SSH
+    vm_logs send DIRECTORY NAME HOST...    runs continuously on the front-end NAME
+    vm_logs known|receive DIRECTORY NAME   runs on a web host, called by the front-end NAME over SSH
 
 OpenNebula writes VM logs on the leader, so every former leader holds a part of a VM's log. Each web host merges these
 parts. A log is sent again only when it has changed.
@@ -44,9 +44,7 @@ SSH = [
 def entries(text: str) -> list[str]:
     """Split a log into entries: a line with a timestamp, plus its continuation lines."""
     starts = [found.start() for found in STAMP.finditer(text)]
-    pieces = [
-        text[start:exit_on_crash] for start, exit_on_crash in zip([0, *starts], [*starts, len(text)], strict=True)
-    ]
+    pieces = [text[start:end] for start, end in zip([0, *starts], [*starts, len(text)], strict=True)]
     return [piece for piece in pieces if piece]
 
 
@@ -60,10 +58,10 @@ def sort_key(entry: str) -> tuple[str, int, str, str]:
 def newest(found: list[str]) -> list[str]:
     """Return the newest entries that fit in MAX_CHARACTERS characters."""
     remaining = MAX_CHARACTERS
-    for place in range(len(found) - 1, -1, -1):
-        remaining -= len(found[place])
+    for index in range(len(found) - 1, -1, -1):
+        remaining -= len(found[index])
         if remaining < 0:
-            return found[place + 1 :]
+            return found[index + 1 :]
     return found
 
 
@@ -126,14 +124,14 @@ def receive(directory: Path, sender: str, lines: Iterable[str]) -> None:
 class WebHost:
     """A web host that receives logs. The list of logs that it already has is fetched once and cached."""
 
-    def __init__(self, command: list[str], place: str, sender: str) -> None:
+    def __init__(self, command: list[str], log_directory: str, sender: str) -> None:
         """`command` is the command line that runs this program on the web host."""
-        self._command, self._given = command, [place, sender]
+        self._command, self._arguments = command, [log_directory, sender]
         self._known: Marks | None = None
 
     def _call(self, task: str, text: str = "") -> str:
         done = subprocess.run(
-            [*self._command, task, *self._given], input=text, capture_output=True, text=True, check=True
+            [*self._command, task, *self._arguments], input=text, capture_output=True, text=True, check=True
         )
         return done.stdout
 
@@ -177,8 +175,8 @@ def exit_on_crash(failure: threading.ExceptHookArgs) -> None:
 
 def main(arguments: list[str]) -> int:
     """Run the subcommand send, known or receive."""
-    task, place, name, *hosts = arguments
-    directory = Path(place)
+    task, log_directory, name, *hosts = arguments
+    directory = Path(log_directory)
     if task == "known":
         print(json.dumps(known(directory / "vms", name)))
     elif task == "receive":
@@ -188,6 +186,6 @@ def main(arguments: list[str]) -> int:
         # The launcher has the same path on every host, whichever release the host runs.
         here = [sys.executable, "-BS", sys.argv[0]]
         for host in hosts:
-            there = WebHost(here if host == name else [*SSH, f"oneadmin@{host}", *here], place, name)
+            there = WebHost(here if host == name else [*SSH, f"oneadmin@{host}", *here], log_directory, name)
             threading.Thread(target=send_forever, args=(directory, host, there)).start()
     return 0

@@ -12,9 +12,10 @@ from pathlib import Path
 from time import sleep
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, alone
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.alone import CephProbe, Guard
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard as node_guard
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import main
 
 from tests.programs import DAEMONS
@@ -48,12 +49,12 @@ class Node:
 def node(monkeypatch: pytest.MonkeyPatch) -> Node:
     found = Node()
     # The monitors filter pings.
-    monkeypatch.setattr(alone, "find_reachable", lambda asked: frozenset(asked) & found.reaches - MONITORS)
-    monkeypatch.setattr(alone, "accepts", lambda address, _port: address in {OWN, *found.reaches})
+    monkeypatch.setattr(node_guard, "find_reachable", lambda asked: frozenset(asked) & found.reaches - MONITORS)
+    monkeypatch.setattr(node_guard, "accepts", lambda address, _port: address in {OWN, *found.reaches})
     monkeypatch.setattr(addresses, "probe", lambda _host: addresses.HostAddresses((OWN,)))
     monkeypatch.setattr(Ceph, "_run", found.run)
     monkeypatch.setattr(Ceph, "monitors", lambda _ceph: {address: {3300} for address in MONITORS})
-    monkeypatch.setattr(f"{DAEMONS}.vm_failover.alone.time.monotonic", lambda: found.now)
+    monkeypatch.setattr(f"{DAEMONS}.vm_failover.guard.time.monotonic", lambda: found.now)
     return found
 
 
@@ -66,7 +67,7 @@ def guests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[sub
     ]
     for process in found:
         (tmp_path / str(process.pid)).symlink_to(f"/proc/{process.pid}")
-    monkeypatch.setattr(alone, "PROCESSES", tmp_path)
+    monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
     yield found
     for process in found:
         process.kill()
@@ -158,14 +159,14 @@ def test_a_stall_while_waiting_for_a_ping_is_noticed(node, guests, monkeypatch):
         return frozenset(asked)
 
     guard, node.blocklisted = begin(), True
-    monkeypatch.setattr(alone, "find_reachable", stalling_ping)
+    monkeypatch.setattr(node_guard, "find_reachable", stalling_ping)
     turns(node, guard, 1)
     assert running(guests, MINE) == MINE
 
 
 def test_the_shortest_timeout_does_not_turn_every_poll_into_a_stall(node, guests, capsys):
-    guard = Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), alone.HEAD_START * 1)
-    turns(node, guard, 3, alone.POLL_S)
+    guard = Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), node_guard.HEAD_START * 1)
+    turns(node, guard, 3, node_guard.POLL_S)
     assert capsys.readouterr().err == ""
 
 

@@ -26,7 +26,7 @@ from urllib.parse import parse_qs
 
 from ...module_utils.zone.leadership import NEVER
 from .config import Allowed
-from .pages import Page
+from .endpoints import Response
 
 MAX_REQUEST_BYTES = 4096
 REQUEST_SECONDS = 2.0
@@ -80,18 +80,18 @@ class _Client:
 
 
 class HttpServer:
-    """An HTTP server that gets its responses from `pages` and calls `tick` at least every `interval` seconds."""
+    """An HTTP server that gets its responses from `endpoints` and calls `tick` at least every `interval` seconds."""
 
     def __init__(
         self,
         endpoint: tuple[str, int],
         allowed: Allowed,
-        pages: Callable[[str], Page],
+        endpoints: Callable[[str], Response],
         tick: Callable[[], None],
         interval: float,
     ) -> None:
         self._allows = functools.lru_cache(maxsize=64)(allowed.__contains__)
-        self._pages = pages
+        self._endpoints = endpoints
         self._tick = tick
         self._interval = interval
         self._clients: dict[int, _Client] = {}
@@ -121,7 +121,7 @@ class HttpServer:
         """Return whether any load balancer still considers this server up."""
         return any(now - moment < CHECK_INTERVAL_SECONDS for moment in self._last_passed.values())
 
-    def hurry(self, interval: float) -> None:
+    def set_interval(self, interval: float) -> None:
         """Change the tick interval. Must be called from the server thread."""
         self._interval, self._due = interval, 0.0
 
@@ -264,7 +264,7 @@ class HttpServer:
 
     def _respond(self, client: _Client, request: _Request, until: float) -> None:
         """Send the response, or hold the request as a long poll if the status is 503 and `until` has not passed."""
-        status, kind, body = self._pages(request.path)
+        status, kind, body = self._endpoints(request.path)
         if status == 503 and time.monotonic() < until:
             self._waiting[client.number] = client, request, until
             return

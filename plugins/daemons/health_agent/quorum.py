@@ -22,7 +22,7 @@ from ...module_utils.zone.leadership import leadership
 from ...module_utils.zone.model import ServerState, endpoint_key
 from ...module_utils.zone.tail import outlived
 from . import files
-from .board import AgentState
+from .state import AgentState
 
 
 class QuorumProbe:

@@ -48,6 +48,6 @@ def calls(port: int, except_uid: int) -> int:
 def count(table: str, port: int, except_uid: int) -> int:
     """Count connections as `calls` does, in one /proc/net table. A local connection has a row for each end."""
     rows = [line.split() for line in table.splitlines()[1:]]
-    place = f":{port:04X}"
-    own = {row[1] for row in rows if row[2].endswith(place) and row[7] == str(except_uid)}
-    return sum(row[1].endswith(place) and row[3] == ESTABLISHED and row[2] not in own for row in rows)
+    suffix = f":{port:04X}"
+    own = {row[1] for row in rows if row[2].endswith(suffix) and row[7] == str(except_uid)}
+    return sum(row[1].endswith(suffix) and row[3] == ESTABLISHED and row[2] not in own for row in rows)

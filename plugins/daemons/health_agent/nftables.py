@@ -24,10 +24,10 @@ ONEADMIN = 9869  # match only oned's UID: a local load balancer does its own hea
 TABLE = "inet nebula_ha_fence"
 
 
-def rules(places: Iterable[tuple[str, int]]) -> str:
+def rules(peers: Iterable[tuple[str, int]]) -> str:
     """Return an nft script that atomically replaces or removes the fence table. All servers use the same oned port."""
     families: dict[int, list[str]] = {4: [], 6: []}
-    for address, port in places:
+    for address, port in peers:
         families[6 if ":" in address else 4].append(f"{address} . {port} timeout {SECONDS}s")
     sets, out, into = [], [], []
     for version, word in ((4, "ip"), (6, "ip6")):
@@ -66,12 +66,12 @@ def main(arguments: list[str]) -> int:
         with open(arguments[0], encoding="utf-8") as handle:
             config = json.load(handle)
         named = (files.read(config["fence_file"]) or "").splitlines()
-        places = [
+        peers = [
             (str(socket.getaddrinfo(peer["address"], None)[0][4][0]), urlsplit(peer["endpoint"]).port or 80)
             for peer in config["peers"]
             if peer["name"] in named
         ]
-        load(rules(places))
+        load(rules(peers))
     except (KeyError, ValueError, OSError) as error:
         log(f"Cannot update the nftables rules that fence an unresponsive leader: {error}")
         return 1

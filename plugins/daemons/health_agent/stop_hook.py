@@ -20,9 +20,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
 from ...module_utils.zone.model import endpoint_key
-from . import files, leaving
+from . import draining, files
 from .config import ONE_AUTH, Config, ConfigError, parse
-from .rules import load
+from .nftables import load
 from .systemd import log
 
 # In seconds: the maximum drain time (a call can take seconds on a busy host), the timeout for querying a follower, and
@@ -66,7 +66,7 @@ def drain(config: Config, session: str) -> None:
     _scheme, host, port, _path = endpoint_key(config.endpoint)
     address = str(socket.getaddrinfo(host, None)[0][4][0])
     agent = os.stat(config.leads_file).st_uid
-    leaving.announce(leaving.marker_path(config.held_file))
+    draining.announce(draining.marker_path(config.held_file))
     load(rules(address, port, int(MAX_DRAIN_SECONDS * 1000) + REJECT_MS))
     _wait(config, session, port, agent)
     load(rules(address, port))
@@ -82,7 +82,7 @@ def _wait(config: Config, session: str, port: int, agent: int) -> None:
             found = list(pool.map(_last_index, clients))
             # Two identical polls show that records in flight when the drain began have also arrived.
             same = found == before and len({index for index in found if index is not None}) < 2
-            if same and not leaving.calls(port, except_uid=agent):
+            if same and not draining.calls(port, except_uid=agent):
                 return
             before = found
             time.sleep(PAUSE)

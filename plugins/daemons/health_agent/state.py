@@ -95,7 +95,7 @@ class AgentState:
         self.peers = [PeerStatus(Observation(peer.name, peer.endpoint), Answer(peer.endpoint)) for peer in config.peers]
         self.requests = 0
         self._members: tuple[Zone | None, Membership] | None = None
-        self._led = now
+        self._leader_seen = now
 
     @property
     def start(self) -> str:
@@ -120,8 +120,8 @@ class AgentState:
             self._members = zone, membership(zone, configured)
         return self._members[1]
 
-    def hurry(self, now: float) -> bool:
+    def expects_election(self, now: float) -> bool:
         """Return whether an election is expected, in which case the probes temporarily poll faster."""
         if not leaderless([self.own, *self.views], now, LEADER_SEEN):
-            self._led = now
-        return 0 < now - self._led < FAST_POLL_SECONDS
+            self._leader_seen = now
+        return 0 < now - self._leader_seen < FAST_POLL_SECONDS

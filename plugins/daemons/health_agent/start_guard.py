@@ -32,7 +32,7 @@ from ...module_utils.zone.model import (
     parse_zone,
 )
 from ...module_utils.zone.tail import Decision, Peer, Step, decide
-from . import files, held
+from . import files, guard_status
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
@@ -121,8 +121,8 @@ class PeerPoller:
         key = endpoint_key(server.endpoint)
         known = next((peer for peer in config.peers if endpoint_key(peer.endpoint) == key), None)
         # For a server that is not in the inventory, assume the same agent port as on this host.
-        place = (key[1], config.port) if known is None else (known.address, known.port)
-        self._connection = AgentConnection(*place, TIMEOUT)
+        address = (key[1], config.port) if known is None else (known.address, known.port)
+        self._connection = AgentConnection(*address, TIMEOUT)
         self._oned = Client(server.endpoint, session, TIMEOUT)
 
     def __call__(self) -> Peer:
@@ -207,7 +207,7 @@ class Guard:
                 )
             own.remove(decision.last)
         else:
-            held.write(self._config.held_file, decision.held)
+            guard_status.write(self._config.held_file, decision.held)
             self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
             time.sleep(PAUSE)
 

@@ -14,7 +14,7 @@ from ...module_utils.zone.judge import Verdict, judge
 from ...module_utils.zone.leadership import NEVER, Leadership, catching_up, leadership, read_refusal, write_refusal
 from ...module_utils.zone.model import AgentStatus, Answer, ExpectedServer, MachineFacts, ServerState, status_dict
 from ...module_utils.zone.problems import CODES
-from .board import AgentState
+from .state import AgentState
 
 JSON = "application/json"
 PROMETHEUS = "text/plain; version=0.0.4"
@@ -23,10 +23,10 @@ PROMETHEUS = "text/plain; version=0.0.4"
 EVALUATION_AGE = 0.5
 SAMPLE_AGE = 3.0
 
-Page = tuple[int, str, bytes]
+Response = tuple[int, str, bytes]
 
 
-def _json(status: int, value: Mapping[str, Any]) -> Page:
+def _json(status: int, value: Mapping[str, Any]) -> Response:
     return status, JSON, json.dumps(value).encode("ascii") + b"\n"
 
 
@@ -34,7 +34,7 @@ def _age(now: float, moment: float) -> float | None:
     return None if moment == NEVER else round(max(now - moment, 0.0), 3)
 
 
-class Pages:
+class Endpoints:
     """Route request paths to their handlers."""
 
     def __init__(self, agent: AgentState) -> None:
@@ -45,7 +45,7 @@ class Pages:
         self._cached: tuple[float, Verdict] | None = None
         # The last two samples as (time, responses), newest first.
         self._samples: list[tuple[float, list[Answer]]] = []
-        self._routes: dict[str, Callable[[float], Page]] = {
+        self._routes: dict[str, Callable[[float], Response]] = {
             "/leader": self._leader,
             "/server": self._server,
             "/status": self._status,
@@ -53,7 +53,7 @@ class Pages:
             "/metrics": self._metrics,
         }
 
-    def __call__(self, path: str) -> Page:
+    def __call__(self, path: str) -> Response:
         """Return the status, content type and body for a path."""
         make = self._routes.get(path)
         if make is None:
@@ -72,7 +72,7 @@ class Pages:
         refusal = write_refusal(leading, database.fault, database.written, space, disk.seen, now, agent.limits)
         return refusal or catching_up(agent.own, now)
 
-    def _check_response(self, refusal: str, now: float) -> Page:
+    def _check_response(self, refusal: str, now: float) -> Response:
         agent = self._agent
         own, raft = agent.own, agent.own.raft
         details = {
@@ -91,10 +91,10 @@ class Pages:
             )
         return _json(503, {"reason": refusal, **details}) if refusal else _json(200, details)
 
-    def _leader(self, now: float) -> Page:
+    def _leader(self, now: float) -> Response:
         return self._check_response(self._refusal(self.leading(now), now), now)
 
-    def _server(self, now: float) -> Page:
+    def _server(self, now: float) -> Response:
         agent = self._agent
         refusal = read_refusal(agent.own, agent.reads.seen, agent.views, agent.members(), now, agent.limits)
         return self._check_response(refusal, now)
@@ -130,7 +130,7 @@ class Pages:
     def _responses(self) -> list[Answer]:
         return [self.own_response(), *(peer.answer for peer in self._agent.peers)]
 
-    def _status(self, now: float) -> Page:
+    def _status(self, now: float) -> Response:
         age = max(now - self._agent.own_polled, 0.0)
         return _json(200, status_dict(AgentStatus(self._agent.own.name, age, self.own_response(), self.machine())))
 
@@ -143,11 +143,11 @@ class Pages:
             self._cached = now, judge(self._responses(), self._expected, earlier=earlier, machines=machines)
         return self._cached
 
-    def _health(self, now: float) -> Page:
+    def _health(self, now: float) -> Response:
         evaluated, verdict = self.evaluate(now)
         return _json(200, {**verdict.as_dict(), "age": _age(now, evaluated)})
 
-    def _metrics(self, now: float) -> Page:
+    def _metrics(self, now: float) -> Response:
         return 200, PROMETHEUS, "".join(f"{line}\n" for line in self._lines(now)).encode("utf-8")
 
     def _lines(self, now: float) -> list[str]:
