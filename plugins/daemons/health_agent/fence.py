@@ -12,9 +12,9 @@ import os
 import time
 
 from ...module_utils.zone.fence import Fence, PeerState, Snapshot
+from ..journal import log
 from . import files
 from .state import AgentState
-from .systemd import log
 
 # systemd misses a file change while it handles the previous one. The file is therefore rewritten after REPEAT seconds,
 # and then every RENEW seconds so that the rules do not expire.

@@ -15,8 +15,8 @@ import subprocess
 from collections.abc import Iterable
 from urllib.parse import urlsplit
 
+from ..journal import log
 from . import files
-from .systemd import log
 
 SECONDS = 60
 NFT = "/usr/sbin/nft"

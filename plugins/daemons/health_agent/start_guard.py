@@ -32,11 +32,12 @@ from ...module_utils.zone.model import (
     parse_zone,
 )
 from ...module_utils.zone.tail import Decision, Peer, Step, decide
+from ..journal import log
 from . import files, guard_status
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
-from .systemd import Systemd, log
+from .systemd import Systemd
 
 # Poll interval and request timeout in seconds.
 PAUSE = 0.5

@@ -20,10 +20,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
 from ...module_utils.zone.model import endpoint_key
+from ..journal import log
 from . import draining, files
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .nftables import load
-from .systemd import log
 
 # In seconds: the maximum drain time (a call can take seconds on a busy host), the timeout for querying a follower, and
 # the poll interval.

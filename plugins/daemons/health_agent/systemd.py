@@ -1,13 +1,12 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""systemd notifications and journal logging."""
+"""systemd notifications."""
 
 from __future__ import annotations
 
 import os
 import socket
-import sys
 
 
 class Systemd:
@@ -26,8 +25,3 @@ class Systemd:
                 self._socket.sendto("\n".join(fields).encode(), address)
             except OSError:
                 return
-
-
-def log(text: str) -> None:
-    """Write a line to the journal."""
-    print(text, file=sys.stderr, flush=True)

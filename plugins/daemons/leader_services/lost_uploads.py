@@ -9,11 +9,11 @@ Runs on the leader once per term. The web host that still has the uploaded file 
 from __future__ import annotations
 
 import argparse
-import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
+from ..journal import NOTICE, WARNING, log
 
 AUTH = "/var/lib/one/.one/one_auth"
 # Request timeout, long enough for a large image pool.
@@ -46,11 +46,8 @@ def main(arguments: list[str]) -> int:
         elected = options.leads.stat().st_mtime
         for number in lost(oned.call("one.imagepool.info", ALL_OWNERS, -1, -1), options.folder, elected):
             oned.call("one.image.delete", number, True)
-            print(f"<5>deleted image {number}: its upload was interrupted by a change of leader", flush=True)
+            log(f"deleted image {number}: its upload was interrupted by a change of leader", NOTICE)
     except (CallError, CredentialsError, OSError) as error:
-        print(
-            f"<4>images whose upload was interrupted by a change of leader may still be locked: {error}",
-            file=sys.stderr,
-        )
+        log(f"images whose upload was interrupted by a change of leader may still be locked: {error}", WARNING)
         return 1
     return 0

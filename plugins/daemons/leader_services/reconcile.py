@@ -11,10 +11,11 @@ from __future__ import annotations
 
 import argparse
 import subprocess
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
+
+from ..journal import ERROR, NOTICE, log
 
 # The hook manager loads the list of hooks only at startup, and only on the leader.
 HOOKS = "opennebula-hem.service"
@@ -120,7 +121,7 @@ def reconcile(term: str | None, memory: str) -> list[str]:
             errors[planned.unit] = str(error)
             continue
         why = "this server is not the leader" if term is None else f"this server is the leader in term {term}"
-        print(f"<5>{planned.verb} {planned.unit}: {why}", flush=True)
+        log(f"{planned.verb} {planned.unit}: {why}", NOTICE)
     if term is not None and term != started_term and not errors.keys() & set(EACH_TERM):
         write(memory, term)
     return list(errors.values())
@@ -142,5 +143,5 @@ def main(arguments: list[str]) -> int:
     except (SystemctlError, OSError) as error:
         errors = [str(error)]
     for message in errors:
-        print(f"<3>{message}", file=sys.stderr)
+        log(message, ERROR)
     return 1 if errors else 0

@@ -20,9 +20,9 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from ..journal import WARNING, log
 from . import ssh
 from .ceph import Ceph
-from .journal import WARNING, log
 
 POLL_S = 300.0
 RETRY_S = 10.0

@@ -21,9 +21,9 @@ from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
 
+from ..journal import NOTICE, WARNING, log
 from . import addresses
 from .ceph import TIMEOUT_S, Ceph, CephError
-from .journal import WARNING, log
 from .ping import find_reachable
 
 POLL_S = 1.0
@@ -80,7 +80,7 @@ def set_frozen(vms: Collection[Process], frozen: bool, reason: str) -> None:
         with suppress(ProcessLookupError):
             os.kill(vm.pid, signal.SIGSTOP if frozen else signal.SIGCONT)
     if names := sorted(vm.name for vm in vms if vm.frozen != frozen):
-        log(f"{reason}: {'freezing' if frozen else 'resuming'} {', '.join(names)}.")
+        log(f"{reason}: {'freezing' if frozen else 'resuming'} {', '.join(names)}.", NOTICE)
 
 
 def accepts(address: str, port: int) -> bool:

@@ -22,11 +22,11 @@ from xml.etree import ElementTree
 from ...module_utils.zone.client import ENABLE, OFFLINE, CallError, Client, CredentialsError, read_session
 from ...module_utils.zone.model import HostState, parse_hosts
 from ...module_utils.zone.placement import UNKNOWN, Node, parse_nodes, parse_own_images
+from ..journal import ERROR, WARNING, log
 from . import guard, locks, ssh, vms, writers
 from .addresses import AddressBook
 from .bmc import PowerFence
 from .ceph import Ceph, CephError
-from .journal import ERROR, WARNING, log
 from .ping import find_reachable
 from .rules import (
     BLOCKLISTED,

@@ -22,8 +22,8 @@ from ...module_utils.zone.placement import (
     parse_guests,
     parse_lock,
 )
+from ..journal import ERROR, NOTICE, log
 from . import locks, ssh
-from .journal import ERROR, log
 
 ALL_OWNERS, ALL = -2, -1
 # The operation code for one.vm.recover.
@@ -89,7 +89,7 @@ def progress(item: ElementTree.Element, node: Node, domains: Collection[str], re
 
 def resume(oned: Client, number: int, item: ElementTree.Element, node: Node) -> None:
     """Restart a VM on its node."""
-    log(f"Restarting {item.findtext('NAME')} ({number}) on its own node")
+    log(f"Restarting {item.findtext('NAME')} ({number}) on its own node", NOTICE)
     with locks.unlocked(oned, node.id, number, parse_lock(item)):
         oned.call("one.vm.action", "resume", number)
 

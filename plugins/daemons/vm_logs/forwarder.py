@@ -25,6 +25,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NoReturn
 
+from ..journal import NOTICE, WARNING, log
+
 Marks = dict[str, list[int]]
 
 LOG_NAME = re.compile(r"\d+\.log")
@@ -159,11 +161,10 @@ def send_forever(directory: Path, name: str, host: WebHost) -> NoReturn:
     failure = ""
     while True:
         before, failure = failure, host.send(directory)
-        if failure != before:
-            output = (
-                f"<4>Cannot send VM logs to {name}: {failure}" if failure else f"<5>Resumed sending VM logs to {name}"
-            )
-            print(output, file=sys.stderr, flush=True)
+        if failure and failure != before:
+            log(f"Cannot send VM logs to {name}: {failure}", WARNING)
+        elif before and not failure:
+            log(f"Resumed sending VM logs to {name}", NOTICE)
         time.sleep(RETRY_S if failure else SCAN_S)
 
 

@@ -148,14 +148,14 @@ def test_a_term_from_its_begin_to_the_next(machine: Machine) -> None:
     assert machine.told() == orders("start", *STARTED)
     assert machine.memory.read_text() == "7\n"
     machine.has(units(*STARTED))
-    assert machine.run().stdout == ""
+    assert machine.run().stderr == ""
     assert machine.told() == []
     machine.leads.write_text("9\n")
-    assert "<5>restart opennebula-hem.service: this server is the leader in term 9" in machine.run().stdout
+    assert "<5>restart opennebula-hem.service: this server is the leader in term 9" in machine.run().stderr
     assert machine.told() == orders("restart", *EACH_TERM)
     assert machine.memory.read_text() == "9\n"
     machine.leads.unlink()
-    assert "<5>stop opennebula-flow.service: this server is not the leader" in machine.run().stdout
+    assert "<5>stop opennebula-flow.service: this server is not the leader" in machine.run().stderr
     assert machine.told() == orders("stop", *STARTED)
 
 
@@ -164,7 +164,7 @@ def test_what_one_unit_refuses_holds_up_no_other(machine: Machine) -> None:
     machine.leads.write_text("7\n")
     done = machine.run()
     assert done.returncode == 1
-    assert done.stderr.splitlines() == [
+    assert [line for line in done.stderr.splitlines() if not line.startswith("<5>")] == [
         f"<3>systemctl --no-block start {name}: Failed to start {name}: no" for name in (FLOW, HOOKS)
     ]
     assert machine.told() == orders("start", *STARTED)

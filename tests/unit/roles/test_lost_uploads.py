@@ -55,9 +55,9 @@ def test_they_are_deleted_and_told(
     auth.write_text("oneadmin:secret\n")
     assert main([str(leads), address, FOLDER, "--auth", str(auth)]) == 1
     assert deleted == [("oneadmin:secret", 1, True), ("oneadmin:secret", 7, True)]
-    said = capsys.readouterr()
-    assert said.out.splitlines() == ["<5>deleted image 1: its upload was interrupted by a change of leader"]
-    assert said.err.startswith(
+    deletion, failure = capsys.readouterr().err.splitlines()
+    assert deletion == "<5>deleted image 1: its upload was interrupted by a change of leader"
+    assert failure.startswith(
         "<4>images whose upload was interrupted by a change of leader may still be locked: one.image.delete to "
     )
-    assert said.err.endswith(" failed: no\n")
+    assert failure.endswith(" failed: no")

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import sys
 
-ERROR, WARNING, NOTICE = 3, 4, 5
+ERROR, WARNING, NOTICE, INFO = 3, 4, 5, 6
 
 
-def log(message: str, level: int = NOTICE) -> None:
-    """Log a message with a syslog priority."""
-    print(f"<{level}>{message}", file=sys.stderr, flush=True)
+def log(message: str, level: int = INFO) -> None:
+    """Log a message with a syslog priority. INFO is the journal's default and needs no prefix."""
+    print(message if level == INFO else f"<{level}>{message}", file=sys.stderr, flush=True)
