@@ -7,6 +7,7 @@ peers' agents.
 
 from __future__ import annotations
 
+import ctypes
 import socket
 import statistics
 import sys
@@ -18,7 +19,6 @@ from pathlib import Path
 
 from lab.standin.tests.zone import Database, database
 from tests.agent.harness import Agent, zone
-from tests.agent.watch import RUN, scheduled
 
 # Whether it leads, and whether it can be read, and every how many seconds that is asked
 BALANCER = [(b"/leader", 0.4), (b"/server", 0.4)]
@@ -47,9 +47,11 @@ class Cost:
 
 
 def _seconds(agent: Agent) -> float:
-    """Processor time of all its threads, by the scheduler's own account."""
+    """Return the CPU time of the agent, including threads that have exited."""
     assert agent.process is not None
-    return sum(scheduled(agent.process.pid, RUN).values())
+    clock = ctypes.c_int()
+    assert ctypes.CDLL(None).clock_getcpuclockid(agent.process.pid, ctypes.byref(clock)) == 0
+    return time.clock_gettime(clock.value)
 
 
 def _megabytes(agent: Agent) -> float:

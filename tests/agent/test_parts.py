@@ -8,6 +8,7 @@ import dataclasses
 import json
 import os
 import socket
+import struct
 import subprocess
 import threading
 import time
@@ -155,12 +156,24 @@ def test_a_connection_is_kept_and_requests_may_come_in_pieces_or_together(served
         (b"GET /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", b"400"),
         (b"GET http://x/a HTTP/1.1\r\n\r\n", b"400"),
         (b"GET /a\r\n\r\n", b"400"),
+        (b"GET /a HTTP/0.9\r\n\r\n", b"400"),
+        (b"GET /a HTTP/2.0\r\n\r\n", b"400"),
         (b"\x16\x03\x01\x02\x00\r\n\r\n", b"400"),
         (b"GET /a HTTP/1.1\r\nX: " + b"x" * MAX_REQUEST_BYTES, b"431"),
     ],
 )
 def test_what_is_no_request_is_refused(served: Served, request_: bytes, status: bytes) -> None:
     assert served.ask(request_).startswith(b"HTTP/1.1 " + status)
+
+
+def test_aborted_connections_are_released_silently(served: Served, capfd: pytest.CaptureFixture[str]) -> None:
+    for request in (GET, GET[:9], patient()):
+        with served.open() as line:
+            line.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            line.sendall(request)
+    assert b" 200 " in served.ask(b"GET /a HTTP/1.0\r\n\r\n")
+    wait_for("their release", lambda: not served.server._clients)
+    assert capfd.readouterr().err == ""
 
 
 def test_strangers_are_refused(served: Served) -> None:

@@ -9,10 +9,10 @@ process stood in line for a processor, which is no fault of the agent's: whateve
 from __future__ import annotations
 
 import contextlib
+import http.client
 import json
 import os
 import select
-import socket
 import sys
 import time
 from pathlib import Path
@@ -23,7 +23,7 @@ ENOUGH = 12
 OWN = os.getpid()
 
 
-RUN, STOOD_IN_LINE = 0, 1
+STOOD_IN_LINE = 1
 
 
 def scheduled(pid: int, what: int) -> dict[str, float]:
@@ -39,11 +39,9 @@ def stood_in_line(*pids: int) -> dict[str, float]:
     return {task: seconds for pid in pids for task, seconds in scheduled(pid, STOOD_IN_LINE).items()}
 
 
-def ask(port: int, path: str) -> None:
-    with socket.create_connection(("127.0.0.1", port), 10) as line:
-        line.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
-        while line.recv(65536):
-            pass
+def ask(connection: http.client.HTTPConnection, path: str) -> None:
+    connection.request("GET", path)
+    connection.getresponse().read()
 
 
 def main(port: int, pid: int) -> None:
@@ -51,10 +49,12 @@ def main(port: int, pid: int) -> None:
     while not select.select([sys.stdin], [], [], PAUSE)[0] or len(taken) < ENOUGH:
         path = PATHS[len(taken) % len(PATHS)]
         before = stood_in_line(pid, OWN)
-        started = time.monotonic()
-        ask(port, path)
-        seconds = time.monotonic() - started
-        waited = sum(now - before.get(task, 0.0) for task, now in stood_in_line(pid, OWN).items())
+        # The connection stays open until its thread's statistics have been read.
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=10)) as connection:
+            started = time.monotonic()
+            ask(connection, path)
+            seconds = time.monotonic() - started
+            waited = sum(now - before.get(task, 0.0) for task, now in stood_in_line(pid, OWN).items())
         taken.append((path, round(seconds, 4), round(max(seconds - waited, 0.0), 4)))
         if len(taken) == 1:
             print("asks", flush=True)
