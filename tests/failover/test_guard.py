@@ -23,7 +23,13 @@ from tests.programs import DAEMONS
 OWN = "10.1.0.1"
 FRONTENDS = {"192.0.2.11", "192.0.2.12", "192.0.2.13"}
 MONITORS = {OWN, "10.1.0.2", "10.1.0.3"}
-RBD = '{"driver":"rbd","pool":"one"}'
+# Stands in for qemu: maps the libraries named on its standard input, as qemu does for a disk, even a hot-plugged one.
+QEMU = """
+import mmap, sys, time
+libraries = [mmap.mmap(file.fileno(), 0) for file in (open(name, "r+b") for name in input().split())]
+print(flush=True)
+time.sleep(60)
+"""
 
 
 @dataclass
@@ -60,18 +66,23 @@ def node(monkeypatch: pytest.MonkeyPatch) -> Node:
 
 @pytest.fixture
 def guests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subprocess.Popen[bytes]]]:
-    """Start a VM in Ceph, a VM on other storage and a VM that is not OpenNebula's. The guard sees only these."""
-    found = [
-        subprocess.Popen([sys.executable, "-Sc", "import time; time.sleep(60)", f"guest={name},debug-threads=on", disk])
-        for name, disk in (("one-1", RBD), ("one-2", ""), ("mine", RBD))
-    ]
-    for process in found:
+    """Start the VMs that the guard sees: with a hot-plugged Ceph disk, on other storage, and not OpenNebula's."""
+    library = tmp_path / "librbd.so.1"
+    library.write_bytes(b"library")
+    found = []
+    for name, libraries in (("one-1", library), ("one-2", ""), ("mine", library)):
+        command = [sys.executable, "-Sc", QEMU, f"guest={name},debug-threads=on"]
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        process.stdin.write(f"{libraries}\n".encode())
+        process.stdin.flush()
+        process.stdout.readline()
+        found.append(process)
         (tmp_path / str(process.pid)).symlink_to(f"/proc/{process.pid}")
     monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
     yield found
     for process in found:
         process.kill()
-        process.wait()
+        process.communicate()
 
 
 def running(guests: Sequence[subprocess.Popen[bytes]], wanted: list[bool]) -> list[bool]:
@@ -187,3 +198,8 @@ def test_stopping_the_guard_resumes_all_but_fenced_vms(node, guests, tmp_path, m
     monkeypatch.setenv("SERVICE_RESULT", result)
     assert main(["guard", "stopped"]) == 0
     assert running(guests, wanted) == wanted
+
+
+def test_a_vm_whose_libraries_are_unreadable_counts_as_using_ceph(tmp_path, monkeypatch):
+    monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
+    assert node_guard.may_use_ceph(node_guard.Process(1, "one-1", frozen=True))

@@ -57,7 +57,6 @@ class Process:
     pid: int
     name: str
     frozen: bool
-    uses_ceph: bool
 
 
 def find_vms() -> Iterator[Process]:
@@ -70,8 +69,15 @@ def find_vms() -> Iterator[Process]:
             continue
         name = next((word for word in words if word.startswith("guest=one-")), "").partition(",")[0]
         if name:
-            uses_ceph = any('"driver":"rbd"' in word for word in words)
-            yield Process(int(directory.name), name.partition("=")[2], state == STOPPED, uses_ceph)
+            yield Process(int(directory.name), name.partition("=")[2], state == STOPPED)
+
+
+def may_use_ceph(vm: Process) -> bool:
+    """Return whether qemu has loaded Ceph's client library, or may have. Its command line omits hot-plugged disks."""
+    try:
+        return b"librbd" in (PROCESSES / str(vm.pid) / "maps").read_bytes()
+    except OSError:
+        return True
 
 
 def set_frozen(vms: Collection[Process], frozen: bool, reason: str) -> None:
@@ -178,9 +184,9 @@ class Guard:
 
 
 def release(probe: CephProbe) -> None:
-    """Resume the VMs after the guard has stopped, except those that Ceph confirms to be fenced from their disks."""
+    """Resume the VMs after the guard has stopped, except those that may use Ceph on a blocklisted node."""
     vms = list(find_vms())
-    at_risk = [vm for vm in vms if vm.frozen and vm.uses_ceph]
+    at_risk = [vm for vm in vms if vm.frozen and may_use_ceph(vm)]
     if at_risk:
         probe.refresh()
         if probe.read_blocklist(TIMEOUT_S) is Access.BLOCKLISTED:
