@@ -7,5 +7,8 @@
   hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
   become: true
   gather_facts: false
-  roles:
-    - role: nebula.ha.health
+  tasks:
+    - name: Run the role health
+      ansible.builtin.import_role:
+        name: nebula.ha.health
+        rolespec_validate: false

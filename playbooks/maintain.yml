@@ -7,8 +7,11 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.maintain
+  tasks:
+    - name: Run the role maintain
+      ansible.builtin.import_role:
+        name: nebula.ha.maintain
+        rolespec_validate: false
 
 - name: Maintain hosts one at a time
   hosts: maintained
@@ -16,7 +19,10 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.maintain
+  tasks:
+    - name: Run the role maintain (machine)
+      ansible.builtin.import_role:
+        name: nebula.ha.maintain
+        rolespec_validate: false
       vars:
         maintain_of: machine

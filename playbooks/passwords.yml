@@ -8,11 +8,17 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.passwords
+  tasks:
+    - name: Run the role passwords (health)
+      ansible.builtin.import_role:
+        name: nebula.ha.passwords
+        rolespec_validate: false
       vars:
         passwords_of: health
-    - role: nebula.ha.preflight
+    - name: Run the role preflight (release)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
       vars:
         preflight_of: release
 
@@ -20,8 +26,11 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.secrets
+  tasks:
+    - name: Run the role secrets (renew)
+      ansible.builtin.import_role:
+        name: nebula.ha.secrets
+        rolespec_validate: false
       vars:
         secrets_of: renew
 
@@ -33,8 +42,11 @@
   vars: &next
     one_oneadmin_password: "{{ hostvars['localhost'].secrets_renewed.one_oneadmin_password }}"
     one_db_password: "{{ hostvars['localhost'].secrets_renewed.one_db_password }}"
-  roles:
-    - role: nebula.ha.passwords
+  tasks:
+    - name: Run the role passwords (both)
+      ansible.builtin.import_role:
+        name: nebula.ha.passwords
+        rolespec_validate: false
       vars:
         passwords_of: both
         passwords_db_before: "{{ hostvars['localhost'].secrets_renewed.one_db_password_before | default(one_db_password) }}"
@@ -45,8 +57,11 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *next
-  roles:
-    - role: nebula.ha.frontend
+  tasks:
+    - name: Run the role frontend
+      ansible.builtin.import_role:
+        name: nebula.ha.frontend
+        rolespec_validate: false
 
 - name: Set the new password for health agents
   hosts: frontends
@@ -54,16 +69,22 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *next
-  roles:
-    - role: nebula.ha.health_agent
+  tasks:
+    - name: Run the role health_agent
+      ansible.builtin.import_role:
+        name: nebula.ha.health_agent
+        rolespec_validate: false
 
 - name: Set the new password on web hosts
   hosts: sunstones
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.web
+  tasks:
+    - name: Run the role web
+      ansible.builtin.import_role:
+        name: nebula.ha.web
+        rolespec_validate: false
 
 - name: Revoke the old passwords
   hosts: frontends
@@ -71,8 +92,11 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *next
-  roles:
-    - role: nebula.ha.passwords
+  tasks:
+    - name: Run the role passwords (new)
+      ansible.builtin.import_role:
+        name: nebula.ha.passwords
+        rolespec_validate: false
       vars:
         passwords_of: new
 
@@ -80,8 +104,11 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.secrets
+  tasks:
+    - name: Run the role secrets (settle)
+      ansible.builtin.import_role:
+        name: nebula.ha.secrets
+        rolespec_validate: false
       vars:
         secrets_of: settle
 

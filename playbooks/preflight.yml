@@ -6,8 +6,11 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.preflight
+  tasks:
+    - name: Run the role preflight (inventory)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
       vars:
         preflight_of: inventory
 
@@ -16,7 +19,10 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.preflight
+  tasks:
+    - name: Run the role preflight (machines)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
       vars:
         preflight_of: machines

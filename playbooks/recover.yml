@@ -5,8 +5,11 @@
   hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
   become: true
   gather_facts: false
-  roles:
-    - role: nebula.ha.health
+  tasks:
+    - name: Run the role health (plan)
+      ansible.builtin.import_role:
+        name: nebula.ha.health
+        rolespec_validate: false
       vars:
         health_of: plan
 
@@ -15,8 +18,11 @@
   hosts: frontends
   become: true
   gather_facts: false
-  roles:
-    - role: nebula.ha.recover
+  tasks:
+    - name: Run the role recover
+      ansible.builtin.import_role:
+        name: nebula.ha.recover
+        rolespec_validate: false
 
 - name: Apply the inventory to all hosts
   import_playbook: nebula.ha.site

@@ -6,16 +6,22 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
 
 - name: Check the remaining hosts
   hosts: frontends:sunstones:balancers:caches:nodes:!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.preflight
+  tasks:
+    - name: Run the role preflight (machines)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
       vars:
         preflight_of: machines
         preflight_ask_repository: false
@@ -26,8 +32,11 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.kvm_node
+  tasks:
+    - name: Run the role kvm_node (leave)
+      ansible.builtin.import_role:
+        name: nebula.ha.kvm_node
+        rolespec_validate: false
       vars:
         kvm_node_of: leave
 
@@ -36,8 +45,11 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove (drain)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
       vars:
         remove_of: drain
 
@@ -46,8 +58,11 @@
   hosts: frontends
   become: true
   gather_facts: false
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove (zone)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
       vars:
         remove_of: zone
 
@@ -56,8 +71,11 @@
   become: true
   gather_facts: false
   ignore_unreachable: true
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove (address)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
       vars:
         remove_of: address
 
@@ -68,8 +86,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.balancer
+  tasks:
+    - name: Run the role balancer
+      ansible.builtin.import_role:
+        name: nebula.ha.balancer
+        rolespec_validate: false
 
 - name: Update the loopback proxies
   hosts: sunstones:frontends:!leaving
@@ -78,8 +99,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.loopback_proxy
+  tasks:
+    - name: Run the role loopback_proxy
+      ansible.builtin.import_role:
+        name: nebula.ha.loopback_proxy
+        rolespec_validate: false
 
 - name: Update the health agents' peers
   hosts: frontends:!leaving
@@ -88,8 +112,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.health_agent
+  tasks:
+    - name: Run the role health_agent
+      ansible.builtin.import_role:
+        name: nebula.ha.health_agent
+        rolespec_validate: false
 
 - name: Update the VM failover hosts
   hosts: frontends:nodes:!leaving
@@ -98,8 +125,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.vm_failover
+  tasks:
+    - name: Run the role vm_failover
+      ansible.builtin.import_role:
+        name: nebula.ha.vm_failover
+        rolespec_validate: false
 
 - name: Update the VM log receivers
   hosts: frontends:!leaving
@@ -108,8 +138,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.vm_logs
+  tasks:
+    - name: Run the role vm_logs
+      ansible.builtin.import_role:
+        name: nebula.ha.vm_logs
+        rolespec_validate: false
 
 - name: Update the Ceph bridge hosts
   hosts: frontends:!leaving
@@ -118,8 +151,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.resources
+  tasks:
+    - name: Run the role resources
+      ansible.builtin.import_role:
+        name: nebula.ha.resources
+        rolespec_validate: false
       vars:
         resources_networks: {}
         resources_images: {}
@@ -132,8 +168,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.uploads
+  tasks:
+    - name: Run the role uploads
+      ansible.builtin.import_role:
+        name: nebula.ha.uploads
+        rolespec_validate: false
 
 - name: Revoke leaving hosts' SSH access
   hosts: frontends:nodes:sunstones:!leaving
@@ -142,8 +181,11 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.oneadmin_ssh
+  tasks:
+    - name: Run the role oneadmin_ssh
+      ansible.builtin.import_role:
+        name: nebula.ha.oneadmin_ssh
+        rolespec_validate: false
 
 - name: Close firewalls to leaving hosts
   hosts: frontends:sunstones:balancers:caches:nodes:!leaving
@@ -152,16 +194,22 @@
   any_errors_fatal: true
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-  roles:
-    - role: nebula.ha.firewall
+  tasks:
+    - name: Run the role firewall
+      ansible.builtin.import_role:
+        name: nebula.ha.firewall
+        rolespec_validate: false
 
 - name: Stop leaving hosts' services
   hosts: leaving
   become: true
   gather_facts: false
   ignore_unreachable: true
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove (machine)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
       vars:
         remove_of: machine
 
@@ -175,7 +223,10 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.remove
+  tasks:
+    - name: Run the role remove (farewell)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
       vars:
         remove_of: farewell

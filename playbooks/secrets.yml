@@ -4,5 +4,8 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  roles:
-    - role: nebula.ha.secrets
+  tasks:
+    - name: Run the role secrets
+      ansible.builtin.import_role:
+        name: nebula.ha.secrets
+        rolespec_validate: false

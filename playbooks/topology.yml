@@ -4,8 +4,11 @@
   hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
   become: true
   gather_facts: false
-  roles:
-    - role: nebula.ha.health
+  tasks:
+    - name: Run the role health (report)
+      ansible.builtin.import_role:
+        name: nebula.ha.health
+        rolespec_validate: false
       vars:
         health_of: report
         health_report: "{{ topology_file | default('topology.svg') }}"

@@ -21,8 +21,8 @@ def roles_of(groups: Collection[str]) -> Iterator[str]:
     """Yield the roles of a host in the given groups, in the order in which site.yml applies them."""
     for play in yaml_load((COLLECTION / "playbooks" / "site.yml").read_text(encoding="utf-8")):
         if set(str(play.get("hosts", "")).split(":")) & set(groups):
-            for role in play["roles"]:
-                name = role["role"].rsplit(".", 1)[-1]
+            for task in play["tasks"]:
+                name = task["ansible.builtin.import_role"]["name"].rsplit(".", 1)[-1]
                 yield name
                 if name == "web":
                     # The role includes one of these at run time. Units that are not installed are skipped.

@@ -28,5 +28,6 @@ def test_the_units_of_every_role_are_stopped() -> None:
 def test_services_that_use_ssh_forget_a_host_before_its_keys_are_removed() -> None:
     plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
     updates = [play for play in plays if "one_leaving" in play.get("vars", {})]
-    roles = [role["role"].removeprefix("nebula.ha.") for play in updates for role in play.get("roles", [])]
+    imports = [task["ansible.builtin.import_role"] for play in updates for task in play.get("tasks", [])]
+    roles = [role["name"].removeprefix("nebula.ha.") for role in imports]
     assert {"vm_failover", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
