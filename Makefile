@@ -67,7 +67,7 @@ bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for 
 	@python tools/bench.py $(ROUNDS)
 
 .PHONY: docs
-docs: tools ## what READMEs and docs/ repeat of the code: variables, ports, codes, playbooks, pictures
+docs: tools ## role defaults, and what READMEs and docs/ repeat of the code: variables, ports, codes, playbooks, pictures
 	@PYTHONPATH=. python tools/role_docs.py
 
 .PHONY: changelog

@@ -1,8 +1,8 @@
 """Writes what the documentation repeats of the code, for `make docs`.
 
-Tables of every role's README (variables, ports), of docs/health.md (codes), of docs/upstream.md (workarounds) and of
-docs/reference.md (playbooks, roles, plugins), a picture of each inventory in docs/layouts.md, and the codes that the
-module zone_health returns.
+Every role's defaults/main.yml. Tables of every role's README (variables, ports), of docs/health.md (codes), of
+docs/upstream.md (workarounds) and of docs/reference.md (playbooks, roles, plugins), a picture of each inventory in
+docs/layouts.md, and the codes that the module zone_health returns.
 """
 
 from __future__ import annotations
@@ -28,6 +28,8 @@ from plugins.module_utils.opennebula.series import NEWEST, SERIES, of_every
 from plugins.module_utils.opennebula.workarounds import TABLE
 from plugins.module_utils.preflight.hosts import DISK_MB, MEMORY_MB
 from plugins.module_utils.zone import problems
+from plugins.plugin_utils.role_specs import load_entry_points, load_options
+from tools import role_defaults
 
 ROOT = Path(__file__).resolve().parent.parent
 HEALTH = ROOT / "docs" / "health.md"
@@ -54,39 +56,36 @@ SOURCES = {
 }
 
 
-def options(role: Path) -> dict[str, dict[str, Any]]:
-    """The options of the role's first entry point."""
-    specs = yaml.safe_load((role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
-    entry = next(iter(specs["argument_specs"].values()))
-    found: dict[str, dict[str, Any]] = entry.get("options") or {}
-    return found
-
-
 def sentence(description: str | list[str]) -> str:
     """A description of ansible-doc as Markdown."""
     text = description if isinstance(description, str) else " ".join(description)
     return re.sub(r"\b[CVO]\(([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", "\\|")
 
 
-def default(option: dict[str, Any], role: str = "") -> str:
+def default(option: dict[str, Any]) -> str:
+    """Format an option's default exactly as the role has it."""
     if "default" not in option:
         return "required" if option.get("required") else "-"
     value = option["default"]
-    # A reader wants to know what is installed, and not where the role reads it.
-    field = re.fullmatch(r"\{\{ '(\w+)' \| nebula\.ha\.of_series \}\}", str(value))
-    series = next((series for series in SERIES.values() if series.web == role), NEWEST)
-    value = list(getattr(series, field[1])) if field else value
-    text = value.strip() if isinstance(value, str) else yaml.safe_dump(value, default_flow_style=True).split("\n...")[0]
-    # How a variable of the cloud is read says nothing to a person who looks for its name.
-    plain = re.sub(r"'(one_\w+)' \| nebula\.ha\.setting", r"\1", " ".join(text.split()))
-    shown = plain.replace("|", "\\|")
+    text = value if isinstance(value, str) else yaml.safe_dump(value, default_flow_style=True, sort_keys=False)
+    shown = " ".join(text.removesuffix("...\n").split()).replace("|", "\\|")
     return f"`{shown}`" if shown else '`""`'
+
+
+def series_packages(option: dict[str, Any], role: str) -> str:
+    """Name the packages of a default that reads them from the series table."""
+    field = re.fullmatch(r"\{\{ '(\w+)' \| nebula\.ha\.of_series \}\}", str(option.get("default")))
+    if not field:
+        return ""
+    series = next((series for series in SERIES.values() if series.web == role), NEWEST)
+    version = next(name for name, known in SERIES.items() if known is series)
+    return f" On {version}: {', '.join(f'`{package}`' for package in getattr(series, field[1]))}."
 
 
 def table(role: Path) -> str:
     rows = [
-        f"| `{name}` | {default(option, role.name)} | {sentence(option['description'])} |"
-        for name, option in options(role).items()
+        f"| `{name}` | {default(option)} | {sentence(option['description'])}{series_packages(option, role.name)} |"
+        for name, option in load_options(role).items()
     ]
     return "\n".join(["| Variable | Default | Meaning |", "|---|---|---|", *rows]) if rows else "None."
 
@@ -165,8 +164,8 @@ def role_rows() -> list[str]:
     """Every role with the sentence of its spec."""
     rows = []
     for role in roles():
-        specs = yaml.safe_load((role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
-        said = sentence(next(iter(specs.values()))["short_description"])
+        specs = load_entry_points(role)
+        said = sentence(next(iter(specs.values()))["short_description"]) + ("" if "main" in specs else " (internal)")
         rows.append(f"| [`{role.name}`](../roles/{role.name}/README.md) | {said} |")
     return rows
 
@@ -241,6 +240,9 @@ def roles() -> list[Path]:
 
 def main() -> int:
     for role in roles():
+        if options := load_options(role):
+            (role / "defaults").mkdir(exist_ok=True)
+            (role / "defaults" / "main.yml").write_text(role_defaults.render(options), encoding="utf-8")
         readme = role / "README.md"
         if readme.exists():
             readme.write_text(rendered(readme.read_text(encoding="utf-8"), role), encoding="utf-8")

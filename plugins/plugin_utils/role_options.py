@@ -3,26 +3,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validate the types and ranges of all role variables once, before a run.
 
-The argument specs use the entry point `variables`, because Ansible would validate `main` in a separate task for every
-role and host.
+The playbooks rely on this check and turn off Ansible's own validation, which runs a task for every role and host and
+stops at the first role with an error.
 """
 
 from __future__ import annotations
 
 from functools import cache
-from pathlib import Path
 from typing import Any, Mapping
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, format_value
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.name_lists import check_name_list
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.ranges import check_ranges, check_string
+from ansible_collections.nebula.ha.plugins.plugin_utils.role_specs import ROLES, load_options
 
-ROLES = Path(__file__).parents[2] / "roles"
 CHECKED = ("type", "elements", "choices")
 SECRET = ("password", "token", "_key")
+# Variables whose role ignores case: their choices, and the synonyms that it accepts. YAML reads `on` as true.
+KEYWORDS = {"vm_failover_mode": (("report", "act", "ignore"), ("on", "true", "yes", "off", "false", "no"))}
 FIX_BY_TYPE = {
     "bool": "write true or false",
     "dict": "write a mapping",
@@ -38,8 +38,7 @@ def options() -> Mapping[str, Mapping[str, Any]]:
     found: dict[str, Mapping[str, Any]] = {}
     for path in ROLES.glob("*/meta/argument_specs.yml"):
         if path.parents[1].name != "one":
-            spec = yaml_load(path.read_text(encoding="utf-8"))["argument_specs"]["variables"]
-            for name, option in spec.get("options", {}).items():
+            for name, option in load_options(path.parents[1]).items():
                 found[name] = {word: option[word] for word in (*CHECKED, "default") if word in option}
     return found
 
@@ -63,6 +62,10 @@ def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, 
         except AnsibleError:
             continue  # the role that uses the variable reports the error
         option = {word: rule for word, rule in options()[name].items() if word in CHECKED}
+        if name in KEYWORDS:
+            option["choices"], synonyms = KEYWORDS[name]
+            if str(value).lower() in (*option["choices"], *synonyms):
+                continue
         numeric = option.get("elements", option["type"]) in ("int", "float")
         result = ArgumentSpecValidator({name: option}).validate({name: value})
         if result.errors.errors or (numeric and value is None):

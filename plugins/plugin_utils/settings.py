@@ -5,23 +5,16 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any, Mapping
 
-from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, format_value
 from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting
+from ansible_collections.nebula.ha.plugins.plugin_utils.role_specs import ROLES, load_options
 
-SPECIFICATION = Path(__file__).parents[2] / "roles" / "one" / "meta" / "argument_specs.yml"
-
-
-def _settings() -> Mapping[str, Setting]:
-    specs = yaml_load(SPECIFICATION.read_text(encoding="utf-8"))["argument_specs"]
-    return {name: Setting.of(name, option) for name, option in specs["variables"]["options"].items()}
-
-
-SETTINGS = _settings()
+SETTINGS: Mapping[str, Setting] = {
+    name: Setting.of(name, option) for name, option in load_options(ROLES / "one").items()
+}
 
 
 def read(name: str, value: Any) -> Any:

@@ -18,6 +18,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from plugins.plugin_utils.role_specs import load_options
+
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
 TRACKED = [name for name in LISTING.split("\0") if name and (ROOT / name).is_file()]
@@ -103,5 +105,4 @@ def test_what_users_start_from_names_no_machine_of_ours(inventory: str) -> None:
 
 def test_the_example_shows_every_choice() -> None:
     text = (ROOT / "inventories/example/group_vars/all/cloud.yml").read_text()
-    specs = yaml.safe_load((ROOT / "roles/one/meta/argument_specs.yml").read_text())
-    assert [name for name in specs["argument_specs"]["variables"]["options"] if name not in text] == []
+    assert [name for name in load_options(ROOT / "roles/one") if name not in text] == []

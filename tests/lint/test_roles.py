@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A role's argument spec equals its defaults key by key, and its README shows the same table and its ports."""
+"""A role's defaults and README are generated from its argument spec, and roles follow the project's conventions."""
 
 from __future__ import annotations
 
@@ -9,15 +9,20 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
 from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 
 from plugins.module_utils.opennebula.series import NEWEST, of_every
-from tools import role_docs
+from plugins.module_utils.preflight.redaction import is_sensitive
+from plugins.plugin_utils.role_specs import load_entry_points, load_options
+from tools import role_defaults, role_docs
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(path for path in (ROOT / "roles").iterdir() if path.is_dir())
+INTERNAL = {"one", "rolling_restart", "uploads", "vm_logs"}
 TYPED = {name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged}
 
 
@@ -25,39 +30,55 @@ def load(path: Path) -> dict[str, Any]:
     return (yaml.safe_load(path.read_text(encoding="utf-8")) or {}) if path.exists() else {}
 
 
-def plain(value: Any) -> Any:
-    """Folded and plain scalars of the same text are equal."""
-    return " ".join(value.split()) if isinstance(value, str) else value
-
-
-def differences(defaults: dict[str, Any], options: dict[str, dict[str, Any]]) -> list[str]:
-    """What a reader of the spec would be told wrongly."""
-    found = [f"{name} has a default and no option" for name in defaults if name not in options]
-    for name, option in options.items():
-        if name not in defaults:
-            if "default" in option:
-                found.append(f"{name} has a default in the spec and none in defaults/main.yml")
-        elif "default" not in option:
-            found.append(f"{name} has a default that the spec does not say")
-        elif plain(option["default"]) != plain(defaults[name]) or type(option["default"]) is not type(defaults[name]):
-            found.append(f"{name} is {defaults[name]!r} by default, and {option['default']!r} in the spec")
-    return found
-
-
 def undescribed(options: dict[str, dict[str, Any]]) -> list[str]:
     return [name for name, option in options.items() if not option.get("description") or not option.get("type")]
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_the_spec_says_what_the_defaults_say(role: Path) -> None:
-    spec = load(role / "meta" / "argument_specs.yml")
-    entry_points = spec["argument_specs"]
-    main = entry_points.get("variables") or entry_points["main"]
-    assert main.get("short_description")
-    assert main.get("description")
-    options = main.get("options") or {}
+def test_the_defaults_are_generated_from_the_spec(role: Path) -> None:
+    for entry_point in load_entry_points(role).values():
+        assert entry_point.get("short_description")
+        assert entry_point.get("description")
+    options, path = load_options(role), role / "defaults" / "main.yml"
     assert not undescribed(options)
-    assert differences(load(role / "defaults" / "main.yml"), options) == []
+    assert load(path) == {name: option["default"] for name, option in options.items() if "default" in option}
+    if options:
+        assert path.read_text(encoding="utf-8") == role_defaults.render(options), f"{role.name}: run make docs"
+
+
+@pytest.mark.parametrize(
+    "value", ["", "1", "on", "a: b", "{{ a }}", "{{ " + "'a' ~ " * 40 + "b }}", 0.5, [], {"a": [1]}]
+)
+def test_a_generated_default_keeps_its_value_and_type(value: Any) -> None:
+    text = role_defaults.render({"a": {"description": "A.", "default": value}, "b": {"description": ["No default."]}})
+    assert yaml.safe_load(text) == {"a": value}
+    assert max(map(len, text.splitlines())) <= role_defaults.WIDTH
+
+
+@pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
+def test_a_role_has_a_main_spec_or_is_marked_as_internal(role: Path) -> None:
+    internal = role.name in INTERNAL
+    assert ("main" not in load_entry_points(role)) is internal
+    assert ("(internal role)" in load(role / "meta" / "main.yml")["galaxy_info"]["description"]) is internal
+    assert ("Internal role." in (role / "README.md").read_text(encoding="utf-8")) is internal
+
+
+@pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
+def test_the_validation_cannot_print_secrets(role: Path) -> None:
+    """A failed validation prints the spec, in which Ansible has evaluated every default that is not `!unsafe`."""
+    spec = DataLoader().load_from_file(str(role / "meta" / "argument_specs.yml"), trusted_as_template=True)
+    assert Templar().template(spec)["argument_specs"] == load_entry_points(role)
+    assert [
+        name for name, option in load_options(role).items() if is_sensitive(name) and not option.get("no_log")
+    ] == []
+
+
+@pytest.mark.parametrize("playbook", sorted(ROOT.glob("playbooks/*.yml")), ids=lambda path: path.stem)
+def test_playbooks_leave_the_validation_to_preflight(playbook: Path) -> None:
+    for play in yaml.safe_load(playbook.read_text(encoding="utf-8")):
+        assert "roles" not in play
+        for task in play.get("tasks", []):
+            assert task["ansible.builtin.import_role"]["rolespec_validate"] is False
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
@@ -179,26 +200,6 @@ def test_an_unnamed_loop_is_seen() -> None:
 def test_variables_carry_the_name_of_their_role(role: Path) -> None:
     own = load(role / "defaults" / "main.yml")
     assert [name for name in own if not name.startswith(f"{role.name}_")] == []
-
-
-@pytest.mark.parametrize(
-    ("defaults", "options", "said"),
-    [
-        ({"a": 1}, {}, "a has a default and no option"),
-        ({}, {"a": {"default": 1}}, "a has a default in the spec and none"),
-        ({"a": 1}, {"a": {}}, "a has a default that the spec does not say"),
-        ({"a": 1}, {"a": {"default": 2}}, "a is 1 by default, and 2 in the spec"),
-        ({"a": "1"}, {"a": {"default": 1}}, "a is '1' by default, and 1 in the spec"),
-        ({"a": True}, {"a": {"default": 1}}, "a is True by default, and 1 in the spec"),
-    ],
-)
-def test_every_difference_is_seen(defaults: dict[str, Any], options: dict[str, dict[str, Any]], said: str) -> None:
-    assert len(differences(defaults, options)) == 1
-    assert said in differences(defaults, options)[0]
-
-
-def test_no_difference_where_there_is_none() -> None:
-    assert differences({"a": "x\ny\n"}, {"a": {"default": "x y"}, "secret": {"type": "str"}}) == []
 
 
 def test_the_leaders_services_have_the_ports_of_the_table() -> None:

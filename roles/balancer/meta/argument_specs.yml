@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install TLS load balancers in front of the web hosts and front-ends
     description:
       - Installs HAProxy with active health checks. With a virtual IP, also installs keepalived, which assigns it to one load balancer.
@@ -9,7 +9,7 @@ argument_specs:
         description: The load balancers. The first has the highest VRRP priority.
         type: list
         elements: str
-        default: "{{ 'balancers' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'balancers' | nebula.ha.staying }}"
       balancer_packages:
         description: Packages to install. keepalived is added if there is a virtual IP.
         type: list
@@ -21,23 +21,23 @@ argument_specs:
       balancer_address:
         description: Address at which other hosts reach this host.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       balancer_floating_address:
         description: The virtual IP. If empty, users connect to a single load balancer's own address.
         type: str
-        default: "{{ 'one_floating_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       balancer_user_address:
         description: The address that users connect to.
         type: str
-        default: "{{ balancer_floating_address or balancer_address }}"
+        default: !unsafe "{{ balancer_floating_address or balancer_address }}"
       balancer_name:
         description: DNS name that users connect to, for the certificate.
         type: str
-        default: "{{ 'one_service_name' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_service_name' | nebula.ha.setting }}"
       balancer_web_port:
         description: Port of the web interface, with TLS.
         type: int
-        default: "{{ 'one_web_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_web_port' | nebula.ha.setting }}"
       balancer_redirect_port:
         description: HTTP port that redirects to HTTPS.
         type: int
@@ -45,19 +45,19 @@ argument_specs:
       balancer_api_port:
         description: TLS port of the API, routed to the leader.
         type: int
-        default: "{{ 'one_api_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_api_port' | nebula.ha.setting }}"
       balancer_api_read_port:
         description: TLS port for read-only API calls, routed to any front-end that can serve reads.
         type: int
-        default: "{{ 'one_api_read_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_api_read_port' | nebula.ha.setting }}"
       balancer_flow_port:
         description: Port of OneFlow, with TLS.
         type: int
-        default: "{{ 'one_flow_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_flow_port' | nebula.ha.setting }}"
       balancer_gate_port:
         description: Port of OneGate, which VMs call without TLS.
         type: int
-        default: "{{ 'one_gate_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_gate_port' | nebula.ha.setting }}"
       balancer_stats_port:
         description: Loopback port for HAProxy's statistics and keepalived's health check.
         type: int
@@ -66,11 +66,11 @@ argument_specs:
         description: Hosts that run the web interface.
         type: list
         elements: str
-        default: "{{ 'sunstones' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"
       balancer_web_server_port:
         description: Port of the web interface on the web hosts.
         type: int
-        default: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       balancer_console_server_port:
         description: Port of Sunstone's console proxy on the web hosts. FireEdge serves consoles on its main port.
         type: int
@@ -79,11 +79,11 @@ argument_specs:
         description: Hosts that run oned.
         type: list
         elements: str
-        default: "{{ 'frontends' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       balancer_api_server_port:
         description: Port of oned on the front-ends.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       balancer_flow_server_port:
         description: Port of OneFlow on the front-ends.
         type: int
@@ -95,7 +95,7 @@ argument_specs:
       balancer_check_port:
         description: Port of the health agents, which report whether each oned is up and whether it is the leader.
         type: int
-        default: "{{ 'one_health_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       balancer_check_interval_ms:
         description: Health check interval in milliseconds. After two failed checks, a front-end gets no more calls.
         type: int
@@ -105,13 +105,15 @@ argument_specs:
         type: int
         default: 4000
       balancer_api_connections:
-        description: Maximum number of concurrent calls from this load balancer to one oned, on each of the two API ports.
+        description: >-
+          Maximum number of concurrent calls from this load balancer to one oned, on each of the two API ports. Further calls are queued. A
+          quarter of oned's limit leaves capacity for calls forwarded by followers and for Raft.
         type: int
-        default: "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
+        default: !unsafe "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
       balancer_patience_s:
         description: Seconds that a call which has not reached any server waits for a new leader.
         type: int
-        default: "{{ 'one_call_patience_s' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_call_patience_s' | nebula.ha.setting }}"
       balancer_waiting_calls:
         description: Maximum number of calls per port that wait for a leader. Further calls get status 503.
         type: int
@@ -131,11 +133,11 @@ argument_specs:
       balancer_certificate:
         description: PEM file on the controller with the certificate and chain. If empty, the cloud's CA issues a certificate.
         type: str
-        default: "{{ 'one_certificate' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_certificate' | nebula.ha.setting }}"
       balancer_certificate_key:
         description: PEM file on the controller with the certificate's private key.
         type: str
-        default: "{{ 'one_certificate_key' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_certificate_key' | nebula.ha.setting }}"
       balancer_certificate_names:
         description: Additional DNS names or IP addresses for a generated certificate.
         type: list

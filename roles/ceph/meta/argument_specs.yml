@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Connect to an existing Ceph cluster for images and VM disks
     description:
       - Configures the Ceph client on front-ends and nodes. The role P(nebula.ha.resources#role) creates the datastore.
@@ -9,15 +9,16 @@ argument_specs:
         description: Addresses or names of the Ceph monitors. If empty, the role does nothing.
         type: list
         elements: str
-        default: "{{ 'one_ceph_monitors' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_ceph_monitors' | nebula.ha.setting }}"
       ceph_user:
         description: The cloud's Ceph user, without the C(client.) prefix.
         type: str
-        default: "{{ 'one_ceph_user' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_ceph_user' | nebula.ha.setting }}"
       ceph_key:
         description: The Ceph user's key.
         type: str
-        default: "{{ 'one_ceph_key' | nebula.ha.setting }}"
+        no_log: true
+        default: !unsafe "{{ 'one_ceph_key' | nebula.ha.setting }}"
       ceph_packages:
         description: Packages to install on front-ends and nodes.
         type: list
@@ -32,4 +33,4 @@ argument_specs:
         description: The nodes.
         type: list
         elements: str
-        default: "{{ 'nodes' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"

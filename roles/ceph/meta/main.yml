@@ -3,7 +3,7 @@ galaxy_info:
   role_name: ceph
   namespace: nebula
   author: Nebula HA contributors
-  description: An existing Ceph for images and the disks of virtual machines
+  description: Connect to an existing Ceph cluster for images and VM disks
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: common
   namespace: nebula
   author: Nebula HA contributors
-  description: Name, addresses, time zone and clock of a machine of the cloud
+  description: Configure the host name, /etc/hosts, time zone and time synchronization
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install the local MariaDB of a front-end
     description:
       - MariaDB listens only on its socket and the loopback address, and uses the isolation level that OpenNebula's Raft requires.
@@ -8,15 +8,16 @@ argument_specs:
       database_name:
         description: Name of the database.
         type: str
-        default: "{{ 'one_db_name' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       database_user:
         description: User with all privileges on the database, from localhost only.
         type: str
-        default: "{{ 'one_db_user' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_db_user' | nebula.ha.setting }}"
       database_password:
         description: Password of the database user, from the vault.
         type: str
-        default: "{{ one_db_password }}"
+        no_log: true
+        default: !unsafe "{{ one_db_password }}"
       database_packages:
         description: Packages to install.
         type: list
@@ -29,7 +30,8 @@ argument_specs:
         type: str
         default: 127.0.0.1
       database_max_connections:
-        description: Maximum number of MariaDB connections.
+        description: >-
+          Maximum number of MariaDB connections. oned and monitord each use C(one_db_connections). The rest is for dumps and administrators.
         type: int
         default: 200
       database_isolation:

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: database
   namespace: nebula
   author: Nebula HA contributors
-  description: A MariaDB for the oned of this machine
+  description: Install the local MariaDB of a front-end
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Mount and protect the datastores' shared storage on front-ends and nodes
     description:
       - Run on all hosts in one play, so that they can verify that they have mounted the same storage.
@@ -13,24 +13,25 @@ argument_specs:
       datastore_source:
         description: Mount source of the shared storage. If empty, nothing is mounted and the drivers are not changed.
         type: str
-        default: "{{ 'one_datastore_source' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_datastore_source' | nebula.ha.setting }}"
       datastore_fstype:
         description: File system type of the shared storage.
         type: str
-        default: "{{ 'one_datastore_fstype' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_datastore_fstype' | nebula.ha.setting }}"
       datastore_options:
         description: Additional mount options. The options that the role requires are appended and take precedence.
         type: str
-        default: "{{ 'one_datastore_options' | nebula.ha.setting }}"
+        no_log: true
+        default: !unsafe "{{ 'one_datastore_options' | nebula.ha.setting }}"
       datastore_packages:
         description: Client packages for the file system. There are defaults for ceph, glusterfs, nfs and nfs4.
         type: list
         elements: str
-        default: "{{ __one_share_packages[datastore_fstype] | default([]) }}"
+        default: !unsafe "{{ __one_share_packages[datastore_fstype] | default([]) }}"
       datastore_cloud:
         description: The cloud's identity, stored in a sentinel file on the shared storage. Storage with a different identity is rejected.
         type: str
-        default: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
+        default: !unsafe "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
       datastore_timeout_s:
         description: Timeout in seconds for storage operations.
         type: int
@@ -47,8 +48,8 @@ argument_specs:
       datastore_address:
         description: Address of the local oned.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       datastore_port:
         description: Port of the local oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: datastore
   namespace: nebula
   author: Nebula HA contributors
-  description: The share of the datastores, mounted and guarded on front-ends and nodes
+  description: Mount and protect the datastores' shared storage on front-ends and nodes
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,24 +1,19 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install the FireEdge web interface with sessions shared between web hosts
     description:
       - Runs on front-ends or dedicated web hosts, with any number behind the load balancers.
       - For the 7.x series, in which FireEdge is the only web interface. Apply the loopback_proxy role first.
     options:
-      fireedge_packages:
-        description: Packages to install.
-        type: list
-        elements: str
-        default: "{{ 'web_packages' | nebula.ha.of_series }}"
       fireedge_address:
         description: Address on which FireEdge listens, for the balancers.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       fireedge_port:
         description: Port of FireEdge.
         type: int
-        default: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       fireedge_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.
         type: str
@@ -41,8 +36,18 @@ argument_specs:
           Names and endpoints of the front-ends. A web host that is not a front-end copies FireEdge's credentials from one of them.
         type: list
         elements: dict
-        default: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       fireedge_start_timeout_s:
         description: Seconds to wait for FireEdge to respond after a start.
         type: int
         default: 60
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
+    options:
+      fireedge_packages:
+        description: Packages to install.
+        type: list
+        elements: str
+        default: !unsafe "{{ 'web_packages' | nebula.ha.of_series }}"

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: fireedge
   namespace: nebula
   author: Nebula HA contributors
-  description: FireEdge, OpenNebula's web interface, with logins that are good on every web machine
+  description: Install the FireEdge web interface with sessions shared between web hosts
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: firewall
   namespace: nebula
   author: Nebula HA contributors
-  description: Open each port to those who need it
+  description: Restrict each port to the hosts that need it
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: frontend
   namespace: nebula
   author: Nebula HA contributors
-  description: OpenNebula on every front-end, all of them servers of one zone
+  description: Install OpenNebula on the front-ends and join them into one Raft zone
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Report the cloud's health and the next steps
     description:
       - Probes every host and fails if the cloud is unhealthy. An unreachable host is listed in the report.
@@ -19,23 +19,23 @@ argument_specs:
         description: Name and endpoint of the servers that the zone should have.
         type: list
         elements: dict
-        default: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       health_address:
         description: Address on which this host's services listen.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       health_port:
         description: Port of oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       health_agent_port:
         description: Port of the front-ends' health agents. 0 skips the agents.
         type: int
-        default: "{{ 'one_health_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       health_database:
         description: The name of OpenNebula's database on the front-ends.
         type: str
-        default: "{{ 'one_db_name' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       health_wait:
         description: Seconds to wait for the zone to become healthy. 0 checks once.
         type: int
@@ -63,7 +63,7 @@ argument_specs:
       health_cloud:
         description: The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports and shared storage).
         type: dict
-        default:
+        default: !unsafe
           name: "{{ 'one_zone_name' | nebula.ha.setting }}"
           floating_address: "{{ 'one_floating_address' | nebula.ha.setting }}"
           service_name: "{{ 'one_service_name' | nebula.ha.setting }}"
@@ -80,7 +80,7 @@ argument_specs:
         description: Hosts that are being removed and are not evaluated.
         type: list
         elements: str
-        default: "{{ 'one_leaving' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"
       health_balancer_socket:
         description: Socket of HAProxy's runtime interface on a balancer.
         type: str
@@ -92,7 +92,7 @@ argument_specs:
       health_memcached_port:
         description: Port of memcached on a cache.
         type: int
-        default: "{{ 'one_memcached_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_memcached_port' | nebula.ha.setting }}"
       health_console_port:
         description: Port of Sunstone's console proxy on the web hosts. 0 skips the console probe, also for FireEdge.
         type: int
@@ -100,7 +100,7 @@ argument_specs:
       health_sunstone_port:
         description: Port of the web interface on the web hosts.
         type: int
-        default: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       health_loopback_cache_port:
         description: The web hosts' loopback port for memcached.
         type: int
@@ -116,14 +116,14 @@ argument_specs:
       health_share_belongs_to:
         description: Expected contents of the sentinel file.
         type: str
-        default: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
+        default: !unsafe "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
       health_ceph:
         description: The Ceph cluster that front-ends and nodes use, with C(conf), C(user) and C(pool). Empty means none.
         type: dict
-        default: "{{ __one_ceph }}"
+        default: !unsafe "{{ __one_ceph }}"
       health_ca_certificate:
         description: Certificate (PEM) that the login check trusts in addition to the system's trust store.
         type: str
-        default: >-
+        default: !unsafe >-
           {{ lookup('ansible.builtin.file', 'one_certificate' | nebula.ha.setting)
           if 'one_certificate' | nebula.ha.setting else one_ca_certificate | default('') }}

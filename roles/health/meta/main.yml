@@ -3,7 +3,7 @@ galaxy_info:
   role_name: health
   namespace: nebula
   author: Nebula HA contributors
-  description: Judge the health of the cloud, and say what to do next
+  description: Report the cloud's health and the next steps
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

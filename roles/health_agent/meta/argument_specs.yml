@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install the agent that reports each front-end's leadership and health
     description:
       - The agent polls the local oned, database and disks, and the agents of the other front-ends. From the cached results, it tells load
@@ -16,35 +16,35 @@ argument_specs:
       health_agent_address:
         description: Address on which the agent and the local oned listen.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       health_agent_port:
         description: Port on which every agent listens.
         type: int
-        default: "{{ 'one_health_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       health_agent_rpc_port:
         description: Port of oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       health_agent_frontends:
         description: The servers of the zone, each of which has an agent.
         type: list
         elements: str
-        default: "{{ 'frontends' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       health_agent_clients:
         description: Hosts that may query the agent. All others get status 403.
         type: list
         elements: str
-        default: >-
+        default: !unsafe >-
           {{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'sunstones' | nebula.ha.staying) | unique }}
       health_agent_trusted_sources:
         description: Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system.
         type: list
         elements: str
-        default: "{{ 'one_trusted_sources' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_trusted_sources' | nebula.ha.setting }}"
       health_agent_zone_database:
         description: Name of OpenNebula's database. The agent reads three columns of its Raft log.
         type: str
-        default: "{{ 'one_db_name' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       health_agent_database:
         description: Name of the database for the agent's test writes.
         type: str
@@ -56,7 +56,7 @@ argument_specs:
       health_agent_probe_interval_ms:
         description: Polling interval for the local oned in milliseconds. While there is no leader, a quarter of it is used, at most 50.
         type: int
-        default: "{{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers).probe_interval_ms }}"
+        default: !unsafe "{{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers).probe_interval_ms }}"
       health_agent_peer_interval_ms:
         description: Polling interval for the peers' agents in milliseconds.
         type: int
@@ -74,9 +74,9 @@ argument_specs:
       health_agent_outlived_ms:
         description: >-
           Milliseconds without a quorum after which a leader with uncommitted records is stopped. Must be less than the time that the other
-          servers need to elect a new leader.
+          servers need to elect a new leader. A new leader's first heartbeat would make the old one apply those records.
         type: int
-        default: >-
+        default: !unsafe >-
           {{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers(0,
           {'election_timeout_ms': 'one_election_timeout_ms' | nebula.ha.setting,
           'broadcast_timeout_ms': 'one_broadcast_timeout_ms' | nebula.ha.setting,

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install a KVM hypervisor and register it in the zone
     description:
       - Needs oneadmin's keys (role oneadmin_ssh) before the host can join.
@@ -11,11 +11,6 @@ argument_specs:
         type: str
         choices: [machine, zone, leave]
         default: machine
-      kvm_node_packages:
-        description: Packages to install.
-        type: list
-        elements: str
-        default: "{{ 'node_packages' | nebula.ha.of_series }}"
       kvm_node_qemu_conf:
         description: Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
         type: dict
@@ -33,7 +28,7 @@ argument_specs:
       kvm_node_name:
         description: Name of the host in the zone, by which front-ends reach it.
         type: str
-        default: "{{ inventory_hostname }}"
+        default: !unsafe "{{ inventory_hostname }}"
       kvm_node_cluster:
         description: Name of the host's cluster. Empty means the default cluster.
         type: str
@@ -44,15 +39,26 @@ argument_specs:
         choices: [present, enabled, disabled]
         default: present
       kvm_node_wait_s:
-        description: Seconds to wait for the host to reach the state MONITORED.
+        description: >-
+          Seconds to wait for the host to reach the state MONITORED. A healthy node takes about 10.
         type: int
         default: 120
       kvm_node_frontend:
         description: The front-end whose oned is called. Defaults to the first in this play, or else the first in the inventory.
         type: str
-        default: >-
+        default: !unsafe >-
           {{ (groups['frontends'] | select('in', ansible_play_hosts) | list + 'frontends' | nebula.ha.staying) | first }}
       kvm_node_port:
         description: Port of oned on the front-end.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
+    options:
+      kvm_node_packages:
+        description: Packages to install.
+        type: list
+        elements: str
+        default: !unsafe "{{ 'node_packages' | nebula.ha.of_series }}"

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: kvm_node
   namespace: nebula
   author: Nebula HA contributors
-  description: A hypervisor with KVM, and its host in the zone
+  description: Install a KVM hypervisor and register it in the zone
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,23 +1,18 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Run OneFlow, OneGate, hooks and showback only on the leader
     description:
       - Must run on all front-ends in one play, after the zone has been formed and the health_agent role has been applied.
     options:
-      leader_services_packages:
-        description: Packages to install.
-        type: list
-        elements: str
-        default: "{{ 'leader_packages' | nebula.ha.of_series }}"
       leader_services_address:
         description: Listen address of OneFlow and OneGate, to which the load balancers connect on the leader.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       leader_services_oned_port:
         description: Port of the local oned, which is queried for the leader.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       leader_services_stop_timeout_s:
         description: Seconds after which systemd kills a service that does not stop. Stopping or starting oned may have to wait that long.
         type: int
@@ -31,3 +26,13 @@ argument_specs:
         description: Seconds to wait for the zone to have a leader, and for the services to run only on that leader.
         type: int
         default: 60
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
+    options:
+      leader_services_packages:
+        description: Packages to install.
+        type: list
+        elements: str
+        default: !unsafe "{{ 'leader_packages' | nebula.ha.of_series }}"

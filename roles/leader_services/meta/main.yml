@@ -3,7 +3,7 @@ galaxy_info:
   role_name: leader_services
   namespace: nebula
   author: Nebula HA contributors
-  description: OneFlow, OneGate, hooks and showback on the leader and nowhere else
+  description: Run OneFlow, OneGate, hooks and showback only on the leader
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

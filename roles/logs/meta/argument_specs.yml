@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Limit the disk space used by OpenNebula's logs
     description:
       - Runs logrotate on /var/log/one every ten minutes. The packages' weekly rules are left in place, and the files that they rotate are

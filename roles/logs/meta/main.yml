@@ -3,7 +3,7 @@ galaxy_info:
   role_name: logs
   namespace: nebula
   author: Nebula HA contributors
-  description: Bound the room that OpenNebula's logs take
+  description: Limit the disk space used by OpenNebula's logs
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: loopback_proxy
   namespace: nebula
   author: Nebula HA contributors
-  description: Caches and oned on the loopback address, whichever of them answers
+  description: Proxy memcached and oned on the loopback address, with failover
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Put hosts into maintenance and return them to service
     description:
       - Used by playbooks/maintain.yml, which handles one host at a time.
@@ -39,14 +39,14 @@ argument_specs:
         description: Name and endpoint of the zone's servers.
         type: list
         elements: dict
-        default: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       maintain_balancers:
         description: Hosts that may hold the virtual IP.
         type: list
         elements: str
-        default: "{{ 'balancers' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'balancers' | nebula.ha.staying }}"
       maintain_nodes:
         description: Hosts that run VMs.
         type: list
         elements: str
-        default: "{{ 'nodes' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"

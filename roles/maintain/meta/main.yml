@@ -3,7 +3,7 @@ galaxy_info:
   role_name: maintain
   namespace: nebula
   author: Nebula HA contributors
-  description: Take machines out of service for work on them, and back
+  description: Put hosts into maintenance and return them to service
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install memcached for the web interface's sessions
     description:
       - Listens only on the host's own address, over TCP. The role restarts memcached only when its settings change.
@@ -9,7 +9,7 @@ argument_specs:
         description: The caches in failover order. A settings change restarts them one at a time, in reverse order.
         type: list
         elements: str
-        default: "{{ 'caches' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'caches' | nebula.ha.staying }}"
       memcached_packages:
         description: Packages to install.
         type: list
@@ -19,17 +19,18 @@ argument_specs:
       memcached_address:
         description: Address on which memcached listens.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       memcached_port:
         description: Port on which memcached listens.
         type: int
-        default: "{{ 'one_memcached_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_memcached_port' | nebula.ha.setting }}"
       memcached_memory_mb:
         description: >-
           Cache size in megabytes. A session uses about 1 KB. When the cache is full, the least recently used sessions are evicted.
         type: int
         default: 64
       memcached_connections:
-        description: Maximum number of concurrent connections.
+        description: >-
+          Maximum number of concurrent connections. A cache at its limit fails its health checks and is considered down.
         type: int
         default: 1024

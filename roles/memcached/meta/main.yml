@@ -3,7 +3,7 @@ galaxy_info:
   role_name: memcached
   namespace: nebula
   author: Nebula HA contributors
-  description: A memcached for the sessions of the web interface
+  description: Install memcached for the web interface's sessions
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install a dedicated nftables table with a systemd unit that loads it
     description:
       - Other roles use this role for their rules. Other tables are not changed.

@@ -1,6 +1,5 @@
 ---
 argument_specs:
-  # Not named main, because Ansible would then validate all variables for every role of every play. Preflight validates them once.
   variables:
     short_description: Define the cloud-wide variables
     description:
@@ -25,6 +24,7 @@ argument_specs:
       one_enterprise_token:
         description: Credentials for the enterprise repository, as C(user:password). Keep them in the vault.
         type: str
+        no_log: true
         default: ""
       one_allow_standin:
         description: Accept the test double of the lab in place of OpenNebula.
@@ -37,7 +37,7 @@ argument_specs:
       one_address:
         description: Address at which other hosts reach this host.
         type: str
-        default: "{{ ansible_host | default(inventory_hostname) }}"
+        default: !unsafe "{{ ansible_host | default(inventory_hostname) }}"
       one_subnet:
         description: The network (CIDR) that contains every one_address.
         type: str
@@ -53,9 +53,11 @@ argument_specs:
       one_oneadmin_password:
         description: Password of oneadmin, from the vault. Without a default.
         type: str
+        no_log: true
       one_db_password:
         description: Password of the database user, from the vault. Without a default.
         type: str
+        no_log: true
       one_db_name:
         description: Name of the database.
         type: str
@@ -69,7 +71,10 @@ argument_specs:
         type: int
         default: 25
       one_rpc_connections:
-        description: Maximum number of concurrent connections to each oned, including those from other servers.
+        description: >-
+          Maximum number of concurrent connections to each oned, including those from other servers. A forwarded call uses one on both the
+          follower and the leader, and replication needs one too. With oned's default of 15, a burst of calls starves replication and the
+          zone deadlocks.
         type: int
         default: 200
       one_call_patience_s:
@@ -89,7 +94,9 @@ argument_specs:
         type: str
         default: ""
       one_election_timeout_step_ms:
-        description: Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000.
+        description: >-
+          Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000. Different timeouts
+          avoid split votes.
         type: str
         default: ""
       one_broadcast_timeout_ms:
@@ -163,6 +170,7 @@ argument_specs:
       one_ca_key:
         description: Key of the cloud's own CA, from the vault. Without a default.
         type: str
+        no_log: true
       one_sunstone_port:
         description: Port of the web interface on the web hosts' own addresses.
         type: int
@@ -176,7 +184,9 @@ argument_specs:
         type: int
         default: 2640
       one_trusted_sources:
-        description: Additional addresses or networks (CIDR) that the firewall allows on all ports, such as a monitoring system.
+        description: >-
+          Additional addresses or networks (CIDR) that the firewall allows on all ports, such as a monitoring system. Users of the web
+          interface and API need not be listed.
         type: list
         elements: str
         default: []
@@ -188,14 +198,17 @@ argument_specs:
       one_networks:
         description: Virtual networks by name, with attributes as in OpenNebula's documentation.
         type: dict
+        no_log: true
         default: {}
       one_images:
         description: Images by name, with their attributes, such as C(PATH).
         type: dict
+        no_log: true
         default: {}
       one_templates:
         description: VM templates by name, with their attributes.
         type: dict
+        no_log: true
         default: {}
       one_images_without_share:
         description:
@@ -210,6 +223,7 @@ argument_specs:
       one_datastore_options:
         description: Mount options in addition to C(hard) and those that the file system type requires.
         type: str
+        no_log: true
         default: ""
       one_ceph_monitors:
         description: Monitors of an existing Ceph cluster, each an address or name with an optional port. Empty means no Ceph.
@@ -227,6 +241,7 @@ argument_specs:
       one_ceph_key:
         description: The Ceph user's key, as printed by C(ceph auth print-key). Keep it in the vault.
         type: str
+        no_log: true
         default: ""
       one_workarounds_off:
         description: Workarounds for OpenNebula defects to disable, by their names in C(docs/upstream.md).

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: one
   namespace: nebula
   author: Nebula HA contributors
-  description: The variables of the whole cloud, documented once
+  description: Define the cloud-wide variables (internal role)
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Set up passwordless SSH for oneadmin between all front-ends and nodes
     description:
       - Requires the C(ssh_pub_keys) facts of every host (gather_subset).
@@ -9,25 +9,30 @@ argument_specs:
         description: Hosts that can all reach each other over SSH as oneadmin.
         type: list
         elements: str
-        default: "{{ ('frontends' | nebula.ha.staying + 'nodes' | nebula.ha.staying) | unique }}"
+        default: !unsafe "{{ ('frontends' | nebula.ha.staying + 'nodes' | nebula.ha.staying) | unique }}"
       oneadmin_ssh_web_servers:
         description: >-
           Web hosts, to which front-ends connect to read uploaded images. They get no access to other hosts unless they are also in
           O(oneadmin_ssh_hosts).
         type: list
         elements: str
-        default: "{{ 'sunstones' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"
       oneadmin_ssh_leaving:
         description: Hosts whose keys are removed from all other hosts.
         type: list
         elements: str
-        default: "{{ 'one_leaving' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"
+      oneadmin_ssh_address:
+        description: Address listed with this host's name in the other hosts' known_hosts.
+        type: str
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
+    options:
       oneadmin_ssh_packages:
         description: Packages to install. The first creates the oneadmin user and its key pair.
         type: list
         elements: str
-        default: "{{ 'ssh_packages' | nebula.ha.of_series }}"
-      oneadmin_ssh_address:
-        description: Address listed with this host's name in the other hosts' known_hosts.
-        type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'ssh_packages' | nebula.ha.of_series }}"

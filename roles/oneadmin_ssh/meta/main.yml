@@ -3,7 +3,7 @@ galaxy_info:
   role_name: oneadmin_ssh
   namespace: nebula
   author: Nebula HA contributors
-  description: Ssh as oneadmin without a password, in every direction among front-ends and nodes
+  description: Set up passwordless SSH for oneadmin between all front-ends and nodes
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

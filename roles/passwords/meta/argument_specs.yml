@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Rotate passwords while the zone keeps running
     description:
       - Used by playbooks/passwords.yml, which runs the stages in order.
@@ -15,27 +15,30 @@ argument_specs:
       passwords_address:
         description: Address of the local oned.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       passwords_port:
         description: The port of every oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       passwords_oneadmin:
         description: New password of oneadmin, which playbooks/passwords.yml stores in the vault.
         type: str
-        default: "{{ one_oneadmin_password }}"
+        no_log: true
+        default: !unsafe "{{ one_oneadmin_password }}"
       passwords_db:
         description: New password of the database user, from the vault.
         type: str
-        default: "{{ one_db_password }}"
+        no_log: true
+        default: !unsafe "{{ one_db_password }}"
       passwords_db_before:
         description: Old database password, which oned uses until it is reconfigured.
         type: str
-        default: "{{ one_db_password }}"
+        no_log: true
+        default: !unsafe "{{ one_db_password }}"
       passwords_db_user:
         description: The user of OpenNebula's database.
         type: str
-        default: "{{ 'one_db_user' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_db_user' | nebula.ha.setting }}"
       passwords_db_socket:
         description: Unix socket of MariaDB, on which root can log in without a password.
         type: str

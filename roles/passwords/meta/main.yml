@@ -3,7 +3,7 @@ galaxy_info:
   role_name: passwords
   namespace: nebula
   author: Nebula HA contributors
-  description: Change passwords while the zone serves
+  description: Rotate passwords while the zone keeps running
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Validate the inventory and the hosts before anything is changed
     description:
       - Changes nothing. Sets the facts that the other roles need.
@@ -15,26 +15,10 @@ argument_specs:
           - inventory
           - machines
           - release
-      preflight_database:
-        description: Name of OpenNebula's database.
-        type: str
-        default: "{{ 'one_db_name' | nebula.ha.setting }}"
-      preflight_source:
-        description: The package source.
-        type: str
-        default: "{{ 'one_source' | nebula.ha.setting }}"
       preflight_ask_repository:
         description: Whether hosts that may need packages query the package repository.
         type: bool
         default: true
-      preflight_floating_address:
-        description: The virtual IP. Only the load balancers may respond on it.
-        type: str
-        default: "{{ 'one_floating_address' | nebula.ha.setting }}"
-      preflight_share:
-        description: Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage.
-        type: str
-        default: "{{ '/var/lib/one/datastores' if 'one_datastore_source' | nebula.ha.setting | length > 0 else '' }}"
       preflight_memory_mb:
         description: Minimum memory in MiB. A host needs the value for the system plus the value for each group that it is in.
         type: dict
@@ -59,3 +43,24 @@ argument_specs:
         description: Maximum clock skew between two hosts, in seconds.
         type: int
         default: 2
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - The role reads these itself, so that an invalid cloud-wide variable is reported together with all other errors.
+    options:
+      preflight_database:
+        description: Name of OpenNebula's database.
+        type: str
+        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
+      preflight_source:
+        description: The package source.
+        type: str
+        default: !unsafe "{{ 'one_source' | nebula.ha.setting }}"
+      preflight_floating_address:
+        description: The virtual IP. Only the load balancers may respond on it.
+        type: str
+        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
+      preflight_share:
+        description: Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage.
+        type: str
+        default: !unsafe "{{ '/var/lib/one/datastores' if 'one_datastore_source' | nebula.ha.setting | length > 0 else '' }}"

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: preflight
   namespace: nebula
   author: Nebula HA contributors
-  description: Refuse what cannot work, before anything is changed
+  description: Validate the inventory and the hosts before anything is changed
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Recover a zone that has lost quorum from one front-end
     description:
       - Used by playbooks/recover.yml, which shows the plan first and runs site.yml afterwards.

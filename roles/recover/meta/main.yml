@@ -3,7 +3,7 @@ galaxy_info:
   role_name: recover
   namespace: nebula
   author: Nebula HA contributors
-  description: Have a zone that lost its majority go on from one front-end
+  description: Recover a zone that has lost quorum from one front-end
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Remove hosts from the cloud
     description:
       - Used by playbooks/remove.yml, which runs the stages in order.
@@ -27,24 +27,24 @@ argument_specs:
         description: Hosts that run oned.
         type: list
         elements: str
-        default: "{{ groups['frontends'] }}"
+        default: !unsafe "{{ groups['frontends'] }}"
       remove_web_servers:
         description: Hosts that run the web interface.
         type: list
         elements: str
-        default: "{{ groups['sunstones'] | default([]) }}"
+        default: !unsafe "{{ groups['sunstones'] | default([]) }}"
       remove_caches:
         description: Hosts that run memcached.
         type: list
         elements: str
-        default: "{{ groups['caches'] | default([]) }}"
+        default: !unsafe "{{ groups['caches'] | default([]) }}"
       remove_balancers:
         description: Hosts that run HAProxy and keepalived.
         type: list
         elements: str
-        default: "{{ groups['balancers'] | default([]) }}"
+        default: !unsafe "{{ groups['balancers'] | default([]) }}"
       remove_nodes:
         description: Hosts that run VMs.
         type: list
         elements: str
-        default: "{{ groups['nodes'] | default([]) }}"
+        default: !unsafe "{{ groups['nodes'] | default([]) }}"

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: remove
   namespace: nebula
   author: Nebula HA contributors
-  description: One machine leaves the cloud
+  description: Remove hosts from the cloud
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Drop the TCP resets that would crash oned
     description:
       - oned exits if a connection is reset before it has been accepted, which happens when clients time out or proxies close connections.
@@ -15,4 +15,4 @@ argument_specs:
       reset_guard_port:
         description: Port of oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

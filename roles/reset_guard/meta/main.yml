@@ -3,7 +3,7 @@ galaxy_info:
   role_name: reset_guard
   namespace: nebula
   author: Nebula HA contributors
-  description: Keep TCP resets, which would end it, from oned
+  description: Drop the TCP resets that would crash oned
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Create the virtual networks, images and templates declared in the inventory
     description:
       - Creates missing resources and updates those that differ. Nothing is deleted.
@@ -8,19 +8,22 @@ argument_specs:
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
-        default: "{{ {'ceph': __resources_ceph} if 'one_ceph_monitors' | nebula.ha.setting else {} }}"
+        default: !unsafe "{{ {'ceph': __resources_ceph} if 'one_ceph_monitors' | nebula.ha.setting else {} }}"
       resources_networks:
         description: Virtual networks by name, with their attributes.
         type: dict
-        default: "{{ 'one_networks' | nebula.ha.setting }}"
+        no_log: true
+        default: !unsafe "{{ 'one_networks' | nebula.ha.setting }}"
       resources_images:
         description: Images by name, with their attributes.
         type: dict
-        default: "{{ 'one_images' | nebula.ha.setting }}"
+        no_log: true
+        default: !unsafe "{{ 'one_images' | nebula.ha.setting }}"
       resources_templates:
         description: Templates of virtual machines by name, with their attributes.
         type: dict
-        default: "{{ 'one_templates' | nebula.ha.setting }}"
+        no_log: true
+        default: !unsafe "{{ 'one_templates' | nebula.ha.setting }}"
       resources_image_wait_s:
         description: Seconds to wait for new images to become ready, which may include a download.
         type: int
@@ -28,8 +31,8 @@ argument_specs:
       resources_address:
         description: Address of the oned to call. A follower forwards changes to the leader.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       resources_port:
         description: XML-RPC port of that oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

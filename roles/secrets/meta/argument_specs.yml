@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Generate the passwords and CA of a cloud
     description:
       - Runs on the controller. Adds missing secrets to the vault, and changes existing ones only on request.
@@ -15,16 +15,16 @@ argument_specs:
       secrets_inventory:
         description: The inventory directory. Defaults to that of the current run.
         type: str
-        default: >-
+        default: !unsafe >-
           {{ ansible_inventory_sources[0] if ansible_inventory_sources[0] is directory else ansible_inventory_sources[0] | dirname }}
       secrets_vault:
         description: The encrypted file with the secrets.
         type: str
-        default: "{{ secrets_inventory }}/group_vars/all/vault.yml"
+        default: !unsafe "{{ secrets_inventory }}/group_vars/all/vault.yml"
       secrets_password_file:
         description: The file with the vault password.
         type: str
-        default: "{{ secrets_inventory }}/.vault-password"
+        default: !unsafe "{{ secrets_inventory }}/.vault-password"
       secrets_names:
         description: The password variables to generate.
         type: list
@@ -39,11 +39,11 @@ argument_specs:
       secrets_ca_file:
         description: Path to which the CA certificate is written for users. The CA's key stays in the vault.
         type: str
-        default: "{{ secrets_vault | dirname }}/ca.crt"
+        default: !unsafe "{{ secrets_vault | dirname }}/ca.crt"
       secrets_ca_name:
         description: Name of the CA.
         type: str
-        default: "{{ 'one_zone_name' | nebula.ha.setting | default('OpenNebula') }} CA"
+        default: !unsafe "{{ 'one_zone_name' | nebula.ha.setting | default('OpenNebula') }} CA"
       secrets_ca_days:
         description: Validity of the CA certificate in days.
         type: int

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: secrets
   namespace: nebula
   author: Nebula HA contributors
-  description: Make the secrets of a cloud
+  description: Generate the passwords and CA of a cloud
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,25 +1,19 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Install the Sunstone web interface with sessions in memcached
     description:
       - Runs on front-ends or dedicated web hosts, with any number behind the load balancers. A session is valid on all of them.
       - For the Ruby Sunstone of the 6.x series. Apply the loopback_proxy role first.
     options:
-      sunstone_packages:
-        description:
-          - Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached.
-        type: list
-        elements: str
-        default: "{{ 'web_packages' | nebula.ha.of_series }}"
       sunstone_address:
         description: Address on which Sunstone listens, for the balancers.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       sunstone_port:
         description: Port of Sunstone.
         type: int
-        default: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       sunstone_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.
         type: str
@@ -45,14 +39,25 @@ argument_specs:
           - Port that browsers use for VM consoles. Defaults to the load balancers' web port.
           - Empty without load balancers, in which case browsers connect to port 29876 of the web hosts, unencrypted.
         type: str
-        default: "{{ 'one_web_port' | nebula.ha.setting if 'balancers' | nebula.ha.staying else '' }}"
+        default: !unsafe "{{ 'one_web_port' | nebula.ha.setting if 'balancers' | nebula.ha.staying else '' }}"
       sunstone_servers:
         description: >-
           Names and endpoints of the front-ends. A web host that is not a front-end copies Sunstone's credentials from one of them.
         type: list
         elements: dict
-        default: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       sunstone_start_timeout_s:
         description: Seconds to wait for Sunstone to respond after a start.
         type: int
         default: 60
+  variables:
+    short_description: Further variables, which are not validated when the role starts
+    description:
+      - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
+    options:
+      sunstone_packages:
+        description:
+          - Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached.
+        type: list
+        elements: str
+        default: !unsafe "{{ 'web_packages' | nebula.ha.of_series }}"

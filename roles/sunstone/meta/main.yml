@@ -3,7 +3,7 @@ galaxy_info:
   role_name: sunstone
   namespace: nebula
   author: Nebula HA contributors
-  description: Sunstone, OpenNebula's web interface, with its sessions in memcached
+  description: Install the Sunstone web interface with sessions in memcached
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Keep automatic updates from restarting clustered services
     description:
       - Configures unattended-upgrades and needrestart. Installs neither.

@@ -17,4 +17,4 @@ argument_specs:
         description: The web hosts whose uploaded files the front-ends read.
         type: list
         elements: str
-        default: "{{ 'sunstones' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"

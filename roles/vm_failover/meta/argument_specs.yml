@@ -1,20 +1,23 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Restart the VMs of a failed node on other nodes
     description:
       - Runs on the front-ends, and acts on the leader. Needs the keys of the role oneadmin_ssh and the health agents.
     options:
       vm_failover_mode:
         description: >-
-          Response to a failed node. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring.
+          Response to a failed node. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is ignored, and
+          C(on) and C(off) mean C(act) and C(ignore).
         type: str
-        choices: [report, act, ignore]
+        # Without choices, which Ansible compares exactly. Preflight checks the value against KEYWORDS in role_options.py.
         default: report
       vm_failover_board:
         description: >-
           The node's BMC, set per node. C(agent) names a fence agent such as fence_redfish, and the other keys are its STDIN parameters.
+          Keep the password in the vault.
         type: dict
+        no_log: true
         default: {}
       vm_failover_silence_s:
         description: Seconds after which an unresponsive node is considered failed.
@@ -32,31 +35,33 @@ argument_specs:
         description: >-
           The Ceph cluster that blocklists a node without a working BMC: C(conf), C(user) and C(pool). Empty means none.
         type: dict
-        default: "{{ __one_ceph }}"
+        default: !unsafe "{{ __one_ceph }}"
       vm_failover_packages:
-        description: Packages to install on the front-ends if any node has a BMC.
+        description: >-
+          Packages to install on the front-ends if any node has a BMC. Debian 12's fence-agents does not depend on ipmitool, which the IPMI
+          agents run.
         type: list
         elements: str
-        default: "{{ 'fence_packages' | nebula.ha.of_system + ['ipmitool'] }}"
+        default: !unsafe "{{ 'fence_packages' | nebula.ha.of_system + ['ipmitool'] }}"
       vm_failover_nodes:
         description: The nodes.
         type: list
         elements: str
-        default: "{{ 'nodes' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"
       vm_failover_frontends:
         description: The front-ends, which confirm a node's failure to each other.
         type: list
         elements: str
-        default: "{{ 'frontends' | nebula.ha.staying }}"
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       vm_failover_address:
         description: Address of this front-end's oned.
         type: str
-        default: "{{ 'one_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       vm_failover_virtual_ip:
         description: The cloud's virtual IP, which is never blocklisted.
         type: str
-        default: "{{ 'one_floating_address' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       vm_failover_port:
         description: Port of this front-end's oned.
         type: int
-        default: "{{ 'one_rpc_port' | nebula.ha.setting }}"
+        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

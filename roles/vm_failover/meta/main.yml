@@ -3,7 +3,7 @@ galaxy_info:
   role_name: vm_failover
   namespace: nebula
   author: Nebula HA contributors
-  description: Start the virtual machines of a dead node elsewhere
+  description: Restart the VMs of a failed node on other nodes
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

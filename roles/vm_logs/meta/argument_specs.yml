@@ -8,7 +8,8 @@ argument_specs:
       - Needs the keys of the role oneadmin_ssh.
     options:
       vm_logs_web_servers:
-        description: The web hosts that receive VM logs.
+        description: >-
+          The web hosts that receive VM logs. Only FireEdge reads them from the directory that this role uses.
         type: list
         elements: str
-        default: "{{ 'sunstones' | nebula.ha.staying if 'web' | nebula.ha.of_series == 'fireedge' else [] }}"
+        default: !unsafe "{{ 'sunstones' | nebula.ha.staying if 'web' | nebula.ha.of_series == 'fireedge' else [] }}"

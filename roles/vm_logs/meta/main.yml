@@ -3,7 +3,7 @@ galaxy_info:
   role_name: vm_logs
   namespace: nebula
   author: Nebula HA contributors
-  description: Web machines have the logs of virtual machines, whichever front-end wrote them
+  description: Copy VM logs from all front-ends to the web hosts (internal role)
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:
