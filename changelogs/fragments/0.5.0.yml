@@ -30,7 +30,6 @@ minor_changes:
   - packages - wait up to 15 minutes for the apt lock, and name its holder.
   - preflight - accept Debian 13 with OpenNebula 7.4, and check the types of all role variables.
   - preflight - report blocking firewalls and mixed front-end systems, and reject NFS 3 for new clouds.
-  - preflight - reject ``--skip-tags`` for ``install``, ``configure`` and ``service``. ``--tags`` still accepts them.
   - repository - prefer the Node.js from OpenNebula's repository for FireEdge.
   - site - update the nodes' operating system when ``maintain_update`` is set.
   - vm_failover - start a failed node's VMs in parallel, and restart VMs after a node reboots without being fenced.

@@ -20,6 +20,8 @@ TIMEOUT_S = 900
 PAUSE_S = 5
 # Seconds for which the apt module itself waits silently for a lock.
 LOCK_S = 5
+# The exit status of policy-rc.d that prevents packages from starting, stopping or restarting services.
+FORBID_SERVICES = 101
 
 
 class ActionModule(ActionBase):
@@ -40,6 +42,8 @@ class ActionModule(ActionBase):
     def apt(self, requested: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         """Return the apt module's result, after retrying on held locks and outdated package lists."""
         arguments = {**requested, "lock_timeout": LOCK_S}
+        if "service" in (task_vars or {}).get("ansible_skip_tags", ()):
+            arguments["policy_rc_d"] = FORBID_SERVICES
         deadline = time.monotonic() + TIMEOUT_S
         reported = ""
         while True:

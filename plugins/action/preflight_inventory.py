@@ -24,7 +24,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory impo
     check_inventory,
     collect_inventory_warnings,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.limit import limit_faults, tag_faults
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.limit import limit_faults
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.spelling import (
     warn_about_groups,
     warn_about_variables,
@@ -60,7 +60,6 @@ class ActionModule(ActionBase):
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
         faults += bmc.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
-        faults += tag_faults(variables.get("ansible_skip_tags") or ())
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}

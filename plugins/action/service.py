@@ -5,22 +5,40 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.action.packages import ActionModule as Packages
+
+# The module's options that each tag covers, with the values that request nothing.
+OPTIONS_BY_TAG: dict[str, dict[str, Any]] = {
+    "install": {"packages": []},
+    "configure": {"files": {}, "validate": {}, "settings": {}, "users": []},
+    "service": {"units": {}, "stopped": []},
+}
+
+
+def select_steps(arguments: Mapping[str, Any], run_tags: Collection[str], skip_tags: Collection[str]) -> dict[str, Any]:
+    """Return the module's arguments without the work that --tags and --skip-tags exclude."""
+    selected = dict(arguments)
+    for tag in skip_tags:
+        selected.update(OPTIONS_BY_TAG.get(tag, {}))
+    if list(run_tags) == ["install"]:
+        # Start nothing: units may depend on things that other tags set up, such as the zone.
+        selected["units"] = {
+            name: {**unit, "started": False, "at_once": False} for name, unit in selected.get("units", {}).items()
+        }
+    return selected
 
 
 class ActionModule(Packages):
     """Run the service module: one call if its packages are installed, otherwise module, apt and module again."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        arguments = dict(self._task.args)
-        if list((task_vars or {}).get("ansible_run_tags", ())) == ["install"]:
-            # With only the install tag, start nothing: units may depend on things that other tags set up, such as the
-            # zone.
-            arguments["units"] = {
-                name: {**unit, "started": False, "at_once": False} for name, unit in arguments.get("units", {}).items()
-            }
+        variables = task_vars or {}
+        arguments = select_steps(
+            self._task.args, variables.get("ansible_run_tags", ()), variables.get("ansible_skip_tags", ())
+        )
         first = self._execute_module(module_args=arguments, task_vars=task_vars)
         missing = first.get("missing")
         if first.get("failed") or not missing or self._task.check_mode:

@@ -21,6 +21,8 @@ description:
   - Files below C(/etc/sysctl.d), C(/etc/tmpfiles.d) and C(/usr/local/share/ca-certificates) take effect at once.
   - In check mode, RV(missing) lists the packages that would be installed. If there are any, the units are not
     inspected.
+  - C(--skip-tags install) ignores O(packages). C(--skip-tags configure) ignores O(files), O(settings) and O(users).
+    C(--skip-tags service) ignores O(units) and O(stopped), and prevents packages from starting services.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
 options:

@@ -1,15 +1,13 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validate the --limit and --skip-tags options of a run."""
+"""Validate the --limit option of a run."""
 
 from __future__ import annotations
 
 from typing import Collection, List, Mapping, Sequence
 
 from .findings import Finding
-
-TAGS = ("install", "configure", "service")
 
 
 def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Finding]:
@@ -30,13 +28,3 @@ def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> Li
         fix = f"add them to the run, as in --limit '{','.join([*nodes, 'frontends'])}'"
         return [Finding("--limit", f"{', '.join(nodes)} without the front-ends", None, problem, fix)]
     return []
-
-
-def tag_faults(skipped: Collection[str]) -> List[Finding]:
-    """Report tags that cannot be skipped, because a single task installs, configures and starts each service."""
-    named = [tag for tag in TAGS if tag in skipped]
-    if not named:
-        return []
-    left = ",".join(tag for tag in TAGS if tag not in named)
-    fix = f"select the steps to run with --tags {left}" if left else "remove the option"
-    return [Finding("--skip-tags", ",".join(named), None, "this would skip entire services", fix)]

@@ -26,7 +26,7 @@
   changed_when: false
   check_mode: false
   when: balancer_floating_address | length > 0
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Require an interface with one_address
   ansible.builtin.fail:
@@ -36,7 +36,7 @@
   when:
     - balancer_floating_address | length > 0
     - "'ifname' not in __balancer_links.stdout"
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Configure and start the load balancer's services
   nebula.ha.service:
@@ -49,20 +49,20 @@
       /etc/keepalived/keepalived.conf: setsid --wait env --ignore-signal=TERM /usr/sbin/keepalived --config-test --use-file %s
     units: "{{ __balancer_units }}"
   register: __balancer_service
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 # A reload keeps existing connections in the old HAProxy process. The holder of the virtual IP goes last, once the others are serving.
 - name: Reload the load balancers one at a time
   ansible.builtin.include_role:
     name: nebula.ha.rolling_restart
     apply:
-      tags: [configure, service]
+      tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
   vars:
     rolling_restart_turns: "{{ __balancer_turns }}"
     rolling_restart_last: [ip, -oneline, "-4", address, show, to, "{{ balancer_user_address }}"]
     rolling_restart_url: "http://127.0.0.1:{{ balancer_stats_port }}/alive"
   when: __balancer_turns | length > 0
-  tags: [configure, service]
+  tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
 
 - name: Start keepalived on a new load balancer
   nebula.ha.unit_started:

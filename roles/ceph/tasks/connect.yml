@@ -20,6 +20,7 @@
     mode: "0640"
   no_log: true
   when: not ansible_check_mode or ansible_facts['getent_group']['oneadmin']
+  tags: [configure]
 
 - name: Store the Ceph key as a libvirt secret
   nebula.ha.libvirt_secret:
@@ -27,3 +28,4 @@
     usage: "client.{{ ceph_user }} of nebula.ha"
     value: "{{ ceph_key }}"
   when: __ceph_is_node
+  tags: [configure, service]

@@ -50,4 +50,4 @@
     files: "{{ __common_trust | combine(__common_clock if common_time_sync | bool else {}) }}"
     units: "{{ {'chrony': {'at_once': true, 'reload': ['/etc/chrony/sources.d/nebula-ha.sources']}} if common_time_sync | bool else {} }}"
   when: __common_trust | length > 0 or common_time_sync | bool
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -8,7 +8,14 @@
     units:
       mariadb: {}
   register: __database_service
-  tags: [install, configure, service]
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+
+- name: Check whether MariaDB runs without having been started
+  nebula.ha.unit_info:
+    name: mariadb
+  register: __database_unit
+  when: "'service' in ansible_skip_tags"
+  tags: [configure]
 
 # Query the running server, to detect a restart missed by an interrupted run as well as a manual SET GLOBAL.
 - name: Read MariaDB's settings, users and privileges
@@ -24,7 +31,7 @@
   no_log: true
   check_mode: false
   when: __database_there
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 # In check mode, a settings change shows as a change of the configuration file, which is not written yet.
 - name: Apply MariaDB's new settings

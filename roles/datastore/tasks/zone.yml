@@ -8,4 +8,6 @@
       TM_MAD: "{{ datastore_tm_mad }}"
   loop: "{{ datastore_ids }}"
   run_once: true
+  # The driver needs the shared storage, which such a run has not mounted.
+  when: "'configure' not in ansible_skip_tags"
   tags: [service]

@@ -7,7 +7,7 @@
     database: "{{ frontend_db_name }}"
     # In check mode, the new configuration has not been written to disk.
     stale: "{{ ansible_check_mode and __frontend_conf | default({}) is changed }}"
-    outdated: "{{ ansible_facts['packages_outdated'] | default([]) | length > 0 }}"
+    outdated: "{{ ansible_facts['packages_outdated'] | default([]) | length > 0 and 'install' not in ansible_skip_tags }}"
     database_stale: "{{ __database_restart | default(false) }}"
   register: __frontend_discovered
 

@@ -13,12 +13,14 @@
   loop: "{{ __kvm_node_files }}"
   loop_control:
     label: "{{ item.path }}"
+  tags: [configure]
 
 - name: Add oneadmin to the groups kvm and libvirt
   ansible.builtin.user:
     name: oneadmin
     groups: [kvm, libvirt]
     append: true
+  tags: [configure]
 
 - name: Check the emulator and firmware paths that OpenNebula uses
   ansible.builtin.stat:
@@ -27,6 +29,7 @@
     get_mime: false
   loop: "{{ __kvm_node_links | list }}"
   register: __kvm_node_paths
+  tags: [configure]
 
 - name: Link the missing emulator and firmware paths
   ansible.builtin.file:
@@ -35,6 +38,7 @@
     state: link
     force: "{{ ansible_check_mode }}" # the target's package may not be installed yet
   loop: "{{ __kvm_node_paths.results | rejectattr('stat.exists') | map(attribute='item') }}"
+  tags: [configure]
 
 - name: Read the state of libvirt's services
   nebula.ha.unit_info:
@@ -42,6 +46,7 @@
     files: [/etc/libvirt/qemu.conf, /etc/libvirt/libvirtd.conf]
     beside: "{{ __kvm_node_sockets + __kvm_node_own_sockets + ['libvirt-guests.service'] }}"
   register: __kvm_node_unit
+  tags: [service]
 
 # libvirt needs no network sockets, because migrations connect to it over SSH.
 - name: Disable libvirt's network sockets
@@ -50,6 +55,7 @@
     state: stopped
     masked: true
   loop: "{{ __kvm_node_sockets | difference(__kvm_node_unit.masked | difference(__kvm_node_unit.active)) }}"
+  tags: [service]
 
 # libvirtd is socket-activated and exits when idle. libvirt-guests saves VMs at shutdown, and is started unless it has been disabled.
 - name: Start libvirt's local sockets and libvirt-guests
@@ -60,6 +66,7 @@
   loop: >-
     {{ __kvm_node_own_sockets | difference(__kvm_node_unit.active | intersect(__kvm_node_unit.enabled))
     + ['libvirt-guests.service'] | intersect(__kvm_node_unit.enabled) | difference(__kvm_node_unit.active) }}
+  tags: [service]
 
 # Restarting libvirtd does not affect running VMs.
 - name: Restart libvirt with its new settings
@@ -67,3 +74,4 @@
     name: libvirtd
     state: restarted
   when: __kvm_node_unit.stale
+  tags: [service]

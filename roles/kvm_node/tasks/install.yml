@@ -1,12 +1,4 @@
 ---
-- name: Check whether libvirt is installed
-  ansible.builtin.stat:
-    path: /etc/libvirt/qemu.conf
-    get_checksum: false
-    get_mime: false
-  register: __kvm_node_there
-  when: ansible_check_mode
-
 - name: Install libvirt, QEMU and OpenNebula's node package
   nebula.ha.packages:
     name: "{{ kvm_node_packages }}"

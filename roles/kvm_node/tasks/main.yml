@@ -1,4 +1,13 @@
 ---
+- name: Check whether libvirt is installed
+  ansible.builtin.stat:
+    path: /etc/libvirt/qemu.conf
+    get_checksum: false
+    get_mime: false
+  register: __kvm_node_there
+  when: ansible_check_mode and kvm_node_of == 'machine'
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+
 - name: Install the node's packages
   ansible.builtin.import_tasks: install.yml
   when: kvm_node_of == 'machine'
@@ -9,7 +18,7 @@
   when:
     - kvm_node_of == 'machine'
     - not ansible_check_mode or __kvm_node_there.stat.exists
-  tags: [configure, service]
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Add the node to the zone
   ansible.builtin.import_tasks: register.yml

@@ -5,4 +5,7 @@
 
 - name: Maintain one host
   ansible.builtin.include_tasks: machine.yml
-  when: maintain_of == 'machine'
+  when:
+    - maintain_of == 'machine'
+    # An update installs packages and reboots the host.
+    - not maintain_update | bool or ansible_skip_tags | intersect(['install', 'service']) | length == 0

@@ -14,5 +14,5 @@
     rules: "{{ lookup('ansible.builtin.template', 'table.nft.j2') }}"
     unit: "{{ __nft_table_unit }}"
     unit_files: "{{ __nft_table_unit_files }}"
-    load: true
-  tags: [configure, service]
+    load: "{{ 'service' not in ansible_skip_tags }}"
+  tags: [configure, "{{ ['service'] | difference(ansible_skip_tags) }}"]

@@ -1,12 +1,4 @@
 ---
-- name: Check whether oneadmin's .ssh directory exists
-  ansible.builtin.stat:
-    path: /var/lib/one/.ssh
-    get_checksum: false
-    get_mime: false
-  register: __oneadmin_ssh_there
-  when: ansible_check_mode
-
 - name: Install the package that creates the user oneadmin
   nebula.ha.packages:
     name: "{{ oneadmin_ssh_packages }}"

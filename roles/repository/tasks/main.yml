@@ -24,5 +24,5 @@
     file: offer.yml
     apply:
       tags: [install]
-  when: __repository_written is changed or __repository_needed
+  when: __repository_written | default({}) is changed or __repository_needed
   tags: [install]

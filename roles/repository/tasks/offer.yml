@@ -7,7 +7,7 @@
   changed_when: false
   check_mode: false
   # apt has no data yet for a source that was just written.
-  when: "'/etc/apt/sources.list.d/opennebula.sources' not in __repository_written.written"
+  when: "'/etc/apt/sources.list.d/opennebula.sources' not in __repository_written.written | default([])"
 
 # The condition also checks apt's cache, because an interrupted run can leave a source that was never fetched. The apt module is not used
 # because it would update all sources, which takes most of a minute on small hosts.
@@ -27,7 +27,7 @@
   retries: 90
   delay: 10
   when: >-
-    '/etc/apt/sources.list.d/opennebula.sources' in __repository_written.written
+    '/etc/apt/sources.list.d/opennebula.sources' in __repository_written.written | default([])
     or 'Candidate: ' ~ __repository_release.versions not in __repository_policy.stdout
 
 - name: Read apt's candidate version after the update
@@ -48,7 +48,8 @@
       {{ inventory_hostname }}: {{ repository_uri }} has no installable OpenNebula {{ __repository_release.release }}
       ({{ 'only the test double, which a lab can accept with one_allow_standin: true'
       if 'standin' in __repository_text else 'no packages of that release' }}).
-      Set one_source and one_version to a repository that has it.
+      Set one_source and one_version to a repository that has
+      it{{ ', and do not skip the tag configure' if 'configure' in ansible_skip_tags else '' }}.
   vars:
     __repository_text: "{{ (__repository_policy if __repository_policy_now is skipped else __repository_policy_now).stdout }}"
   when:

@@ -7,3 +7,5 @@
     only_upgrade: true
     install_recommends: false
     policy_rc_d: 101
+  # The front-ends are upgraded first, during their rolling restart. Without that restart, no host is upgraded.
+  when: "'service' not in ansible_skip_tags"

@@ -5,4 +5,4 @@
     files:
       /etc/apt/apt.conf.d/zz-nebula-ha-updates: "{{ lookup('ansible.builtin.template', 'apt.conf.j2') }}"
       /etc/needrestart/conf.d/zz-nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"
-  tags: [install, configure]
+  tags: [configure, "{{ ['install'] | difference(ansible_skip_tags) }}"]

@@ -3,4 +3,4 @@
 - name: Install the web interface of the cloud's release series
   ansible.builtin.include_role:
     name: "nebula.ha.{{ 'web' | nebula.ha.of_series }}"
-  tags: [install, configure, service]
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -46,3 +46,27 @@ def test_a_run_that_only_installs_starts_and_restarts_nothing(monkeypatch: pytes
     only = run(monkeypatch, True, "install")
     assert (only["started"], only["restart"]) == ([], ["haproxy"])
     assert run(monkeypatch, True, "configure", "install")["started"] == ["haproxy"]
+
+
+@pytest.mark.parametrize(
+    ("skipped", "left"),
+    [
+        (["never"], {"packages", "files", "validate", "settings", "users", "units", "stopped"}),
+        (["install"], {"files", "validate", "settings", "users", "units", "stopped"}),
+        (["configure"], {"packages", "units", "stopped"}),
+        (["service"], {"packages", "files", "validate", "settings", "users"}),
+        (["install", "configure", "service"], set()),
+    ],
+)
+def test_a_skipped_tag_empties_only_its_own_options(skipped: list[str], left: set[str]) -> None:
+    arguments = {
+        "packages": ["haproxy"],
+        "files": {"/etc/a": "text"},
+        "validate": {"/etc/a": "true %s"},
+        "settings": {"/etc/b": {"settings": {"port": 1}}},
+        "users": ["proxy"],
+        "units": {"haproxy": {"at_once": True}},
+        "stopped": ["keepalived"],
+    }
+    selected = service.select_steps(arguments, ["all"], skipped)
+    assert {name: value for name, value in selected.items() if value} == {name: arguments[name] for name in left}

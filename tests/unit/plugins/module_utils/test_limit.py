@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.limit import limit_faults, tag_faults
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.limit import limit_faults
 
 CLOUD = {
     "fe1": ["frontends", "sunstones"],
@@ -43,14 +43,3 @@ def test_a_node_needs_the_front_ends() -> None:
 
 def test_without_front_ends_in_the_inventory_the_inventory_is_at_fault() -> None:
     assert limit_faults({"n1": ["nodes"]}, ["n1"]) == []
-
-
-def test_a_service_is_not_left_out_by_one_of_its_tags() -> None:
-    assert tag_faults(["never", "molecule-notest"]) == []
-    (fault,) = tag_faults(["install"])
-    assert fault.sentence == (
-        "--skip-tags is install: this would skip entire services; "
-        "select the steps to run with --tags configure,service."
-    )
-    (all_three,) = tag_faults(["service", "configure", "install"])
-    assert all_three.fix == "remove the option"

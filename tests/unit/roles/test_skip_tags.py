@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""--skip-tags omits one step of each role and keeps the others."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from tests.unit.roles.pretended import Call, played
+
+PLAY = """
+- name: Run roles that have all three steps
+  hosts: frontends
+  gather_facts: false
+  pre_tasks:
+    - name: Record what preflight would find
+      ansible.builtin.set_fact:
+        packages_outdated: [opennebula-fireedge]
+        one_release: 7.4.0
+        cacheable: true
+      tags: [always]
+  roles:
+    - nebula.ha.reset_guard
+    - nebula.ha.database
+    - nebula.ha.web
+"""
+DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1"}
+GRANTS = {"has_database": 1, "has_user": 1, "has_rights": 1, "has_anonymous": 0}
+# MariaDB runs with outdated settings, and FireEdge needs a restart.
+ANSWERS = {
+    "service": {"missing": [], "written": [], "diff": [], "started": [], "restart": ["unit"], "reload": []},
+    "mariadb_query": {"query_result": [[DATABASE | GRANTS]]},
+    "service_facts": {"ansible_facts": {"services": {}}},
+    "unit_info": {"state": "active"},
+}
+
+
+def run(directory: Path, option: str) -> list[Call]:
+    answers = {module: [answer] for module, answer in ANSWERS.items()}
+    return played(directory, PLAY, {"fe1": {"one_address": "192.0.2.1"}}, {"all": answers}, option, one_version="7.4")
+
+
+def arguments(calls: list[Call], module: str) -> list[dict[str, Any]]:
+    return [given for _host, name, given in calls if name == module]
+
+
+def steps(calls: list[Call]) -> list[list[str]]:
+    """Return the options that are not empty, for each call of the service module."""
+    return [[name for name in ("packages", "files", "units") if given[name]] for given in arguments(calls, "service")]
+
+
+def test_skipping_install_configures_and_restarts(tmp_path: Path) -> None:
+    calls = run(tmp_path, "--skip-tags=install")
+    assert steps(calls) == [["files", "units"]] * 2
+    assert arguments(calls, "apt") == []
+    assert [given["load"] for given in arguments(calls, "nft_table")] == [True]
+    assert [given["name"] for given in arguments(calls, "unit_started")] == ["mariadb", "unit"]
+
+
+def test_skipping_configure_upgrades_and_restarts_for_files_on_disk(tmp_path: Path) -> None:
+    calls = run(tmp_path, "--skip-tags=configure")
+    assert steps(calls) == [["packages", "units"]] * 2
+    assert [given["name"] for given in arguments(calls, "apt")] == [["nftables"], ["opennebula-fireedge"]]
+    assert arguments(calls, "nft_table") == []
+    assert [given["name"] for given in arguments(calls, "unit_started")] == ["unit"]
+
+
+def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
+    calls = run(tmp_path, "--skip-tags=service")
+    assert steps(calls) == [["packages", "files"]] * 2
+    assert [(given["name"], given["policy_rc_d"]) for given in arguments(calls, "apt")] == [(["nftables"], 101)]
+    assert [given["load"] for given in arguments(calls, "nft_table")] == [False]
+    assert arguments(calls, "unit_started") == []
+
+
+def test_an_unrelated_tag_selects_no_step(tmp_path: Path) -> None:
+    assert run(tmp_path, "--tags=health") == []
