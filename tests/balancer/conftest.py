@@ -61,7 +61,7 @@ class Balancer:
             "__balancer_certificate": str(certificate),
             "__balancer_socket": str(admin),
             "__balancer_lua": str(ROOT / "roles/balancer/files/wait_for_leader.lua"),
-            "__balancer_inside": f"nebula-ha-{free_port()}",
+            "__balancer_socket_prefix": f"nebula-ha-{free_port()}",
             **settings,
         }
         self.proxy = Proxy(folder, rendered("balancer", "haproxy.cfg.j2", given), admin)

@@ -149,7 +149,7 @@ def test_a_leader_that_refuses_is_not_replaced_by_a_follower(balancer: Balancer)
     """One more try at the leader, and a word that says that nobody has the call."""
     balancer.zone["fe1"].oned.close()
     said = balancer.ask("api", "refused")
-    assert (said.status, "reached nobody" in said.body) == (503, True)
+    assert (said.status, "was not forwarded" in said.body) == (503, True)
     assert balancer.zone.received() == []
 
 
@@ -158,7 +158,7 @@ def test_with_nobody_leading_a_client_hears_so(balancer: Balancer, name: str) ->
     balancer.zone.lead()
     balancer.settled()
     said = balancer.ask(name, "x")
-    assert (said.status, said.body.partition(",")[0]) == (503, "No front-end leads the zone")
+    assert (said.status, said.body.partition(",")[0]) == (503, "The zone has no leader")
     assert balancer.ask("api_read", "x").status == 200
 
 

@@ -261,7 +261,7 @@ def test_a_file_is_on_its_way_before_it_is_whole_and_its_answer_may_be_late(web:
     assert browser.ask("POST", UPLOAD, pieces(), **size)[:2] == (200, machine.name)
     assert (machine.bytes, web.asked(UPLOAD)) == (2 * len(piece), 1)
     status, _server, said = browser.ask("POST", CHANGE, b"x")
-    assert (status, "no answer in time" in said) == (503, True)
+    assert (status, "timed out" in said) == (503, True)
 
 
 def test_quiet_consoles_outlive_the_limit_of_requests_and_a_reload(web: Web) -> None:

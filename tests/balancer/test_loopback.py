@@ -39,7 +39,7 @@ class Web:
             "loopback_proxy_health_port": zone.ports["agent"],
             "loopback_proxy_memcached_port": free_port(),
             "__loopback_proxy_web": True,
-            "__loopback_proxy_own_oned": False,
+            "__loopback_proxy_local_oned": False,
             "__loopback_proxy_nearest": [one for one in NAMES if one == name] + [one for one in NAMES if one != name],
         }
         text = rendered("loopback_proxy", "loopback.cfg.j2", given)

@@ -61,7 +61,7 @@ def test_a_file_with_a_hole_becomes_no_image(machine: Machine, missing: int) -> 
     browser, content = machine.browser(), bytes(4 * PIECE)
     browser.send_all(content, [number for number in (1, 2, 3, 4) if number != missing])
     status, error = browser.image()
-    assert (status, "has not got the whole file" in error["message"]) == (500, True)
+    assert (status, "is incomplete" in error["message"]) == (500, True)
     browser.send_all(content, [missing])
     assert browser.image()[0] == 500
     assert machine.left() == []
@@ -153,5 +153,5 @@ def test_a_file_through_the_balancer_is_whole_or_refused(tmp_path: Path) -> None
         said = [user.image() for user in users]
         refused = [error["message"] for status, error in said if status == 500]
         assert 0 < len(refused) < len(users)
-        assert all("has not got the whole file" in message for message in refused)
+        assert all("is incomplete" in message for message in refused)
         assert [answer for answer in said if answer[0] != 500] == [whole(content)] * (len(users) - len(refused))

@@ -85,7 +85,7 @@ def test_a_zone_without_a_majority_says_so_within_seconds(patient: Balancer) -> 
     patient.settled()
     began = time.monotonic()
     said = patient.ask("api", "x")
-    assert (said.status, said.body.partition(",")[0]) == (503, "No front-end leads the zone")
+    assert (said.status, said.body.partition(",")[0]) == (503, "The zone has no leader")
     assert 2 < time.monotonic() - began < PATIENCE - 1
 
 
@@ -200,4 +200,4 @@ def test_a_call_too_large_to_be_kept_waits_for_a_leader(patient: Balancer) -> No
 def test_a_refused_call_too_large_to_be_kept_is_told_so(patient: Balancer) -> None:
     patient.zone["fe1"].oned.close()
     said = patient.ask("api", "x" * 200_000)
-    assert (said.status, "reached nobody" in said.body) == (503, True)
+    assert (said.status, "was not forwarded" in said.body) == (503, True)

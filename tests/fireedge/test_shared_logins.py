@@ -122,7 +122,7 @@ def test_a_cache_that_hangs_delays_nobody(webs: tuple[Web, Web], cache: Cache) -
     cache.freeze()
     other = a.login("bob")
     waits = []
-    while "do not hear of logins: no answer" not in a.log.read_text():
+    while "cannot share logins with other web hosts: timed out" not in a.log.read_text():
         began = time.monotonic()
         assert a.knows("ada", token) and a.knows("bob", other)
         waits.append(time.monotonic() - began)
@@ -187,8 +187,8 @@ def test_processes_that_fireedge_starts_load_nothing(webs: tuple[Web, Web]) -> N
 @pytest.mark.parametrize(
     ("given", "why"),
     [
-        ({"release": "7.6.0-1"}, "nobody tried this with FireEdge 7.6.0-1"),
-        ({"release": ""}, "nobody tried this with FireEdge of an unknown release"),
+        ({"release": "7.6.0-1"}, "FireEdge 7.6.0-1 is untested"),
+        ({"release": ""}, "FireEdge (unknown version) is untested"),
         ({"key": ""}, "fireedge_key is empty"),
     ],
 )
@@ -198,7 +198,7 @@ def test_it_steps_aside(machine: Callable[..., Web], cache: Cache, given: dict[s
     assert web.knows("ada", token)
     assert "http://127.0.0.1:12633/RPC2" in web.ask("zones")
     (line,) = web.log.read_text().splitlines()
-    assert line.endswith(f"this web machine keeps its logins to itself: {why}")
+    assert line.endswith(f"login sharing is disabled: {why}")
     assert cache.keys() == {}
 
 

@@ -37,7 +37,7 @@ def proxy(folder: Path, name: str, port: int, peers: int, caches: list[Cache]) -
         "loopback_proxy_memcached_port": first,
         "loopback_proxy_peers_port": peers,
         "__loopback_proxy_web": True,
-        "__loopback_proxy_own_oned": False,
+        "__loopback_proxy_local_oned": False,
         "__loopback_proxy_nearest": [],
     }
     folder.mkdir()

@@ -13,16 +13,16 @@
     - name: Read the load balancer's private key
       community.crypto.openssl_privatekey_info:
         path: "{{ __balancer_key }}"
-      register: __balancer_held_key
-      failed_when: __balancer_held_key.can_parse_key is undefined
+      register: __balancer_current_key
+      failed_when: __balancer_current_key.can_parse_key is undefined
 
     - name: Read the load balancer's certificate
       community.crypto.x509_certificate_info:
         path: "{{ __balancer_certificate }}"
         valid_at:
           renewal: "+{{ balancer_certificate_renew_days }}d"
-      register: __balancer_held
-      when: __balancer_there.stat.exists
+      register: __balancer_current_certificate
+      when: __balancer_certificate_file.stat.exists
 
     - name: Read the CA's certificate
       community.crypto.x509_certificate_info:
@@ -35,13 +35,13 @@
     - name: Renew the load balancer's certificate
       ansible.builtin.include_tasks: sign.yml
       vars:
-        __balancer_key_usable: "{{ __balancer_held_key.public_data.curve | default('') == 'secp256r1' }}"
+        __balancer_key_usable: "{{ __balancer_current_key.public_data.curve | default('') == 'secp256r1' }}"
         __balancer_signing_key: "{{ __balancer_key ~ ('' if __balancer_key_usable else '.new') }}"
       when: >-
-        not __balancer_there.stat.exists or not __balancer_key_usable or not __balancer_held.valid_at.renewal
-        or __balancer_held_key.public_key_fingerprints.sha256 != __balancer_held.public_key_fingerprints.sha256
-        or __balancer_held.authority_key_identifier != __balancer_ca.subject_key_identifier
-        or __balancer_held.subject_alt_name | symmetric_difference(__balancer_san) | length > 0
+        not __balancer_certificate_file.stat.exists or not __balancer_key_usable or not __balancer_current_certificate.valid_at.renewal
+        or __balancer_current_key.public_key_fingerprints.sha256 != __balancer_current_certificate.public_key_fingerprints.sha256
+        or __balancer_current_certificate.authority_key_identifier != __balancer_ca.subject_key_identifier
+        or __balancer_current_certificate.subject_alt_name | symmetric_difference(__balancer_san) | length > 0
 
     - name: Restrict the key to root
       ansible.builtin.file:
@@ -49,4 +49,4 @@
         owner: root
         group: root
         mode: "0600"
-      when: __balancer_held_key.can_parse_key
+      when: __balancer_current_key.can_parse_key

@@ -4,23 +4,23 @@
     balancer:
       socket: "{{ __balancer_socket }}"
       certificate: "{{ __balancer_certificate }}"
-  register: __balancer_seen
+  register: __balancer_status
   when: balancer_drain_state == 'drain' and balancer_drain_backend != 'web'
 
 # Only the leader gets API calls, so no front-end would take its place. The state maint still takes a broken leader out at once.
 - name: Refuse to drain the leader
   ansible.builtin.assert:
-    that: __balancer_leading != [balancer_drain_host]
+    that: __balancer_active_servers != [balancer_drain_host]
     fail_msg: >-
       {{ balancer_drain_host }} is the zone's leader, so draining it would leave the API, OneFlow and OneGate without a server. Move the
       leadership first (on {{ balancer_drain_host }}: systemctl stop opennebula), or set balancer_drain_state to maint to disable it
       immediately.
     quiet: true
   vars:
-    __balancer_leading: >-
-      {{ __balancer_seen.looks.haproxy.servers | default([]) | selectattr('backend', 'equalto', 'api')
+    __balancer_active_servers: >-
+      {{ __balancer_status.looks.haproxy.servers | default([]) | selectattr('backend', 'equalto', 'api')
       | selectattr('state', 'equalto', 'up') | map(attribute='server') | list }}
-  when: __balancer_seen is not skipped
+  when: __balancer_status is not skipped
 
 - name: Set the server's state in HAProxy
   community.general.haproxy:

@@ -4,7 +4,7 @@
     path: "{{ __balancer_certificate }}"
     get_checksum: false
     get_mime: false
-  register: __balancer_there
+  register: __balancer_certificate_file
   tags: [configure]
 
 # Install packages first: validating HAProxy's configuration needs the certificate, and creating that needs the packages.
@@ -17,7 +17,7 @@
 
 - name: Install the load balancer's certificate
   ansible.builtin.import_tasks: certificate.yml
-  when: not ansible_check_mode or __balancer_there.stat.exists
+  when: not ansible_check_mode or __balancer_certificate_file.stat.exists
   tags: [configure]
 
 - name: Find the interface that has one_address
@@ -42,7 +42,7 @@
   nebula.ha.service:
     packages: "{{ __balancer_packages }}"
     users: "{{ ['keepalived_script'] if balancer_floating_address else [] }}"
-    files: "{{ __balancer_haproxy_texts | combine(__balancer_keepalived_texts if balancer_floating_address else {}) }}"
+    files: "{{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_floating_address else {}) }}"
     validate:
       /etc/haproxy/haproxy.cfg: /usr/sbin/haproxy -c -q -f %s
       # With a check script configured, keepalived's config test signals its own process group, which must not include Ansible.
@@ -67,7 +67,7 @@
 - name: Start keepalived on a new load balancer
   nebula.ha.unit_started:
     name: keepalived
-  when: __balancer_joins
+  when: __balancer_is_new
   tags: [configure, service]
 
 - name: Wait until the virtual IP responds
@@ -79,6 +79,6 @@
       The virtual IP does not respond at {{ balancer_floating_address }}:{{ balancer_web_port }}: see 'journalctl --unit keepalived' on
       {{ balancer_hosts | join(' and ') }}.
   when:
-    - __balancer_joins
+    - __balancer_is_new
     - not ansible_check_mode
   tags: [configure, service]

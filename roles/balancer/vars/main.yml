@@ -1,24 +1,24 @@
 ---
 __balancer_certificate: /etc/haproxy/one.pem
-# HAProxy looks for the key of a certificate beside it, under this name.
+# HAProxy expects a certificate's key at this path.
 __balancer_key: /etc/haproxy/one.pem.key
 __balancer_packages: "{{ balancer_packages + (['keepalived', 'nftables'] if balancer_floating_address else []) }}"
 
 # The units, with the files whose change requires a reload.
 __balancer_units: >-
   {{ {'haproxy': {'reload': ['/etc/haproxy/haproxy.cfg', __balancer_lua, __balancer_certificate, __balancer_key]}}
-  | combine({'keepalived': {'reload': ['/etc/keepalived/keepalived.conf'], 'started': not __balancer_joins}}
+  | combine({'keepalived': {'reload': ['/etc/keepalived/keepalived.conf'], 'started': not __balancer_is_new}}
   if balancer_floating_address else {}) }}
 # Whether this run installs keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
-__balancer_joins: >-
+__balancer_is_new: >-
   {{ balancer_floating_address | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived']) }}
 __balancer_turns: "{{ '__balancer_service' | nebula.ha.turns(balancer_hosts) }}"
 
-__balancer_haproxy_texts:
+__balancer_haproxy_files:
   /etc/haproxy/haproxy.cfg: "{{ lookup('ansible.builtin.template', 'haproxy.cfg.j2') }}"
   /etc/haproxy/wait_for_leader.lua: "{{ lookup('ansible.builtin.file', 'wait_for_leader.lua', rstrip=false) }}"
   /etc/systemd/system/haproxy.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'haproxy.service.conf.j2') }}"
-__balancer_keepalived_texts:
+__balancer_keepalived_files:
   /etc/keepalived/keepalived.conf: "{{ lookup('ansible.builtin.template', 'keepalived.conf.j2') }}"
   /etc/keepalived/ask-haproxy: "{{ lookup('ansible.builtin.template', 'ask-haproxy.j2') }}"
   /etc/keepalived/drain-vip: "{{ lookup('ansible.builtin.file', 'drain-vip', rstrip=false) }}"
@@ -40,7 +40,7 @@ __balancer_check_timeout_ms: "{{ [balancer_check_interval_ms | int, 500] | max }
 # How long the agent may delay a negative response without exceeding the check timeout.
 __balancer_check_wait_ms: "{{ __balancer_check_timeout_ms | int - 100 }}"
 # The pause before the next check after a failed one, and between checks of a server that is not the leader.
-__balancer_check_again_ms: 100
+__balancer_recheck_ms: 100
 __balancer_connect_ms: 500
 # Seconds that uploads wait for a restarting web host or Sunstone, with one connection attempt per second.
 __balancer_upload_wait_s: 30
@@ -50,5 +50,5 @@ __balancer_backends:
   web: [web, uploads]
   api: [api, api_read, flow, gate]
 # Name prefix of the sockets through which HAProxy forwards to itself.
-__balancer_inside: nebula-ha
+__balancer_socket_prefix: nebula-ha
 __balancer_lua: /etc/haproxy/wait_for_leader.lua

@@ -15,4 +15,4 @@
     src: "/usr/share/zoneinfo/{{ common_timezone }}"
     dest: /etc/localtime
     state: link
-    force: true # in check mode tzdata may not be there yet
+    force: true # in check mode, tzdata may not be installed yet

@@ -4,9 +4,9 @@
   ansible.builtin.command: dpkg --force-confdef --force-confold --configure --pending
   environment:
     DEBIAN_FRONTEND: noninteractive
-  register: __common_finished
+  register: __common_dpkg_configure
   changed_when: true
-  until: __common_finished is succeeded
+  until: __common_dpkg_configure is succeeded
   retries: 30
   delay: 10
   when: ansible_facts['packages_half_installed'] | default(false)

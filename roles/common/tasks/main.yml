@@ -28,9 +28,9 @@
 - name: Disable a 127.0.1.1 line that names another host
   ansible.builtin.replace:
     path: /etc/hosts
-    regexp: '(?i)^(?=[ \t]*127\.0\.1\.1(?:[ \t]+[^\s#]+)*[ \t]+(?:{{ __common_others | map("regex_escape") | join("|") }})(?![^\s#]))'
+    regexp: '(?i)^(?=[ \t]*127\.0\.1\.1(?:[ \t]+[^\s#]+)*[ \t]+(?:{{ __common_other_hosts | map("regex_escape") | join("|") }})(?![^\s#]))'
     replace: "# "
-  when: __common_others | length > 0
+  when: __common_other_hosts | length > 0
   tags: [configure]
 
 # After /etc/hosts: sudo resolves the hostname, and would wait for DNS until Ansible times out.
@@ -47,7 +47,7 @@
 # Raft's timers depend on the clock, so it is only slewed, never stepped, once oned runs.
 - name: Configure time synchronisation and the cloud's CA
   nebula.ha.service:
-    files: "{{ __common_trust | combine(__common_clock if common_time_sync | bool else {}) }}"
+    files: "{{ __common_ca_files | combine(__common_chrony_files if common_time_sync | bool else {}) }}"
     units: "{{ {'chrony': {'at_once': true, 'reload': ['/etc/chrony/sources.d/nebula-ha.sources']}} if common_time_sync | bool else {} }}"
-  when: __common_trust | length > 0 or common_time_sync | bool
+  when: __common_ca_files | length > 0 or common_time_sync | bool
   tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -2,9 +2,9 @@
 __common_packages: "{{ common_packages + (['chrony'] if common_time_sync | bool else []) }}"
 
 __common_ca: "{{ common_ca_certificate | trim }}\n"
-__common_trust: "{{ {'/usr/local/share/ca-certificates/nebula-ha.crt': __common_ca} if common_ca_certificate else {} }}"
-__common_clock:
+__common_ca_files: "{{ {'/usr/local/share/ca-certificates/nebula-ha.crt': __common_ca} if common_ca_certificate else {} }}"
+__common_chrony_files:
   /etc/chrony/sources.d/nebula-ha.sources: "{{ lookup('ansible.builtin.template', 'chrony.sources.j2') }}"
   /etc/systemd/system/chrony.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'chrony.unit.conf.j2') }}"
 
-__common_others: "{{ common_hosts | reject('in', [inventory_hostname, common_hostname, 'localhost']) }}"
+__common_other_hosts: "{{ common_hosts | reject('in', [inventory_hostname, common_hostname, 'localhost']) }}"

@@ -30,7 +30,7 @@
   register: __database_state
   no_log: true
   check_mode: false
-  when: __database_there
+  when: __database_available
   tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 # In check mode, a settings change shows as a change of the configuration file, which is not written yet.
@@ -47,5 +47,5 @@
     file: grants.yml
     apply:
       tags: [configure]
-  when: __database_lacks
+  when: __database_needs_grants
   tags: [configure]

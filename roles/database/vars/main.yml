@@ -1,15 +1,15 @@
 ---
 # Whether MariaDB can be queried. It may not be installed yet in check mode, and may be stopped with --skip-tags service.
-__database_there: >-
+__database_available: >-
   {{ (not ansible_check_mode or __database_service.missing | length == 0) and __database_unit.state | default('active') == 'active' }}
 
 __database_row: "{{ __database_state.query_result[0][0] }}"
 # Whether MariaDB's running settings differ from the desired ones. The frontend role also reads this, to restart oned with MariaDB.
 # With --skip-tags configure the desired settings may not be on disk, so a restart would not apply them.
 __database_restart: >-
-  {{ __database_there and 'configure' not in ansible_skip_tags
+  {{ __database_available and 'configure' not in ansible_skip_tags
   and [__database_row.bind_address, __database_row.isolation, __database_row.max_connections]
   != [database_bind_address, database_isolation | upper, database_max_connections | string] }}
-__database_lacks: >-
-  {{ __database_there and [__database_row.has_database, __database_row.has_user, __database_row.has_rights,
+__database_needs_grants: >-
+  {{ __database_available and [__database_row.has_database, __database_row.has_user, __database_row.has_rights,
   __database_row.has_anonymous] != [1, 1, 1, 0] }}

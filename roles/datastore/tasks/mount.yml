@@ -6,7 +6,7 @@
 
 - name: Check that the mounted storage is one_datastore_source
   ansible.builtin.assert:
-    that: __datastore_mounted.source | regex_replace(__datastore_end, '') in __datastore_names
+    that: __datastore_mounted.source | regex_replace(__datastore_trailing_slashes, '') in __datastore_names
     quiet: true
     fail_msg: >-
       {{ inventory_hostname }} has {{ __datastore_mounted.source }} mounted at {{ __datastore_path }}, but the inventory specifies
@@ -38,7 +38,7 @@
     - name: Report why the shared storage is unavailable
       ansible.builtin.fail:
         msg: >-
-          {{ __datastore_unusable }}. Check that the server is running and exports it to {{ inventory_hostname }}
+          {{ __datastore_error }}. Check that the server is running and exports it to {{ inventory_hostname }}
           (one_datastore_source, one_datastore_options), then run this again.
 
 - name: Report mount options that need a reboot  # noqa: no-handler
@@ -86,7 +86,7 @@
 
     - name: Report why the shared storage cannot be used
       ansible.builtin.fail:
-        msg: "{{ __datastore_unusable }}"
+        msg: "{{ __datastore_error }}"
 
 - name: Install the service that retries the mount after boot
   nebula.ha.service:

@@ -10,12 +10,12 @@ __datastore_options: >-
   + (['recover_session=clean'] if datastore_fstype == 'ceph' else []) }}
 
 # The kernel names only one of several GlusterFS servers, and may drop trailing slashes.
-__datastore_end: (?<=[^:/])/+$
-__datastore_parts: "{{ (datastore_source | regex_replace(__datastore_end, '')).split(':/', 1) }}"
+__datastore_trailing_slashes: (?<=[^:/])/+$
+__datastore_parts: "{{ (datastore_source | regex_replace(__datastore_trailing_slashes, '')).split(':/', 1) }}"
 __datastore_names: "{{ __datastore_parts[0].split(',') | product(__datastore_parts[1:]) | map('join', ':/') }}"
 
 __datastore_was_mounted: "{{ __datastore_mounted.source | length > 0 }}"
 
-__datastore_unusable: >-
+__datastore_error: >-
   {{ inventory_hostname }} cannot use the shared storage {{ datastore_source }} ({{ datastore_fstype }}):
   {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim).rstrip('.') }}

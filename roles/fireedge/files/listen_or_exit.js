@@ -6,7 +6,7 @@
 
 const { Server } = require('node:net')
 
-// FireEdge starts a process for each call, which has no use for this file.
+// FireEdge's child processes must not load this file.
 delete process.env.NODE_OPTIONS
 
 const { listen } = Server.prototype

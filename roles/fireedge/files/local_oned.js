@@ -6,7 +6,7 @@
 // request would fail. This file is therefore loaded with every release, whichever workarounds are switched off.
 'use strict'
 
-// FireEdge starts a process for each call, which has no use for this file.
+// FireEdge's child processes must not load this file.
 delete process.env.NODE_OPTIONS
 
 const useProxy = (zone) => (String(zone?.id) === '0' ? { ...zone, rpc: process.env.ONE_XMLRPC } : zone)

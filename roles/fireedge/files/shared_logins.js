@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Written by nebula.ha.fireedge: makes a login valid on every web host.
 //
-// FireEdge keeps who is logged in in two objects of its process: sessionStore has the tokens of each user, and tokenIndex has a token until
-// somebody logs out with it. This file is loaded before FireEdge. Several times a second it notes what changed there, exchanges that for
-// what other web machines noted, and writes both objects anew. FireEdge never waits for it.
+// FireEdge keeps sessions in two in-memory objects: sessionStore lists each user's tokens, and tokenIndex holds a token until its logout.
+// This file is loaded before FireEdge. Several times a second it records local changes, synchronizes them with the other web hosts through
+// memcached, and rebuilds both objects. Requests never wait for it.
 'use strict'
 
 const { execFileSync } = require('node:child_process')
@@ -11,55 +11,55 @@ const { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } = 
 const { readFileSync } = require('node:fs')
 const net = require('node:net')
 
-// As Debian calls the releases that this was tried with. Others may keep their logins elsewhere.
-const TRIED = /^7\.4\.0-/
-const EVERY_MS = 150
-const PATIENCE_MS = 1000
-// Seconds for which the cache names a token after its logout. A machine that was away for longer is told when it names it.
-const NAMED_S = 60
+// The tested package versions. Other releases may store sessions differently.
+const TESTED = /^7\.4\.0-/
+const SYNC_INTERVAL_MS = 150
+const TIMEOUT_MS = 1000
+// Seconds for which a logout stays in the cache. If a host that missed it republishes the token, the others republish the logout.
+const LOGOUT_RETENTION_S = 60
 
-// Each token with its user, the second in which it expires, and how often somebody logged in or out with it: an odd count is a login, and
-// of two counts the higher is the later. `since` is when that was heard.
-const known = new Map()
-// The counts in the cache, as they were read last, and what marked them
-let held = new Map()
-let mark
+// By token: the user, the expiry time in seconds, and the number of logins and logouts. An odd count means logged in, and the higher count
+// wins. `since` is when this host learned of the change.
+const tokenStates = new Map()
+// The counts last read from the cache, and the version of that item.
+let cachedCounts = new Map()
+let cachedVersion
 
-// Whether FireEdge has to be told, and whether the cache
+// Whether FireEdge's objects and the cache, respectively, need an update.
 let changed = false
 let unsent = false
 
 const seconds = () => Date.now() / 1000
-const note = (token, user, expires, count) => {
-  known.set(token, { user, expires, count, since: seconds() })
+const record = (token, user, expires, count) => {
+  tokenStates.set(token, { user, expires, count, since: seconds() })
   changed = unsent = true
 }
 
-/** Notes what changed in FireEdge, then what others noted, and gives FireEdge the result. */
-const settle = (others) => {
+/** Records FireEdge's changes, merges those of other hosts, and writes the result back to FireEdge. */
+const merge = (remote) => {
   const { sessionStore = {}, tokenIndex = {} } = global
-  for (const [token, { user, expires, count }] of known) {
-    // Two logins can have one token, and FireEdge forgets only one of them: here a logout ends both.
-    if (count % 2 && !(token in tokenIndex)) note(token, user, expires, count + 1)
+  for (const [token, { user, expires, count }] of tokenStates) {
+    // Two logins can share a token, and FireEdge removes only one of them. Here a logout ends both.
+    if (count % 2 && !(token in tokenIndex)) record(token, user, expires, count + 1)
   }
   for (const [user, { tokens }] of Object.entries(sessionStore)) {
     for (const { token, expires } of tokens) {
-      const count = known.get(token)?.count ?? 0
-      if (count % 2 === 0 && token in tokenIndex) note(token, user, expires, count + 1)
+      const count = tokenStates.get(token)?.count ?? 0
+      if (count % 2 === 0 && token in tokenIndex) record(token, user, expires, count + 1)
     }
   }
-  for (const [token, user, expires, count] of others) {
-    const own = known.get(token)
-    if (!own || own.count < count) note(token, user, expires, count)
+  for (const [token, user, expires, count] of remote) {
+    const own = tokenStates.get(token)
+    if (!own || own.count < count) record(token, user, expires, count)
     else if (own.count > count) own.since = seconds()
   }
   const now = seconds()
-  for (const [token, { expires }] of known) if (expires <= now) changed = known.delete(token)
+  for (const [token, { expires }] of tokenStates) if (expires <= now) changed = tokenStates.delete(token)
   if (!changed) return
   changed = false
   const store = {}
   const index = {}
-  for (const [token, { user, expires, count }] of known) {
+  for (const [token, { user, expires, count }] of tokenStates) {
     if (count % 2) {
       const { tokens } = (store[user] ??= { tokens: [] })
       index[token] = { user, pos: tokens.push({ token, expires }) - 1 }
@@ -68,120 +68,120 @@ const settle = (others) => {
   Object.assign(global, { sessionStore: store, tokenIndex: index })
 }
 
-const named = ({ count, since }) => count % 2 === 1 || since > seconds() - NAMED_S
-const lacking = () => [...known].some(([token, login]) => named(login) && login.count > (held.get(token) ?? 0))
+const isPublished = ({ count, since }) => count % 2 === 1 || since > seconds() - LOGOUT_RETENTION_S
+const isCacheOutdated = () => [...tokenStates].some(([token, login]) => isPublished(login) && login.count > (cachedCounts.get(token) ?? 0))
 
 /**
- * One question to memcached: the words of its answer, and the data behind them. Each has a connection of its own, as the proxy leads only
- * new ones to the cache that the other web machines use.
+ * Sends one command to memcached, and returns the response's header words and data. Each command uses a new connection, because the proxy
+ * routes only new connections to the cache that the other web hosts use.
  */
-const ask = (cache, question, sent = '') =>
+const request = (cache, command, payload = '') =>
   new Promise((resolve, reject) => {
-    let answer = Buffer.alloc(0)
+    let response = Buffer.alloc(0)
     const socket = net.connect(cache)
-    // FireEdge may have kept this process busy meanwhile: what came is read first.
-    const patience = setTimeout(() => setImmediate(() => socket.destroy(new Error('no answer'))), PATIENCE_MS)
+    // FireEdge may have blocked the event loop, so read pending data before timing out.
+    const timer = setTimeout(() => setImmediate(() => socket.destroy(new Error('timed out'))), TIMEOUT_MS)
     socket.on('error', reject)
     socket.on('close', () => {
-      clearTimeout(patience)
-      reject(new Error('the connection ended'))
+      clearTimeout(timer)
+      reject(new Error('connection closed'))
     })
-    socket.on('data', (piece) => {
-      answer = Buffer.concat([answer, piece])
-      const end = answer.indexOf('\r\n')
-      const words = answer.toString('latin1', 0, Math.max(end, 0)).split(' ')
+    socket.on('data', (chunk) => {
+      response = Buffer.concat([response, chunk])
+      const end = response.indexOf('\r\n')
+      const words = response.toString('latin1', 0, Math.max(end, 0)).split(' ')
       const size = words[0] === 'VA' ? Number(words[1]) : 0
-      if (end < 0 || answer.length < end + 2 + size) return
-      resolve({ words, data: answer.subarray(end + 2, end + 2 + size) })
+      if (end < 0 || response.length < end + 2 + size) return
+      resolve({ words, data: response.subarray(end + 2, end + 2 + size) })
       socket.destroy()
     })
-    socket.write(Buffer.concat([Buffer.from(`${question}\r\n`), Buffer.from(sent), Buffer.from(sent && '\r\n')]))
+    socket.write(Buffer.concat([Buffer.from(`${command}\r\n`), Buffer.from(payload), Buffer.from(payload && '\r\n')]))
   })
 
-/** What only web machines can read: they have the same key. */
-const seal = (key, logins) => {
+/** Encrypts the sessions with the key that all web hosts share. */
+const encrypt = (key, logins) => {
   const nonce = randomBytes(12)
   const cipher = createCipheriv('aes-256-gcm', key, nonce)
   return Buffer.concat([nonce, cipher.update(JSON.stringify(logins)), cipher.final(), cipher.getAuthTag()])
 }
 
-const unseal = (key, data) => {
+const decrypt = (key, data) => {
   try {
     const cipher = createDecipheriv('aes-256-gcm', key, data.subarray(0, 12)).setAuthTag(data.subarray(-16))
     return JSON.parse(Buffer.concat([cipher.update(data.subarray(12, -16)), cipher.final()]))
   } catch {
-    return [] // nobody with the key wrote it: it is written anew
+    return [] // missing, or not encrypted with this key: the item will be overwritten
   }
 }
 
-/** Reads what others noted if they did, and writes what the cache lacks. */
-const exchange = async (cache, key, item) => {
-  const { words } = await ask(cache, `mg ${item} f`)
-  if (words[1] === mark && !unsent) return
+/** Reads the cache if it has changed, and writes the changes that it lacks. */
+const synchronize = async (cache, key, item) => {
+  const { words } = await request(cache, `mg ${item} f`)
+  if (words[1] === cachedVersion && !unsent) return
   for (;;) {
-    const found = await ask(cache, `mg ${item} v f c`)
-    const [, , flags, unique] = found.words
-    const others = unseal(key, found.data)
-    settle(others)
-    held = new Map(others.map(([token, , , count]) => [token, count]))
-    mark = flags
-    unsent = lacking()
+    const found = await request(cache, `mg ${item} v f c`)
+    const [, , flags, cas] = found.words
+    const remote = decrypt(key, found.data)
+    merge(remote)
+    cachedCounts = new Map(remote.map(([token, , , count]) => [token, count]))
+    cachedVersion = flags
+    unsent = isCacheOutdated()
     if (!unsent) return
-    const logins = [...known].filter(([, login]) => named(login))
-    const sealed = seal(key, logins.map(([token, { user, expires, count }]) => [token, user, expires, count]))
-    // Refused when another machine was faster. The mark is random: those of two caches differ.
-    const condition = unique ? `C${unique.slice(1)}` : 'ME'
-    const answer = await ask(cache, `ms ${item} ${sealed.length} F${randomBytes(4).readUInt32BE()} ${condition}`, sealed)
-    if (!['HD', 'EX', 'NF', 'NS'].includes(answer.words[0])) throw new Error(answer.words.join(' '))
+    const logins = [...tokenStates].filter(([, login]) => isPublished(login))
+    const encrypted = encrypt(key, logins.map(([token, { user, expires, count }]) => [token, user, expires, count]))
+    // Compare-and-swap fails if another host wrote first. The version is random, so that it differs between two caches.
+    const condition = cas ? `C${cas.slice(1)}` : 'ME'
+    const response = await request(cache, `ms ${item} ${encrypted.length} F${randomBytes(4).readUInt32BE()} ${condition}`, encrypted)
+    if (!['HD', 'EX', 'NF', 'NS'].includes(response.words[0])) throw new Error(response.words.join(' '))
   }
 }
 
-const say = (text) => console.log(`${new Date().toISOString()} nebula.ha.fireedge: ${text}`)
+const log = (text) => console.log(`${new Date().toISOString()} nebula.ha.fireedge: ${text}`)
 
-const share = () => {
+const startSharing = () => {
   const [host, port] = process.env.FIREEDGE_CACHE.split(':')
-  const folder = process.env.ONE_LOCATION ? `${process.env.ONE_LOCATION}/var` : '/var/lib/one'
-  const secret = readFileSync(`${folder}/.one/fireedge_key`)
+  const directory = process.env.ONE_LOCATION ? `${process.env.ONE_LOCATION}/var` : '/var/lib/one'
+  const secret = readFileSync(`${directory}/.one/fireedge_key`)
   if (!secret.length) throw new Error('fireedge_key is empty')
   const key = Buffer.from(hkdfSync('sha256', secret, '', 'logins', 32))
-  // Two clouds that share caches have two keys, and so two items.
+  // Clouds that share a cache have different keys, and therefore different items.
   const item = `fireedge-${createHash('sha256').update(key).digest('hex')}`
   let shared = true
-  const beat = async () => {
-    let trouble = ''
+  const poll = async () => {
+    let failure = ''
     try {
-      settle([])
-      await exchange({ host, port: Number(port) }, key, item)
+      merge([])
+      await synchronize({ host, port: Number(port) }, key, item)
     } catch (error) {
-      trouble = error.message
+      failure = error.message
     }
-    if (shared !== !trouble) say(trouble ? `other web machines do not hear of logins: ${trouble}` : 'logins are shared again')
-    shared = !trouble
-    setTimeout(beat, EVERY_MS).unref()
+    if (shared !== !failure) log(failure ? `cannot share logins with other web hosts: ${failure}` : 'logins are shared again')
+    shared = !failure
+    setTimeout(poll, SYNC_INTERVAL_MS).unref()
   }
-  // FireEdge listens once it has heard who is logged in, or that no cache answers.
+  // Open FireEdge's port only after the first synchronization has succeeded or failed.
   const { listen } = net.Server.prototype
-  net.Server.prototype.listen = function (...given) {
+  net.Server.prototype.listen = function (...options) {
     net.Server.prototype.listen = listen
-    beat().then(() => this.listen(...given))
+    poll().then(() => this.listen(...options))
     return this
   }
 }
 
-const release = () => {
+const installedVersion = () => {
   try {
     return execFileSync('dpkg-query', ['--show', '--showformat=${Version}', 'opennebula-fireedge'], { encoding: 'utf8' })
   } catch {
-    return 'of an unknown release'
+    return '(unknown version)'
   }
 }
 
-// FireEdge starts a process for each call, which has no use for this file.
+// FireEdge's child processes must not load this file.
 delete process.env.NODE_OPTIONS
 try {
-  const found = release()
-  if (!TRIED.test(found)) throw new Error(`nobody tried this with FireEdge ${found}`)
-  share()
+  const found = installedVersion()
+  if (!TESTED.test(found)) throw new Error(`FireEdge ${found} is untested`)
+  startSharing()
 } catch ({ message }) {
-  say(`this web machine keeps its logins to itself: ${message}`)
+  log(`login sharing is disabled: ${message}`)
 }

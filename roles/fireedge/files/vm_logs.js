@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Written by nebula.ha.fireedge: the logs of virtual machines are read where the role vm_logs joins them.
+// Written by nebula.ha.fireedge: makes FireEdge read VM logs from the directory where the vm_logs role merges them.
 'use strict'
 
-// FireEdge starts a process for each call, which has no use for this file.
+// FireEdge's child processes must not load this file.
 delete process.env.NODE_OPTIONS
 // FireEdge adds all other paths.
 global.paths = { LOG_LOCATION: '/var/log/one/vms' }

@@ -40,7 +40,7 @@
       opennebula-guacd:
         restart: [/etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf]
       opennebula-fireedge:
-        restart: "{{ __fireedge_read }}"
+        restart: "{{ __fireedge_startup_files }}"
     stopped: >-
       {{ [] if inventory_hostname in __fireedge_frontends else ['opennebula', 'opennebula-hem', 'opennebula-showback.timer'] }}
   register: __fireedge_service

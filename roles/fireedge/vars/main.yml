@@ -3,7 +3,7 @@ __fireedge_frontends: "{{ fireedge_servers | map(attribute='name') | list }}"
 __fireedge_turns: "{{ '__fireedge_service' | nebula.ha.turns }}"
 
 # The files that FireEdge reads at startup. dpkg rewrites the .list file whenever it unpacks the package.
-__fireedge_read:
+__fireedge_startup_files:
   - /etc/one/fireedge-server.conf
   - /etc/one/fireedge/sunstone/sunstone-server.conf
   - /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf
@@ -19,7 +19,7 @@ __fireedge_local_oned: /usr/local/lib/nebula-ha/local_oned.js
 __fireedge_listen_or_exit: /usr/local/lib/nebula-ha/listen_or_exit.js
 __fireedge_logins: /usr/local/lib/nebula-ha/shared_logins.js
 __fireedge_vm_logs: /usr/local/lib/nebula-ha/vm_logs.js
-__fireedge_loaded: >-
+__fireedge_preloads: >-
   {{ [__fireedge_local_oned, __fireedge_listen_or_exit]
   + ([__fireedge_logins] if 'fireedge_sessions' | nebula.ha.works_around else [])
   + ([__fireedge_vm_logs] if 'vm_logs' | nebula.ha.works_around else []) }}

@@ -14,6 +14,6 @@
     name: nebula.ha.nft_table
   vars:
     nft_table_name: firewall
-    nft_table_description: Let machines of the cloud reach the ports that they need, and nobody else
+    nft_table_description: Restrict the cloud's ports to the hosts that need them
     nft_table_packages: "{{ firewall_packages }}"
     nft_table_rules: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') }}"

@@ -1,5 +1,5 @@
 ---
-__firewall_made: >-
+__firewall_policy: >-
   {{ inventory_hostname | nebula.ha.firewall_rules(groups, hostvars,
   series=ansible_facts['one_release'] | default('one_version' | nebula.ha.setting, true),
   ports=firewall_ports, floating=firewall_floating_address,

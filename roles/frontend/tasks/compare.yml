@@ -17,5 +17,5 @@
 
 - name: Update the plan after the comparison
   ansible.builtin.set_fact:
-    __frontend_plan: "{{ __frontend_decided }}"
+    __frontend_plan: "{{ __frontend_computed_plan }}"
   run_once: true

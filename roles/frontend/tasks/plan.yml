@@ -13,7 +13,7 @@
 
 - name: Compute the plan for the zone
   ansible.builtin.set_fact:
-    __frontend_plan: "{{ __frontend_decided }}"
+    __frontend_plan: "{{ __frontend_computed_plan }}"
     # Filled in by the restart step, because the restart order depends on which server is the leader at that time.
     __frontend_restarted: []
   run_once: true

@@ -5,7 +5,7 @@
     path: /usr/bin/oned
     get_checksum: false
     get_mime: false
-  register: __frontend_there
+  register: __frontend_oned_binary
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Show what the first run would do
@@ -14,12 +14,12 @@
       {{ frontend_packages | join(', ') }} would be installed and configured, and {{ inventory_hostname }} would become server
       {{ frontend_rank }} of the zone with the endpoint {{ frontend_endpoint }}.
   changed_when: true
-  when: not __frontend_there.stat.exists
+  when: not __frontend_oned_binary.stat.exists
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: End the role on hosts without OpenNebula
   ansible.builtin.meta: end_role
-  when: not __frontend_there.stat.exists
+  when: not __frontend_oned_binary.stat.exists
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Install OpenNebula

@@ -35,8 +35,8 @@
       nebula.ha.zone_log:
         database: "{{ frontend_db_name }}"
       check_mode: true
-      changed_when: ansible_check_mode and __frontend_refused.records | length > 0
-      register: __frontend_refused
+      changed_when: ansible_check_mode and __frontend_rejected.records | length > 0
+      register: __frontend_rejected
       when:
         - not __frontend_plan.lost
         # Servers that have moved must first get their new addresses from site.yml, which runs next.
@@ -45,12 +45,12 @@
     - name: Compute the recovery plan
       ansible.builtin.set_fact:
         __frontend_recovery: >-
-          {{ __frontend_plan | nebula.ha.zone_recovery(__frontend_looks, frontend_survivor, frontend_missing, ansible_check_mode) }}
+          {{ __frontend_plan | nebula.ha.zone_recovery(__frontend_logs_by_host, frontend_survivor, frontend_missing, ansible_check_mode) }}
       vars:
-        __frontend_look: "{{ '__frontend_log' if __frontend_plan.lost else '__frontend_refused' }}"
-        __frontend_looks: >-
-          {{ frontend_hosts | map('extract', hostvars) | selectattr(__frontend_look, 'defined')
-          | items2dict(key_name='inventory_hostname', value_name=__frontend_look) }}
+        __frontend_log_variable: "{{ '__frontend_log' if __frontend_plan.lost else '__frontend_rejected' }}"
+        __frontend_logs_by_host: >-
+          {{ frontend_hosts | map('extract', hostvars) | selectattr(__frontend_log_variable, 'defined')
+          | items2dict(key_name='inventory_hostname', value_name=__frontend_log_variable) }}
       run_once: true
 
     - name: Show what the recovery would lose

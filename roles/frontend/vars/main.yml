@@ -51,7 +51,7 @@ __frontend_monitor_settings:
 __frontend_dropped: "{{ frontend_hosts | reject('in', ansible_play_hosts + frontend_missing + frontend_forget) }}"
 
 # The zone plan, computed from all reachable front-ends in rank order.
-__frontend_decided: >-
+__frontend_computed_plan: >-
   {{ frontend_hosts | map('extract', hostvars) | selectattr('__frontend_discovered', 'defined') | map(attribute='__frontend_discovered')
   | selectattr('member', 'defined') | map(attribute='member')
   | nebula.ha.zone_plan(frontend_replace_databases, frontend_forget, frontend_missing, frontend_zone_name, frontend_zone_endpoint,

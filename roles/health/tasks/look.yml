@@ -38,5 +38,5 @@
 
 - name: Evaluate the cloud's health
   ansible.builtin.set_fact:
-    __health_verdict: "{{ health_cloud | nebula.ha.cloud_health(groups, hostvars, leaving=health_leaving) }}"
+    __health_result: "{{ health_cloud | nebula.ha.cloud_health(groups, hostvars, leaving=health_leaving) }}"
   run_once: true

@@ -9,11 +9,11 @@
     file: look.yml
     apply:
       tags: [health, always]
-      when: __health_doubt
+      when: __health_retry
   loop: "{{ range(1, health_looks | int) | list }}"
   loop_control:
-    loop_var: __health_look
-  when: __health_doubt
+    loop_var: __health_attempt
+  when: __health_retry
   tags: [health, always]
 
 - name: Write the health report to a file

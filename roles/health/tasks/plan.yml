@@ -1,5 +1,5 @@
 ---
 - name: Show the repair plan
   ansible.builtin.debug:
-    msg: "{{ __health_verdict | nebula.ha.repair_plan }}"
+    msg: "{{ __health_result | nebula.ha.repair_plan }}"
   run_once: true

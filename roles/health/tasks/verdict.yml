@@ -5,18 +5,18 @@
   run_once: true
   vars:
     __health_lines:
-      json: "{{ __health_verdict | nebula.ha.cloud_report('.json') }}"
+      json: "{{ __health_result | nebula.ha.cloud_report('.json') }}"
       table: >-
-        {{ ['There is no zone yet: the first run creates it.'] if __health_bare
-        else __health_verdict | nebula.ha.health_table
-        + __health_verdict | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
+        {{ ['There is no zone yet: the first run creates it.'] if __health_undeployed
+        else __health_result | nebula.ha.health_table
+        + __health_result | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
         'one_templates' | nebula.ha.setting) }}
 
 # Fail, so that the playbook's exit status reflects the cloud's health.
 - name: Check that the cloud is healthy
   ansible.builtin.fail:
-    msg: "{{ __health_verdict.sentence }}"
+    msg: "{{ __health_result.sentence }}"
   when:
-    - not __health_verdict.healthy
-    - not __health_bare
+    - not __health_result.healthy
+    - not __health_undeployed
   run_once: true

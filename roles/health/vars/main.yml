@@ -24,11 +24,11 @@ __health_frontend:
 
 # The login check connects to the load balancers' address with the name on the certificate, as users do.
 __health_balancers: "{{ groups['balancers'] | default([]) | difference(health_leaving) }}"
-__health_entry: "{{ health_cloud.floating_address or __health_balancers | first | nebula.ha.host_address(hostvars) }}"
+__health_login_address: "{{ health_cloud.floating_address or __health_balancers | first | nebula.ha.host_address(hostvars) }}"
 __health_login:
-  address: "{{ __health_entry }}"
+  address: "{{ __health_login_address }}"
   port: "{{ health_cloud.web_port }}"
-  name: "{{ health_cloud.service_name or __health_entry }}"
+  name: "{{ health_cloud.service_name or __health_login_address }}"
   ca: "{{ health_ca_certificate }}"
 
 __health_share:
@@ -36,5 +36,5 @@ __health_share:
   belongs_to: "{{ health_share_belongs_to }}"
 
 # In check mode before the first deployment, OpenNebula is not installed anywhere, which is not an error.
-__health_bare: "{{ ansible_check_mode and __health_verdict.bare }}"
-__health_doubt: "{{ not __health_verdict.healthy and not __health_bare }}"
+__health_undeployed: "{{ ansible_check_mode and __health_result.bare }}"
+__health_retry: "{{ not __health_result.healthy and not __health_undeployed }}"

@@ -44,7 +44,7 @@
   nebula.ha.unit_info:
     name: libvirtd
     files: [/etc/libvirt/qemu.conf, /etc/libvirt/libvirtd.conf]
-    beside: "{{ __kvm_node_sockets + __kvm_node_own_sockets + ['libvirt-guests.service'] }}"
+    beside: "{{ __kvm_node_network_sockets + __kvm_node_local_sockets + ['libvirt-guests.service'] }}"
   register: __kvm_node_unit
   tags: [service]
 
@@ -54,7 +54,7 @@
     name: "{{ item }}"
     state: stopped
     masked: true
-  loop: "{{ __kvm_node_sockets | difference(__kvm_node_unit.masked | difference(__kvm_node_unit.active)) }}"
+  loop: "{{ __kvm_node_network_sockets | difference(__kvm_node_unit.masked | difference(__kvm_node_unit.active)) }}"
   tags: [service]
 
 # libvirtd is socket-activated and exits when idle. libvirt-guests saves VMs at shutdown, and is started unless it has been disabled.
@@ -64,7 +64,7 @@
     state: started
     enabled: true
   loop: >-
-    {{ __kvm_node_own_sockets | difference(__kvm_node_unit.active | intersect(__kvm_node_unit.enabled))
+    {{ __kvm_node_local_sockets | difference(__kvm_node_unit.active | intersect(__kvm_node_unit.enabled))
     + ['libvirt-guests.service'] | intersect(__kvm_node_unit.enabled) | difference(__kvm_node_unit.active) }}
   tags: [service]
 

@@ -4,7 +4,7 @@
     name: "{{ kvm_node_packages }}"
     install_recommends: false
   when:
-    - not ansible_check_mode or __kvm_node_there.stat.exists
+    - not ansible_check_mode or __kvm_node_qemu_conf_file.stat.exists
     - kvm_node_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
 
 - name: Upgrade OpenNebula's node package
@@ -18,4 +18,4 @@
     msg: >-
       {{ kvm_node_packages | join(', ') }} would be installed, and {{ inventory_hostname }} would be ready to run VMs.
   changed_when: true
-  when: ansible_check_mode and not __kvm_node_there.stat.exists
+  when: ansible_check_mode and not __kvm_node_qemu_conf_file.stat.exists

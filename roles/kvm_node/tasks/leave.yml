@@ -1,5 +1,5 @@
 ---
-# The module refuses while virtual machines run on the node. Its ssh keys are removed by the role oneadmin_ssh, through one_leaving.
+# The module fails while VMs run on the node. The oneadmin_ssh role removes the node's SSH keys, based on one_leaving.
 - name: Delete the node from the zone
   nebula.ha.host:
     host: "{{ __kvm_node_frontend_address }}"

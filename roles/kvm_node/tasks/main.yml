@@ -4,7 +4,7 @@
     path: /etc/libvirt/qemu.conf
     get_checksum: false
     get_mime: false
-  register: __kvm_node_there
+  register: __kvm_node_qemu_conf_file
   when: ansible_check_mode and kvm_node_of == 'machine'
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
@@ -17,7 +17,7 @@
   ansible.builtin.import_tasks: configure.yml
   when:
     - kvm_node_of == 'machine'
-    - not ansible_check_mode or __kvm_node_there.stat.exists
+    - not ansible_check_mode or __kvm_node_qemu_conf_file.stat.exists
   tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Add the node to the zone

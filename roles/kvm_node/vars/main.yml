@@ -38,6 +38,6 @@ __kvm_node_links: >-
 __kvm_node_frontend_address: "{{ kvm_node_frontend | nebula.ha.host_address(hostvars) }}"
 
 # libvirt's network sockets.
-__kvm_node_sockets: [libvirtd-tcp.socket, libvirtd-tls.socket]
+__kvm_node_network_sockets: [libvirtd-tcp.socket, libvirtd-tls.socket]
 # libvirt's local read-write and read-only sockets.
-__kvm_node_own_sockets: [libvirtd.socket, libvirtd-ro.socket]
+__kvm_node_local_sockets: [libvirtd.socket, libvirtd-ro.socket]

@@ -2,7 +2,7 @@
 - name: Install and start the loopback proxy
   nebula.ha.service:
     packages: "{{ loopback_proxy_packages }}"
-    files: "{{ __loopback_proxy_texts | combine(__loopback_proxy_texts_of_oned if __loopback_proxy_own_oned else {}) }}"
+    files: "{{ __loopback_proxy_files | combine(__loopback_proxy_oned_files if __loopback_proxy_local_oned else {}) }}"
     validate:
       /etc/haproxy/loopback.cfg: /usr/sbin/haproxy -c -q -L {{ inventory_hostname }} -f %s
     units:
@@ -11,7 +11,7 @@
         restart: [/etc/systemd/system/nebula-loopback.service]
         reload: [/etc/haproxy/loopback.cfg]
         # If oned still binds the loopback address, systemd keeps retrying the proxy until the port is free.
-        wait: "{{ not __loopback_proxy_own_oned }}"
+        wait: "{{ not __loopback_proxy_local_oned }}"
     # The package's own haproxy unit is used only on load balancers.
     stopped: "{{ [] if inventory_hostname in loopback_proxy_balancers else ['haproxy'] }}"
   when: __loopback_proxy_wanted
@@ -21,7 +21,7 @@
 - name: Check for a leftover loopback proxy
   nebula.ha.unit_info:
     name: nebula-loopback
-  register: __loopback_proxy_left
+  register: __loopback_proxy_leftover
   when:
     - not __loopback_proxy_wanted
     - "'haproxy' in ansible_facts['packages'] | default(['haproxy'])"
@@ -31,5 +31,5 @@
 - name: Stop the former load balancer's services
   nebula.ha.service:
     stopped: [keepalived, haproxy, nebula-loopback]
-  when: __loopback_proxy_left.state | default('absent') in ['active', 'activating']
+  when: __loopback_proxy_leftover.state | default('absent') in ['active', 'activating']
   tags: [configure, service]

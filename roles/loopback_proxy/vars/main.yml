@@ -1,15 +1,15 @@
 ---
 __loopback_proxy_config: /etc/haproxy/loopback.cfg
 __loopback_proxy_web: "{{ inventory_hostname in loopback_proxy_web_servers }}"
-__loopback_proxy_own_oned: "{{ inventory_hostname in loopback_proxy_frontends and inventory_hostname in loopback_proxy_balancers }}"
-__loopback_proxy_wanted: "{{ __loopback_proxy_web or __loopback_proxy_own_oned }}"
+__loopback_proxy_local_oned: "{{ inventory_hostname in loopback_proxy_frontends and inventory_hostname in loopback_proxy_balancers }}"
+__loopback_proxy_wanted: "{{ __loopback_proxy_web or __loopback_proxy_local_oned }}"
 # The front-ends, starting with this host if it is one.
 __loopback_proxy_nearest: >-
   {{ loopback_proxy_frontends | select('equalto', inventory_hostname) | list
   + loopback_proxy_frontends | reject('equalto', inventory_hostname) | list }}
 
-__loopback_proxy_texts:
+__loopback_proxy_files:
   /etc/haproxy/loopback.cfg: "{{ lookup('ansible.builtin.template', 'loopback.cfg.j2') }}"
   /etc/systemd/system/nebula-loopback.service: "{{ lookup('ansible.builtin.template', 'nebula-loopback.service.j2') }}"
-__loopback_proxy_texts_of_oned:
+__loopback_proxy_oned_files:
   /etc/systemd/system/opennebula.service.d/nebula-loopback.conf: "{{ lookup('ansible.builtin.template', 'opennebula.service.conf.j2') }}"

@@ -4,9 +4,9 @@
     host: "{{ __maintain_address }}"
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
-    stopping: "{{ __maintain_own }}"
-  delegate_to: "{{ __maintain_asked.name }}"
-  when: __maintain_own | length > 0
+    stopping: "{{ __maintain_endpoint }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0
 
 - name: Migrate VMs off the node
   nebula.ha.evacuation:
@@ -14,14 +14,14 @@
     port: "{{ __maintain_port }}"
     name: "{{ inventory_hostname }}"
     wait: "{{ maintain_move_s }}"
-  delegate_to: "{{ __maintain_asked.name }}"
-  register: __maintain_moves
+  delegate_to: "{{ __maintain_peer.name }}"
+  register: __maintain_evacuation
   when: inventory_hostname in maintain_nodes
 
 - name: Show the migration targets
   ansible.builtin.debug:
     msg: >-
-      {{ (__maintain_moves.moved.items() | map('join', ' to ') | list + __maintain_moves.stays.items() | map('join', ' ') | list)
+      {{ (__maintain_evacuation.moved.items() | map('join', ' to ') | list + __maintain_evacuation.stays.items() | map('join', ' ') | list)
       | join('; ') or 'No VMs run on ' ~ inventory_hostname ~ '.' }}
   when: inventory_hostname in maintain_nodes
 
@@ -37,5 +37,5 @@
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
     until: leader
-  delegate_to: "{{ __maintain_asked.name }}"
-  when: __maintain_own | length > 0
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0

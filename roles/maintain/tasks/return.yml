@@ -13,8 +13,8 @@
     host: "{{ __maintain_address }}"
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
-  delegate_to: "{{ __maintain_asked.name }}"
-  when: __maintain_own | length > 0
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0
 
 - name: Enable the node and wait until the zone monitors it
   ansible.builtin.include_role:
@@ -22,10 +22,10 @@
     tasks_from: register.yml
   vars:
     kvm_node_state: enabled
-    kvm_node_frontend: "{{ __maintain_asked.name }}"
+    kvm_node_frontend: "{{ __maintain_peer.name }}"
   when: inventory_hostname in maintain_nodes
 
 - name: Delete the update-in-progress marker
   ansible.builtin.file:
-    path: "{{ __maintain_mark }}"
+    path: "{{ __maintain_marker }}"
     state: absent

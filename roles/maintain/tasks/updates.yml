@@ -13,8 +13,8 @@
 
 - name: Check for an interrupted update
   ansible.builtin.stat:
-    path: "{{ __maintain_mark }}"
-  register: __maintain_begun
+    path: "{{ __maintain_marker }}"
+  register: __maintain_marker_file
 
 # Automatic updates may have installed a kernel or library already. The role update_policy leaves the restart to this role.
 - name: Check for a pending reboot

@@ -2,7 +2,7 @@
 - name: Create the update-in-progress marker
   ansible.builtin.copy:
     content: ""
-    dest: "{{ __maintain_mark }}"
+    dest: "{{ __maintain_marker }}"
     mode: "0644"
   when: maintain_update | bool
 
@@ -16,13 +16,13 @@
 - name: Reboot the host
   ansible.builtin.reboot:
     msg: Restarted by nebula.ha.maintain
-  when: __maintain_restarts
+  when: __maintain_reboots
 
 - name: Wait for the operator to finish the maintenance
   ansible.builtin.pause:
     prompt: "{{ inventory_hostname }} is out of service and ready for maintenance. Type done when it is running again"
   register: __maintain_answer
-  when: not __maintain_restarts
+  when: not __maintain_reboots
 
 - name: Keep the host out of service without confirmation
   ansible.builtin.fail:

@@ -2,23 +2,23 @@
 # "all" means the cloud's hosts. The inventory may also list others, such as the storage server, whose reboot would stall every VM.
 __maintain_cloud: "{{ ['frontends', 'sunstones', 'balancers', 'caches', 'nodes'] | map('nebula.ha.staying') | flatten }}"
 __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups, scope=__maintain_cloud) }}"
-__maintain_restarts: "{{ maintain_reboot | bool or maintain_update | bool }}"
+__maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"
 # This marker exists from the start of an update until the host is back in service. After an interruption, there may be no pending updates
 # left to show that work remains.
-__maintain_mark: /var/lib/nebula-ha-updating
+__maintain_marker: /var/lib/nebula-ha-updating
 __maintain_needed: >-
-  {{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_begun.stat.exists
+  {{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_marker_file.stat.exists
   or __maintain_reboot_required.stat.exists or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout }}
 
 # This host's endpoint if it is a front-end, and another front-end to query about the zone.
-__maintain_own: >-
+__maintain_endpoint: >-
   {{ maintain_frontends | selectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint') | first | default('') }}
-__maintain_asked: "{{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | first }}"
-__maintain_address: "{{ __maintain_asked.endpoint | ansible.builtin.urlsplit('hostname') }}"
-__maintain_port: "{{ __maintain_asked.endpoint | ansible.builtin.urlsplit('port') }}"
+__maintain_peer: "{{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | first }}"
+__maintain_address: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
+__maintain_port: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('port') }}"
 
 # The services to hand over before maintenance. The virtual IP moves first, so that its new holder can route clients to the leader.
-__maintain_units: "{{ (['keepalived'] if __maintain_keepalived else []) + (['opennebula'] if __maintain_own else []) }}"
+__maintain_units: "{{ (['keepalived'] if __maintain_keepalived else []) + (['opennebula'] if __maintain_endpoint else []) }}"
 # A single load balancer may have no virtual IP, and then has no keepalived.
 __maintain_keepalived: >-
   {{ inventory_hostname in maintain_balancers

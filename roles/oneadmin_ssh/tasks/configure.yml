@@ -26,7 +26,7 @@
     group: "{{ item.owner }}"
     mode: "{{ item.mode }}"
     author: nebula.ha.oneadmin_ssh
-    blocks: "{{ item.machines | nebula.ha.ssh_blocks(item.kind, hostvars) | combine(__oneadmin_ssh_gone) }}"
+    blocks: "{{ item.hosts | nebula.ha.ssh_blocks(item.kind, hostvars) | combine(__oneadmin_ssh_removed_blocks) }}"
   loop: "{{ __oneadmin_ssh_files }}"
   loop_control:
     label: "{{ item.path }}"

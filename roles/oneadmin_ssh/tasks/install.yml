@@ -4,7 +4,7 @@
     name: "{{ oneadmin_ssh_packages }}"
     install_recommends: false
   when:
-    - not ansible_check_mode or __oneadmin_ssh_there.stat.exists
+    - not ansible_check_mode or __oneadmin_ssh_directory.stat.exists
     - oneadmin_ssh_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
 
 - name: Show what the first run would do
@@ -13,4 +13,4 @@
       {{ oneadmin_ssh_packages | join(', ') }} would be installed, and oneadmin on {{ oneadmin_ssh_hosts | join(', ') }} would get SSH
       access to {{ inventory_hostname }}.
   changed_when: true
-  when: ansible_check_mode and not __oneadmin_ssh_there.stat.exists
+  when: ansible_check_mode and not __oneadmin_ssh_directory.stat.exists

@@ -4,7 +4,7 @@
     path: /var/lib/one/.ssh
     get_checksum: false
     get_mime: false
-  register: __oneadmin_ssh_there
+  register: __oneadmin_ssh_directory
   when: ansible_check_mode
   tags: ["{{ ['install', 'configure'] | difference(ansible_skip_tags) }}"]
 
@@ -14,5 +14,5 @@
 
 - name: Configure oneadmin's SSH access between hosts
   ansible.builtin.import_tasks: configure.yml
-  when: not ansible_check_mode or __oneadmin_ssh_there.stat.exists
+  when: not ansible_check_mode or __oneadmin_ssh_directory.stat.exists
   tags: [configure]

@@ -1,19 +1,19 @@
 ---
 # The hosts whose keys are known in this run.
-__oneadmin_ssh_here: "{{ oneadmin_ssh_hosts | union(oneadmin_ssh_web_servers) | select('in', ansible_play_hosts) }}"
+__oneadmin_ssh_play_hosts: "{{ oneadmin_ssh_hosts | union(oneadmin_ssh_web_servers) | select('in', ansible_play_hosts) }}"
 # The hosts that may log in here. A web host is exposed to users, so it accepts only front-ends and no host accepts it.
-__oneadmin_ssh_let_in: >-
-  {{ __oneadmin_ssh_here | select('in', oneadmin_ssh_hosts if inventory_hostname in oneadmin_ssh_hosts else groups['frontends']) }}
-__oneadmin_ssh_gone: "{{ dict(oneadmin_ssh_leaving | product([''])) }}"
+__oneadmin_ssh_authorized_hosts: >-
+  {{ __oneadmin_ssh_play_hosts | select('in', oneadmin_ssh_hosts if inventory_hostname in oneadmin_ssh_hosts else groups['frontends']) }}
+__oneadmin_ssh_removed_blocks: "{{ dict(oneadmin_ssh_leaving | product([''])) }}"
 # The known_hosts and authorized_keys files, with the hosts to list in each.
 __oneadmin_ssh_files:
   - path: /etc/ssh/ssh_known_hosts
     kind: known_hosts
     owner: root
     mode: "0644"
-    machines: "{{ __oneadmin_ssh_here }}"
+    hosts: "{{ __oneadmin_ssh_play_hosts }}"
   - path: /var/lib/one/.ssh/authorized_keys
     kind: authorized_keys
     owner: oneadmin
     mode: "0600"
-    machines: "{{ __oneadmin_ssh_let_in }}"
+    hosts: "{{ __oneadmin_ssh_authorized_hosts }}"

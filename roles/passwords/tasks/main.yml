@@ -32,7 +32,7 @@
     login_unix_socket: "{{ passwords_db_socket }}"
     query: >-
       ALTER USER %s@localhost IDENTIFIED VIA
-      {{ (['mysql_native_password USING PASSWORD(%s)'] * (__passwords_counting | length)) | join(' OR ') }}
-    positional_args: "{{ [passwords_db_user] + __passwords_counting }}"
+      {{ (['mysql_native_password USING PASSWORD(%s)'] * (__passwords_accepted | length)) | join(' OR ') }}
+    positional_args: "{{ [passwords_db_user] + __passwords_accepted }}"
   no_log: true
   when: passwords_of != 'health' and not ansible_check_mode

@@ -1,4 +1,4 @@
 ---
 # The database passwords to accept. MariaDB allows several for one user.
-__passwords_counting: "{{ [passwords_db] + ([passwords_db_before] if passwords_of == 'both' else []) }}"
+__passwords_accepted: "{{ [passwords_db] + ([passwords_db_before] if passwords_of == 'both' else []) }}"
 __passwords_state: "{{ {'both': 'known', 'new': 'only'}[passwords_of] }}"

@@ -15,7 +15,7 @@
     db_password: "{{ one_db_password if 'frontends' in group_names else omit }}"
     database: "{{ preflight_database }}"
     source: "{{ preflight_source }}"
-  register: __preflight_found
+  register: __preflight_facts
   ignore_unreachable: true
   any_errors_fatal: false
 
@@ -24,11 +24,11 @@
   ansible.builtin.command: dpkg-query --show --showformat=${Version} opennebula
   delegate_to: "{{ item }}"
   loop: "{{ groups['frontends'] | default([]) }}"
-  register: __preflight_elsewhere
+  register: __preflight_excluded_frontends
   changed_when: false
   check_mode: false
   # Exit status 1 means that the package is not installed.
-  failed_when: __preflight_elsewhere.rc | default(0) not in [0, 1]
+  failed_when: __preflight_excluded_frontends.rc | default(0) not in [0, 1]
   ignore_unreachable: true
   run_once: true
   when:
@@ -38,7 +38,7 @@
 
 - name: Select the hosts that query the package repository
   ansible.builtin.set_fact:
-    __preflight_asked: >-
+    __preflight_queries: >-
       {{ __preflight_all | nebula.ha.asked_folders('one_version' | nebula.ha.setting, groups, __preflight_releases)
       if preflight_ask_repository else {} }}
   run_once: true
@@ -48,15 +48,15 @@
     name: nebula.ha.repository
     tasks_from: ask.yml
   vars:
-    __repository_folders: "{{ __preflight_asked[inventory_hostname] }}"
-  when: inventory_hostname in __preflight_asked
+    __repository_directories: "{{ __preflight_queries[inventory_hostname] }}"
+  when: inventory_hostname in __preflight_queries
 
 - name: Check that the hosts meet the requirements
   nebula.ha.preflight_machines:
     found: "{{ __preflight_all }}"
-    offers: "{{ dict(__preflight_asked | zip(__preflight_asked | map('extract', hostvars, ['__repository_asked']))) }}"
+    offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
-    silent: "{{ __preflight_silent }}"
+    silent: "{{ __preflight_unreachable }}"
     memory_mb: "{{ preflight_memory_mb }}"
     disk_mb: "{{ preflight_disk_mb }}"
     clock_tolerance: "{{ preflight_clock_tolerance }}"
@@ -70,7 +70,7 @@
   when: __preflight_machines.advice | length > 0
 
 - name: Record the outdated OpenNebula packages
-  ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - it is preflight_facts' own, which roles read
+  ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - a fact that other roles read
     packages_outdated: "{{ __preflight_machines.outdated[inventory_hostname] }}"
     cacheable: true
   when:

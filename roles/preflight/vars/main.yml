@@ -1,9 +1,10 @@
 ---
 # The results of preflight_facts for all hosts of this run.
-__preflight_all: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__preflight_found']))) }}"
+__preflight_all: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__preflight_facts']))) }}"
 # The installed version on each front-end outside this run.
 __preflight_releases: >-
-  {{ dict(__preflight_elsewhere.results | default([]) | map(attribute='item')
-  | zip(__preflight_elsewhere.results | default([]) | map(attribute='stdout', default=''))) }}
+  {{ dict(__preflight_excluded_frontends.results | default([]) | map(attribute='item')
+  | zip(__preflight_excluded_frontends.results | default([]) | map(attribute='stdout', default=''))) }}
 # The unreachable front-ends outside this run.
-__preflight_silent: "{{ __preflight_elsewhere.results | default([]) | selectattr('unreachable', 'defined') | map(attribute='item') }}"
+__preflight_unreachable: >-
+  {{ __preflight_excluded_frontends.results | default([]) | selectattr('unreachable', 'defined') | map(attribute='item') }}

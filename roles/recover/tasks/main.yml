@@ -2,17 +2,17 @@
 - name: Check which front-ends are reachable
   ansible.builtin.ping:
   ignore_unreachable: true
-  register: __recover_reached
+  register: __recover_ping
 
 - name: Add unreachable front-ends to the group recover_missing
   ansible.builtin.group_by:
     key: recover_missing
   changed_when: false # an in-memory group does not change the host
-  when: __recover_reached.unreachable | default(false)
+  when: __recover_ping.unreachable | default(false)
 
 - name: Skip unreachable front-ends
   ansible.builtin.meta: end_host
-  when: __recover_reached.unreachable | default(false)
+  when: __recover_ping.unreachable | default(false)
 
 - name: Repair the zone on the reachable front-ends
   ansible.builtin.include_role:

@@ -6,10 +6,10 @@
 
 - name: Reject hosts that cannot be removed
   ansible.builtin.fail:
-    msg: "{{ __remove_faults | join(' ') }}"
-  when: __remove_faults | length > 0
+    msg: "{{ __remove_errors | join(' ') }}"
+  when: __remove_errors | length > 0
   vars:
-    __remove_faults: "{{ groups | nebula.ha.removal_faults(__remove_hosts, remove_last | bool) }}"
+    __remove_errors: "{{ groups | nebula.ha.removal_faults(__remove_hosts, remove_last | bool) }}"
 
 - name: Ask for confirmation
   ansible.builtin.pause:

@@ -5,12 +5,12 @@
     - name: Check which front-ends are reachable
       ansible.builtin.ping:
       ignore_unreachable: true
-      register: __remove_reached
+      register: __remove_ping
 
     # The remaining front-ends delete the zone entry of an unreachable one.
     - name: Skip unreachable front-ends
       ansible.builtin.meta: end_host
-      when: __remove_reached.unreachable | default(false)
+      when: __remove_ping.unreachable | default(false)
 
     - name: Stop leaving front-ends and delete their zone entries
       ansible.builtin.include_role:

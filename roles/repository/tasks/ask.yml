@@ -3,7 +3,7 @@
 - name: Query the releases in the package repository
   nebula.ha.repository_offer:
     address: "{{ repository_uri }}"
-    folders: "{{ __repository_folders }}"
+    folders: "{{ __repository_directories }}"
     suite: "{{ repository_suite }}"
     components: "{{ repository_components }}"
     key: "{{ repository_key }}"
@@ -11,6 +11,6 @@
     token_for: "{{ __repository_token_for }}"
   vars:
     __repository_folder: "{folder}"
-  register: __repository_asked
+  register: __repository_offer
   ignore_unreachable: true
   any_errors_fatal: false

@@ -5,7 +5,7 @@
     file: sole.yml
     apply:
       tags: [install, configure]
-  when: repository_sole | bool or __repository_bare
+  when: repository_sole | bool or __repository_is_new_host
   tags: [install, configure]
 
 - name: Write apt's source, key and pins for OpenNebula
@@ -13,7 +13,7 @@
     source: "{{ lookup('ansible.builtin.template', 'opennebula.sources.j2') }}"
     preferences: "{{ lookup('ansible.builtin.template', 'opennebula.pref.j2') }}"
     key: "{{ repository_key }}"
-    key_text: "{{ __repository_asked.key | default('') }}"
+    key_text: "{{ __repository_offer.key | default('') }}"
     token: "{{ repository_token }}"
     token_for: "{{ __repository_token_for }}"
   register: __repository_written

@@ -34,7 +34,7 @@
   ansible.builtin.command: apt-cache policy opennebula
   environment:
     LC_ALL: C
-  register: __repository_policy_now
+  register: __repository_updated_policy
   changed_when: false
   check_mode: false
   when: __repository_update is not skipped
@@ -42,16 +42,17 @@
 - name: Require the cloud's release in the repository
   ansible.builtin.assert:
     that:
-      - "'Candidate: ' ~ __repository_release.versions in __repository_text"
+      - "'Candidate: ' ~ __repository_release.versions in __repository_policy_output"
     quiet: true
     fail_msg: >-
       {{ inventory_hostname }}: {{ repository_uri }} has no installable OpenNebula {{ __repository_release.release }}
       ({{ 'only the test double, which a lab can accept with one_allow_standin: true'
-      if 'standin' in __repository_text else 'no packages of that release' }}).
+      if 'standin' in __repository_policy_output else 'no packages of that release' }}).
       Set one_source and one_version to a repository that has
       it{{ ', and do not skip the tag configure' if 'configure' in ansible_skip_tags else '' }}.
   vars:
-    __repository_text: "{{ (__repository_policy if __repository_policy_now is skipped else __repository_policy_now).stdout }}"
+    __repository_policy_output: >-
+      {{ (__repository_policy if __repository_updated_policy is skipped else __repository_updated_policy).stdout }}
   when:
     - __repository_needed
     # In check mode the source may not have been written, so apt cannot know its packages.
@@ -61,11 +62,11 @@
 # new packages could pull in another release, which must be rolled out one front-end at a time.
 - name: Install all packages that a new host needs
   nebula.ha.packages:
-    name: "{{ __repository_first }}"
+    name: "{{ __repository_initial_packages }}"
     install_recommends: false
     policy_rc_d: "{{ 101 if group_names | intersect(['frontends', 'sunstones']) else omit }}"
     remembered: true
   when:
     - repository_installs | bool
-    - __repository_bare
+    - __repository_is_new_host
     - not ansible_check_mode

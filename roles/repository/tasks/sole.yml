@@ -4,19 +4,19 @@
     paths: [/etc/apt, /etc/apt/sources.list.d]
     patterns: ["*.list", "*.sources"]
     excludes: opennebula.sources
-    contains: "{{ __repository_named }}"
-  register: __repository_others
+    contains: "{{ __repository_source_pattern }}"
+  register: __repository_duplicates
 
 # Remove only the matching lines, because a .list file may define other repositories too.
 - name: Remove duplicate lines from apt's source lists
   ansible.builtin.lineinfile:
     path: "{{ item }}"
-    regexp: "{{ __repository_named }}"
+    regexp: "{{ __repository_source_pattern }}"
     state: absent
-  loop: "{{ __repository_others.files | map(attribute='path') | select('match', '.*[.]list$') }}"
+  loop: "{{ __repository_duplicates.files | map(attribute='path') | select('match', '.*[.]list$') }}"
 
 - name: Remove duplicate apt sources
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: "{{ __repository_others.files | map(attribute='path') | select('match', '.*[.]sources$') }}"
+  loop: "{{ __repository_duplicates.files | map(attribute='path') | select('match', '.*[.]sources$') }}"

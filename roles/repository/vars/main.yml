@@ -6,21 +6,21 @@ __repository_node_js: "{{ 'web' | nebula.ha.of_series == 'fireedge' }}"
 __repository_folder: "{{ __repository_release.folder }}"
 __repository_token_for: "{{ repository_enterprise_url if repository_source == 'upstream' else repository_uri }}"
 # Matches a line in apt's sources that refers to this repository.
-__repository_named: "^\\s*(deb|URIs:).*{{ repository_uri | regex_replace('^[a-z]+:/*') | regex_escape }}"
+__repository_source_pattern: "^\\s*(deb|URIs:).*{{ repository_uri | regex_replace('^[a-z]+:/*') | regex_escape }}"
 # Whether the host has no OpenNebula packages yet, and whether it needs any from the repository.
-__repository_bare: "{{ ansible_facts['packages'] | default({}) | select('match', 'opennebula') | length == 0 }}"
+__repository_is_new_host: "{{ ansible_facts['packages'] | default({}) | select('match', 'opennebula') | length == 0 }}"
 __repository_needed: >-
-  {{ __repository_bare or ansible_facts['packages_outdated'] | default([]) | length > 0 }}
+  {{ __repository_is_new_host or ansible_facts['packages_outdated'] | default([]) | length > 0 }}
 
 # The packages to preinstall for each group. Each role installs any that are missing here.
-__repository_of_groups:
+__repository_packages_by_group:
   frontends: >-
     {{ 'frontend_packages' | nebula.ha.of_series + 'leader_packages' | nebula.ha.of_series
     + ['mariadb-server', 'python3-pymysql', 'haproxy', 'logrotate', 'sshfs'] }}
   sunstones: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
   nodes: "{{ 'node_packages' | nebula.ha.of_series }}"
-__repository_first: >-
+__repository_initial_packages: >-
   {{ ('ssh_packages' | nebula.ha.of_series
-  + __repository_of_groups | dict2items | selectattr('key', 'in', group_names) | map(attribute='value') | flatten
+  + __repository_packages_by_group | dict2items | selectattr('key', 'in', group_names) | map(attribute='value') | flatten
   + (__one_share_packages['one_datastore_fstype' | nebula.ha.setting] | default([]) if 'one_datastore_source' | nebula.ha.setting
   and group_names | intersect(['frontends', 'nodes']) else [])) | unique }}

@@ -5,7 +5,7 @@
     name: nebula.ha.nft_table
   vars:
     nft_table_name: reset_guard
-    nft_table_description: Drop TCP resets that come for oned
+    nft_table_description: Drop early TCP resets sent to oned
     nft_table_packages: "{{ reset_guard_packages }}"
     nft_table_rules: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') }}"
     nft_table_priority: filter - 10

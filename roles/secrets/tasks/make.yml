@@ -54,10 +54,10 @@
 
 - name: Write the CA certificate to the inventory
   ansible.builtin.copy:
-    content: "{{ (__secrets_held.one_ca_certificate | default(__secrets_ca.certificate)) | trim }}\n"
+    content: "{{ (__secrets_stored.one_ca_certificate | default(__secrets_ca.certificate)) | trim }}\n"
     dest: "{{ secrets_ca_file }}"
     mode: "0644"
-  when: "'one_ca_certificate' in __secrets_held or (__secrets_ca_missing and not ansible_check_mode)"
+  when: "'one_ca_certificate' in __secrets_stored or (__secrets_ca_missing and not ansible_check_mode)"
 
 - name: Show where the secrets are stored
   ansible.builtin.debug:

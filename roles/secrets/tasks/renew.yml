@@ -9,7 +9,7 @@
       {{ dict(__secrets_due | zip(query('ansible.builtin.password', *(['/dev/null'] * __secrets_due | length),
       length=secrets_length, chars=['ascii_letters', 'digits']))) }}
   vars:
-    __secrets_due: "{{ secrets_names | reject('in', __secrets_unsettled) | list }}"
+    __secrets_due: "{{ secrets_names | reject('in', __secrets_rotating) | list }}"
   no_log: true
 
 - name: Write old and new passwords to the vault
@@ -20,5 +20,5 @@
 
 - name: Save old and new passwords for later plays
   ansible.builtin.set_fact:
-    secrets_renewed: "{{ __secrets_held | combine(__secrets_old, __secrets_next) }}"
+    secrets_renewed: "{{ __secrets_stored | combine(__secrets_old, __secrets_next) }}"
   no_log: true

@@ -6,5 +6,5 @@
   ansible.builtin.include_tasks: write.yml
   vars:
     __secrets_text: >-
-      {{ __secrets_plain | nebula.ha.yaml_values(dict(__secrets_unsettled | map('regex_replace', '$', '_before') | product([none]))) }}
-  when: __secrets_unsettled | length > 0
+      {{ __secrets_plain | nebula.ha.yaml_values(dict(__secrets_rotating | map('regex_replace', '$', '_before') | product([none]))) }}
+  when: __secrets_rotating | length > 0

@@ -1,11 +1,11 @@
 ---
 __secrets_password: "{{ lookup('ansible.builtin.file', secrets_password_file) }}"
-__secrets_held: "{{ __secrets_plain | from_yaml | default({}, true) }}"
-__secrets_missing: "{{ secrets_names | difference(__secrets_held.keys()) }}"
-__secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_held.keys()) | length == 0 }}"
+__secrets_stored: "{{ __secrets_plain | from_yaml | default({}, true) }}"
+__secrets_missing: "{{ secrets_names | difference(__secrets_stored.keys()) }}"
+__secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_stored.keys()) | length == 0 }}"
 
 # The passwords being rotated. During a rotation, the vault keeps the old value as NAME_before.
-__secrets_unsettled: >-
-  {{ secrets_names | map('regex_replace', '$', '_before') | select('in', __secrets_held) | map('regex_replace', '_before$', '') | list }}
+__secrets_rotating: >-
+  {{ secrets_names | map('regex_replace', '$', '_before') | select('in', __secrets_stored) | map('regex_replace', '_before$', '') | list }}
 __secrets_old: >-
-  {{ dict(__secrets_next | map('regex_replace', '$', '_before') | zip(__secrets_next | map('extract', __secrets_held))) }}
+  {{ dict(__secrets_next | map('regex_replace', '$', '_before') | zip(__secrets_next | map('extract', __secrets_stored))) }}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Written by nebula.ha.sunstone: the balancers' checks leave no line in sunstone.log.
+# Written by nebula.ha.sunstone: keeps the load balancers' health checks out of sunstone.log.
 #
-# Balancers ask for the login page several times a second, without the address that they add to what users ask.
+# The checks request the login page several times a second. Unlike forwarded requests, they have no X-Forwarded-For header.
 
 module NebulaChecks
   private

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Written by nebula.ha.sunstone: an uploaded file becomes an image whole, or not at all.
+# Written by nebula.ha.sunstone: creates an image only from a complete upload.
 #
-# Sunstone loads this by its setting :routes:, after its filter for session and token and before its own routes of the same paths.
+# Loaded through Sunstone's :routes: setting, after its session and CSRF filter and before its own routes for the same paths.
 
 require 'digest'
 require 'fileutils'
@@ -11,59 +11,59 @@ require 'socket'
 require 'tempfile'
 require 'tmpdir'
 
-# A file that comes in pieces, several at once. Each is written to its place, and noted once it is there.
+# A file uploaded in concurrent chunks. Each chunk is written at its offset, then recorded in an index file.
 class NebulaUpload
-  # Bytes that stay free: the database of a front-end may lie on the same disk.
-  SPARE = 2**30
-  # After a power cut a note may be there whose piece is not, so pieces count until the next boot.
-  BOOT = File.read('/proc/sys/kernel/random/boot_id')
+  # Free space to preserve, because a front-end's database may be on the same disk.
+  RESERVED_BYTES = 2**30
+  # After a power failure, the index may list chunks that were never flushed, so an upload is valid for one boot only.
+  BOOT_ID = File.read('/proc/sys/kernel/random/boot_id')
 
-  # Browsers make the identifier of size and name, which two users' files may share.
+  # Browsers derive the identifier from the file's size and name, so it is not unique between users.
   def initialize(login, identifier)
-    name = Digest::SHA256.hexdigest([BOOT, login, identifier].join("\n"))
+    name = Digest::SHA256.hexdigest([BOOT_ID, login, identifier].join("\n"))
     @data = File.join(Dir.tmpdir, "#{name}.data")
-    @notes = File.join(Dir.tmpdir, "#{name}.notes")
+    @index = File.join(Dir.tmpdir, "#{name}.notes")
   end
 
-  def add(piece, start, total)
-    # Others upload, too: what was free at the first piece may be taken
-    return forget unless (File.exist?(@data) ? piece.size : total) + SPARE <= NebulaUpload.room
+  def add(chunk, start, total)
+    # Check for every chunk, because concurrent uploads use the same free space.
+    return discard unless (File.exist?(@data) ? chunk.size : total) + RESERVED_BYTES <= NebulaUpload.free_bytes
 
     File.open(@data, File::RDWR | File::CREAT | File::BINARY, 0o600) do |file|
       file.seek(start)
-      IO.copy_stream(piece, file)
+      IO.copy_stream(chunk, file)
     end
-    File.write(@notes, "#{start} #{piece.size} #{total}\n", mode: 'a', perm: 0o600)
+    File.write(@index, "#{start} #{chunk.size} #{total}\n", mode: 'a', perm: 0o600)
   rescue Errno::ENOSPC, Errno::EDQUOT
-    forget
+    discard
   end
 
-  # The path of the whole file, under a name to which no late piece is written; nil if anything is missing.
-  def take
-    notes = File.exist?(@notes) ? File.readlines(@notes).map { |line| line.split.map(&:to_i) } : []
-    reached = notes.sort.reduce(0) { |sum, (start, size, _)| start > sum ? sum : [sum, start + size].max }
-    return unless notes.any? && notes.all? { |note| note.last == reached } && File.size?(@data) == reached
+  # Renames the complete file, so that no late chunk can modify it, and returns its path. Returns nil if a chunk is missing.
+  def assemble
+    entries = File.exist?(@index) ? File.readlines(@index).map { |line| line.split.map(&:to_i) } : []
+    covered = entries.sort.reduce(0) { |sum, (start, size, _)| start > sum ? sum : [sum, start + size].max }
+    return unless entries.any? && entries.all? { |entry| entry.last == covered } && File.size?(@data) == covered
 
     File.join(Dir.tmpdir, SecureRandom.hex(16)).tap { |path| File.rename(@data, path) }
   ensure
-    forget
+    discard
   end
 
-  def forget
-    FileUtils.rm_f([@data, @notes])
+  def discard
+    FileUtils.rm_f([@data, @index])
   end
 
-  def self.room
+  def self.free_bytes
     IO.popen(['df', '--output=avail', '--block-size=1', Dir.tmpdir], &:readlines).last.to_i
   end
 end
 
-# OpenNebula copies a file with the server that leads. When that one is lost, the next leader deletes the image (role leader_services), and it
-# is made anew of the same file.
+# An image created from an uploaded file. If the leader fails during the copy, the next leader deletes the image (role leader_services),
+# and it is created again from the same file.
 class NebulaImage
-  LOOK_S = 2
+  POLL_S = 2
 
-  # A user's client, and one that may ask for the zone's term.
+  # `client` acts as the user. `server_client` is allowed to read the zone's Raft term.
   def initialize(client, server_client, template, path)
     @client = client
     @server_client = server_client
@@ -71,23 +71,23 @@ class NebulaImage
     @template['image']['PATH'] = path
   end
 
-  # The image once it is no longer locked, or OpenNebula's error.
-  def make
+  # Returns the image once it is unlocked, or OpenNebula's error.
+  def create
     loop do
-      began = term
+      first_term = term
       image = OpenNebulaJSON::ImageJSON.new(OpenNebula::Image.build_xml, @client)
-      error = image.create(@template.to_json) || copied(image)
-      return error || image unless deleted?(error) && term != began
+      error = image.create(@template.to_json) || wait_for_copy(image)
+      return error || image unless deleted?(error) && term != first_term
     end
   end
 
   private
 
-  # Nothing, or what was said instead of a state. Without a leader nobody answers for a while.
-  def copied(image)
+  # Returns nil once the image is unlocked, or OpenNebula's error. Retries connection errors, which occur during an election.
+  def wait_for_copy(image)
     loop do
-      # Also the first time: a follower may be asked, which has the image a moment later than the leader
-      sleep LOOK_S
+      # Sleep before the first poll too, because a follower may not have replicated the image yet.
+      sleep POLL_S
       error = image.info
       unknown = OpenNebula.is_error?(error) && error.errno == OpenNebula::Error::EXML_RPC_CALL
       return error unless unknown || (error.nil? && image.state_str.start_with?('LOCKED'))
@@ -108,36 +108,36 @@ helpers do
     halt status, { :error => { :message => text } }.to_json
   end
 
-  # What the page sent as pieces, or a sentence that it shows.
+  # Returns the path of the assembled upload, or halts with an error for the user.
   def nebula_uploaded
-    path = NebulaUpload.new(session[:csrftoken], params[:tempfile]).take
-    path || nebula_refuse(500, "No image was made, because the web machine #{Socket.gethostname} has not got the whole file: it was " \
-      'started anew or took over from another one meanwhile, or the file is too large for it ' \
-      "(#{NebulaUpload.room >> 20} MiB free in #{Dir.tmpdir}, of which 1024 stay free). Upload the file again.")
+    path = NebulaUpload.new(session[:csrftoken], params[:tempfile]).assemble
+    path || nebula_refuse(500, "No image was created, because the upload on #{Socket.gethostname} is incomplete. The web host restarted " \
+      'or took over from another one during the upload, or the file is too large ' \
+      "(#{NebulaUpload.free_bytes >> 20} MiB free in #{Dir.tmpdir}, of which 1024 are reserved). Upload the file again.")
   end
 end
 
-# The page waits for ever after a piece that is refused, and says nothing. So one without room is taken and dropped, and /upload tells.
+# The client hangs silently after a rejected chunk. If the disk is full, the chunk is accepted and dropped, and /upload reports the error.
 post '/upload_chunk' do
-  piece = params[:file][:tempfile] if params[:file].is_a?(Hash)
+  chunk = params[:file][:tempfile] if params[:file].is_a?(Hash)
   numbers = %w[ChunkNumber ChunkSize CurrentChunkSize TotalSize].map { |name| params["resumable#{name}"].to_i }
-  number, usual, size, total = numbers
-  start = (number - 1) * usual
-  unless numbers.all?(&:positive?) && start + size <= total && piece && piece.size == size
-    nebula_refuse(400, 'This is no piece of a file: its numbers and its size do not fit each other.')
+  number, chunk_size, size, total = numbers
+  start = (number - 1) * chunk_size
+  unless numbers.all?(&:positive?) && start + size <= total && chunk && chunk.size == size
+    nebula_refuse(400, 'Invalid upload chunk: its number and sizes are inconsistent.')
   end
-  NebulaUpload.new(session[:csrftoken], params[:resumableIdentifier]).add(piece, start, total)
+  NebulaUpload.new(session[:csrftoken], params[:resumableIdentifier]).add(chunk, start, total)
   ''
 ensure
-  # Also one that was refused: Rack leaves its file to the garbage collector
-  piece.close! if piece.is_a?(Tempfile)
+  # Delete rejected chunks too, because Rack leaves their files to the garbage collector.
+  chunk.close! if chunk.is_a?(Tempfile)
 end
 
 post '/upload' do
   path = nebula_uploaded
   begin
     clients = [session[:user], nil].map { |user| $cloud_auth.client(user, session[:active_zone_endpoint]) }
-    image = NebulaImage.new(*clients, params[:img], path).make
+    image = NebulaImage.new(*clients, params[:img], path).create
     halt 500, image.to_json if OpenNebula.is_error?(image)
     if image.state_str == 'ERROR'
       nebula_refuse(500, "OpenNebula could not copy the file into image #{image.id}: #{image['TEMPLATE/ERROR']}")
@@ -148,8 +148,8 @@ post '/upload' do
   end
 end
 
-# Files for OpenNebula's support come in pieces, too. Its route looks for them under the identifier.
+# Support attachments are also uploaded in chunks. Sunstone's route expects the file under its identifier.
 before '/support/request/:id/upload' do
-  nebula_refuse(400, 'The name of the file has characters that none can have here.') unless params[:tempfile].to_s.match?(/\A[\w-]+\z/)
+  nebula_refuse(400, 'The file name contains invalid characters.') unless params[:tempfile].to_s.match?(/\A[\w-]+\z/)
   File.rename(nebula_uploaded, File.join(Dir.tmpdir, params[:tempfile]))
 end

@@ -37,7 +37,7 @@
           routes: [nebula_uploads, nebula_consoles, nebula_checks]
     units:
       opennebula-sunstone:
-        restart: "{{ __sunstone_read }}"
+        restart: "{{ __sunstone_startup_files }}"
       opennebula-novnc:
         restart: [/etc/one/sunstone-server.conf]
     stopped: "{{ [] if inventory_hostname in __sunstone_frontends else ['opennebula', 'opennebula-scheduler', 'opennebula-hem'] }}"

@@ -3,7 +3,7 @@ __sunstone_frontends: "{{ sunstone_servers | map(attribute='name') | list }}"
 __sunstone_turns: "{{ '__sunstone_service' | nebula.ha.turns }}"
 
 # The files that Sunstone reads at startup. dpkg rewrites the .list file whenever it unpacks the package.
-__sunstone_read: >-
+__sunstone_startup_files: >-
   {{ ['/etc/one/sunstone-server.conf', '/var/lib/dpkg/info/opennebula-sunstone.list']
   + __sunstone_files.keys() | select('search', 'rb$') | list + __sunstone_auth | map('regex_replace', '^', '/var/lib/one/') | list }}
 

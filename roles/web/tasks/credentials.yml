@@ -12,8 +12,8 @@
   loop_control:
     loop_var: __web_server
     label: "{{ __web_server.name }}"
-    break_when: __web_answer.state is defined
-  register: __web_answer
+    break_when: __web_probe.state is defined
+  register: __web_probe
   failed_when: false
   check_mode: false
   run_once: true
@@ -21,16 +21,16 @@
 - name: Read the web interface's credentials on a front-end
   nebula.ha.zone_credentials:
     names: "{{ __web_credentials }}"
-  delegate_to: "{{ __web_answering | default(__web_servers | map(attribute='name'), true) | first }}"
+  delegate_to: "{{ __web_reachable | default(__web_servers | map(attribute='name'), true) | first }}"
   run_once: true
-  register: __web_found
+  register: __web_credential_files
   no_log: true
   vars:
-    __web_answering: >-
-      {{ __web_answer.results | selectattr('state', 'defined') | map(attribute='__web_server.name') }}
+    __web_reachable: >-
+      {{ __web_probe.results | selectattr('state', 'defined') | map(attribute='__web_server.name') }}
 
 - name: Write the web interface's credentials
   nebula.ha.zone_credentials:
-    files: "{{ __web_found.files }}"
+    files: "{{ __web_credential_files.files }}"
   no_log: true
   when: inventory_hostname not in __web_servers | map(attribute='name')

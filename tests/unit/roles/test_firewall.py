@@ -22,7 +22,7 @@ def test_a_balancers_rules_need_no_list_of_protocols(tmp_path: Path) -> None:
     """It is in the package netbase, which small images of Debian lack."""
     hosts = {"lb1": {"one_address": "192.0.2.11"}, "lb2": {"one_address": "192.0.2.12"}}
     made = firewall_rules("lb1", {"balancers": list(hosts)}, hosts, floating="192.0.2.10")
-    rules = rendered("firewall", "rules.nft.j2", {"__firewall_made": made, "firewall_ssh_ports": [22]})
+    rules = rendered("firewall", "rules.nft.j2", {"__firewall_policy": made, "firewall_ssh_ports": [22]})
     table = tmp_path / "firewall.nft"
     table.write_text(rendered("nft_table", "table.nft.j2", {"nft_table_name": "firewall", "nft_table_rules": rules}))
     command = ["unshare", "--net", "--mount", "sh", "-c", f"{CHECK} {table}"]

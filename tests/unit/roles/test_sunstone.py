@@ -29,12 +29,12 @@ NebulaUpload.attr_reader :data
 gib = 2**30
 piece = Struct.new(:size) { def readpartial(*) = raise(EOFError) }.new(gib)
 written = { 'one' => 0, 'two' => 0 }
-NebulaUpload.define_singleton_method(:room) { (12 - written.values.sum) * gib }
+NebulaUpload.define_singleton_method(:free_bytes) { (12 - written.values.sum) * gib }
 free = (0...8).to_a.product(written.keys).map do |number, user|
   upload = NebulaUpload.new(user, 'disk')
   upload.add(piece, number * gib, 8 * gib)
   written[user] = File.exist?(upload.data) ? written[user] + 1 : 0
-  NebulaUpload.room / gib
+  NebulaUpload.free_bytes / gib
 end
 puts free.min, written
 """

@@ -2,8 +2,8 @@
 # Restarts one front-end that has new settings. Followers go first and the leader last, so that leadership changes only once.
 - name: Restart one front-end to apply its changes
   vars:
-    __frontend_waiting: "{{ step.hosts | reject('in', __frontend_restarted) }}"
-    __frontend_next: "{{ (__frontend_waiting | reject('equalto', __frontend_before.leader.name) + __frontend_waiting) | first }}"
+    __frontend_pending: "{{ step.hosts | reject('in', __frontend_restarted) }}"
+    __frontend_next: "{{ (__frontend_pending | reject('equalto', __frontend_before.leader.name) + __frontend_pending) | first }}"
   block:
     - name: Wait until the zone is healthy before the restart
       nebula.ha.zone_health:
@@ -34,7 +34,7 @@
         msg: >-
           {{ __frontend_reasons | join(' ') or 'A front-end became unreachable; see the error above.' }} The rolling restart was stopped.
           Restarted with their changes: {{ __frontend_restarted | join(', ') or 'none' }}; not yet restarted:
-          {{ __frontend_waiting | join(', ') }}. Fix the problem, then run the playbook again to restart the rest.
+          {{ __frontend_pending | join(', ') }}. Fix the problem, then run the playbook again to restart the rest.
       vars:
         __frontend_reasons: >-
           {{ step.hosts | map('extract', hostvars) | selectattr('ansible_failed_result', 'defined')

@@ -104,7 +104,7 @@ def test_a_fault(fault: str) -> None:
 
 def test_health_and_fireedge_know_the_same_releases() -> None:
     role = Path(__file__).resolve().parents[6] / "roles/fireedge/files/shared_logins.js"
-    assert f"const TRIED = /^{web.SHARED}/" in role.read_text()
+    assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
 
 
 def test_every_sentence(fixtures: Path) -> None:
