@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import pytest
 
-from tests.drift.play import Run
+from tests.drift.play import ROOT, Run
 from tests.zone import ask
 
 
@@ -36,3 +37,16 @@ def test_the_built_collection_finds_nothing_to_change(second: Run, endpoints: Ma
 def test_the_zone_is_whole(second: Run, endpoints: Mapping[str, str], session: str) -> None:
     """And none the worse for it."""
     assert ask.wait_until_whole(list(endpoints.values()), session, 30) == []
+
+
+def test_a_git_url_installs_the_same_files(installed: Path, tmp_path: Path) -> None:
+    """Git has only the committed files, so this compares the names and not the contents."""
+    install = ["ansible-galaxy", "collection", "install", "--force", "--no-deps", f"--collections-path={tmp_path}"]
+    subprocess.run([*install, f"git+file://{ROOT}"], cwd=tmp_path, check=True, capture_output=True)
+
+    def files(tree: Path) -> set[Path]:
+        collection = tree / "ansible_collections/nebula/ha"
+        found = (path for path in collection.rglob("*") if path.is_file() and "__pycache__" not in path.parts)
+        return {path.relative_to(collection) for path in found}
+
+    assert files(tmp_path) == files(installed)
