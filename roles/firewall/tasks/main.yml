@@ -12,6 +12,7 @@
 - name: Open ports to the hosts that need them
   ansible.builtin.import_role:
     name: nebula.ha.nft_table
+    rolespec_validate: false
   vars:
     nft_table_name: firewall
     nft_table_description: Restrict the cloud's ports to the hosts that need them

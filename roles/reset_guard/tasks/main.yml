@@ -3,6 +3,7 @@
 - name: Install the rules that drop TCP resets for oned
   ansible.builtin.import_role:
     name: nebula.ha.nft_table
+    rolespec_validate: false
   vars:
     nft_table_name: reset_guard
     nft_table_description: Drop early TCP resets sent to oned

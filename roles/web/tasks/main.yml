@@ -3,4 +3,5 @@
 - name: Install the web interface of the cloud's release series
   ansible.builtin.include_role:
     name: "nebula.ha.{{ 'web' | nebula.ha.of_series }}"
+    rolespec_validate: false
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -10,6 +10,7 @@
 - name: Block the lost servers in the firewall
   ansible.builtin.include_role:
     name: nebula.ha.nft_table
+    rolespec_validate: false
   vars:
     nft_table_name: lost_servers
     nft_table_description: Keep servers of the lost zone away from oned
