@@ -40,6 +40,13 @@ options:
         are made executable.
     type: dict
     default: {}
+  obsolete:
+    description:
+      - Glob patterns of directories to remove after O(files) are written, such as earlier versions of a program.
+      - A directory that holds one of O(files) is kept. Nothing is removed if O(files) is empty.
+    type: list
+    elements: str
+    default: []
   validate:
     description:
       - Validation commands by path in O(files). A file is written only if its command succeeds. C(%s) is replaced by
@@ -102,6 +109,11 @@ written:
   returned: success
   type: list
   elements: str
+removed:
+  description: Directories in O(obsolete) that were removed, or would be.
+  returned: success
+  type: list
+  elements: str
 started:
   description: Units that had to be started, or whose enabled state changed.
   returned: success
@@ -119,10 +131,12 @@ reload:
   elements: str
 """
 
+import glob
 import os
 import pwd
 import re
-from typing import Any, Dict, Iterable, List, Mapping, Sequence, Tuple
+import shutil
+from typing import Any, Collection, Dict, Iterable, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.service_conf import write_settings
@@ -176,6 +190,16 @@ def add_users(module: Any, users: Sequence[str]) -> List[str]:
         for name in added:
             module.run_command([*USERADD, "--user-group", name], check_rc=True)
     return added
+
+
+def remove_obsolete(module: Any, patterns: Iterable[str], files: Collection[str]) -> List[str]:
+    """Remove the directories that match a pattern and hold none of the files, and return them."""
+    matches = sorted(path for pattern in patterns for path in glob.glob(pattern)) if files else []
+    removed = [path for path in matches if not any(name.startswith(f"{path}/") for name in files)]
+    if not module.check_mode:
+        for path in removed:
+            shutil.rmtree(path)
+    return removed
 
 
 def apply_files(module: Any, paths: Iterable[str]) -> List[str]:
@@ -233,6 +257,7 @@ def main() -> None:
             "packages": {"type": "list", "elements": "str", "default": []},
             "policy_rc_d": {"type": "int"},
             "files": {"type": "dict", "default": {}},
+            "obsolete": {"type": "list", "elements": "str", "default": []},
             "validate": {"type": "dict", "default": {}},
             "settings": {"type": "dict", "default": {}},
             "users": {"type": "list", "elements": "str", "default": []},
@@ -245,9 +270,12 @@ def main() -> None:
     missing_packages = find_missing_packages(module, module.params["packages"])
     if missing_packages:
         result = write_files(module, {path: text for path, text in files.items() if path not in validate})
-        module.exit_json(changed=True, missing=missing_packages, started=[], restart=[], reload=[], **result)
+        module.exit_json(
+            changed=True, missing=missing_packages, removed=[], started=[], restart=[], reload=[], **result
+        )
     users = add_users(module, module.params["users"])
     result = write_files(module, files, validate)
+    removed = remove_obsolete(module, module.params["obsolete"], files)
     for path, wanted in module.params["settings"].items():
         _lines, diff = write_settings(module, path, wanted.get("settings", {}), wanted.get("items", {}))
         if diff["before"] != diff["after"]:
@@ -271,8 +299,9 @@ def main() -> None:
         run_systemctl(module, "restart" if name in restart else "reload", name)
     newly_started = [name for name in units if ensure_started(module, name, states[name], units[name])]
     module.exit_json(
-        changed=bool(result["written"] or applied or users or newly_started or stopped or refreshed),
+        changed=bool(result["written"] or removed or applied or users or newly_started or stopped or refreshed),
         missing=[],
+        removed=removed,
         started=newly_started,
         restart=[name for name in restart if name not in refreshed],
         reload=[name for name in reload if name not in refreshed],

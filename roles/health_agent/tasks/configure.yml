@@ -2,4 +2,4 @@
 # Called by the frontend role when the servers' addresses have changed.
 - name: Write the health agent's program, settings and units
   nebula.ha.text_files:
-    files: "{{ __health_agent_texts }}"
+    files: "{{ __health_agent_files }}"

@@ -1,6 +1,6 @@
 ---
 __health_agent_user: nebula-agent
-__health_agent_folder: /usr/local/lib/nebula-ha/health-agent
+__health_agent_directory: /usr/local/lib/nebula-ha/health-agent
 __health_agent_config: /etc/nebula-ha/health-agent.json
 __health_agent_unit: /etc/systemd/system/nebula-health-agent.service
 __health_agent_leads: /run/nebula-health-agent/leads
@@ -26,8 +26,8 @@ __health_agent_units: >-
 __health_agent_turns: "{{ '__health_agent_service' | nebula.ha.turns }}"
 
 __health_agent_code: >-
-  {{ lookup('nebula.ha.program', 'health_agent', directory=__health_agent_folder,
-  launchers={__health_agent_folder ~ '/__main__.py': 'cli'}) }}
+  {{ lookup('nebula.ha.program', 'health_agent', directory=__health_agent_directory,
+  launchers={__health_agent_directory ~ '/__main__.py': 'cli'}) }}
 # All files that the agent reads at startup, including oneadmin's password.
 __health_agent_read: >-
   {{ __health_agent_code | list + [__health_agent_config, __health_agent_unit, __health_agent_one_auth] }}
@@ -44,6 +44,6 @@ __health_agent_templates:
   nebula-fence.path.j2: /etc/systemd/system/nebula-fence.path
 
 # The contents of all files that the role writes, by path.
-__health_agent_texts: >-
+__health_agent_files: >-
   {{ dict(__health_agent_templates.values() | zip(query('ansible.builtin.template', *__health_agent_templates)))
   | combine(__health_agent_code) }}

@@ -2,7 +2,10 @@
 - name: Install and configure the leader's services
   nebula.ha.service:
     packages: "{{ leader_services_packages }}"
-    files: "{{ __leader_services_texts }}"
+    files: "{{ __leader_services_files }}"
+    obsolete:
+      - "{{ __leader_services_directory }}/lib-*"
+      - "{{ __leader_services_old_library }}"
     settings:
       /etc/one/oneflow-server.conf:
         settings:
@@ -10,8 +13,8 @@
       /etc/one/onegate-server.conf:
         settings: "{{ __leader_services_gate }}"
     units: "{{ __leader_services_run }}"
-  register: __leader_services_made
-  tags: [install, configure, service]
+  register: __leader_services_result
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Check that the leader's services run on the leader
   ansible.builtin.include_tasks:
@@ -20,17 +23,5 @@
       tags: [service]
   when:
     - not ansible_check_mode
-    - __leader_services_made is changed
+    - __leader_services_result is changed
   tags: [service]
-
-- name: Remove earlier versions of the leader's programs
-  ansible.builtin.command: >-
-    find {{ __leader_services_folder | dirname }} -mindepth 2 -maxdepth 2 -type d
-    ( -path '{{ __leader_services_folder }}/*' -o -path {{ __leader_services_old_library }} )
-    ! -path {{ __leader_services_code | first | dirname | dirname }} -print -exec rm -r {} +
-  register: __leader_services_removed
-  changed_when: __leader_services_removed.stdout | default('') | length > 0
-  when:
-    - not ansible_check_mode
-    - __leader_services_made is succeeded
-  tags: [install, configure, service]

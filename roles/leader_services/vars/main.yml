@@ -4,9 +4,9 @@ __leader_services_leads: /run/nebula-health-agent/leads
 
 __leader_services_program: /usr/local/lib/nebula-ha/leader_services
 __leader_services_lost_uploads: /usr/local/lib/nebula-ha/lost_uploads
-__leader_services_folder: /usr/local/lib/nebula-ha/leader-services
+__leader_services_directory: /usr/local/lib/nebula-ha/leader-services
 __leader_services_code: >-
-  {{ lookup('nebula.ha.program', 'leader_services', directory=__leader_services_folder,
+  {{ lookup('nebula.ha.program', 'leader_services', directory=__leader_services_directory,
   launchers={__leader_services_program: 'reconcile', __leader_services_lost_uploads: 'lost_uploads'}) }}
 # Earlier releases of lost_uploads imported this package from the health agent's directory.
 __leader_services_old_library: /usr/local/lib/nebula-ha/health-agent/zone
@@ -27,7 +27,7 @@ __leader_services_own:
   - nebula-leader-services.timer
 
 # The contents of all programs and systemd files that the role writes, by path.
-__leader_services_texts: >-
+__leader_services_files: >-
   {{ __leader_services_code
   | combine(dict(__leader_services_own | map('regex_replace', '^', '/etc/systemd/system/')
   | zip(query('ansible.builtin.template', *(__leader_services_own | map('regex_replace', '$', '.j2'))))),

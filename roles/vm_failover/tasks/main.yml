@@ -17,20 +17,11 @@
 - name: Install and start the VM failover services
   nebula.ha.service:
     packages: "{{ vm_failover_packages if __vm_failover_leads_here and __vm_failover_boards.values() | select | list else [] }}"
-    files: "{{ __vm_failover_texts if __vm_failover_units else {} }}"
+    files: "{{ __vm_failover_files if __vm_failover_units else {} }}"
+    obsolete:
+      - "{{ __vm_failover_directory }}/lib-*"
+      - "{{ __vm_failover_directory }}/vm_failover"
+      - "{{ __vm_failover_directory }}/zone"
     units: "{{ __vm_failover_units }}"
     stopped: "{{ [__vm_failover_unit, __vm_failover_guard] }}"
-  register: __vm_failover_service
-  tags: [install, configure, service]
-
-- name: Remove earlier versions of the VM failover services
-  ansible.builtin.command: >-
-    find {{ __vm_failover_folder }} -mindepth 1 -maxdepth 1 -type d
-    ! -path {{ __vm_failover_code | first | dirname | dirname }} -print -exec rm -r {} +
-  register: __vm_failover_removed
-  changed_when: __vm_failover_removed.stdout | default('') | length > 0
-  when:
-    - not ansible_check_mode
-    - __vm_failover_service is succeeded
-    - __vm_failover_units | length > 0
-  tags: [install, configure, service]
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -1,5 +1,5 @@
 ---
-__vm_failover_folder: /usr/local/lib/nebula-ha/vm-failover
+__vm_failover_directory: /usr/local/lib/nebula-ha/vm-failover
 __vm_failover_command: /usr/local/bin/nebula-vm-failover
 __vm_failover_config: /etc/nebula-ha/vm-failover.json
 __vm_failover_unit: nebula-vm-failover.service
@@ -8,9 +8,9 @@ __vm_failover_guard: nebula-vm-guard.service
 __vm_failover_leads: /run/nebula-health-agent/leads
 
 # YAML reads on and off as yes and no.
-__vm_failover_mode: "{{ {'on': 'act', 'true': 'act', 'yes': 'act', 'off': 'ignore', 'false': 'ignore', 'no': 'ignore'}[__vm_failover_said]
-  | default(__vm_failover_said) }}"
-__vm_failover_said: "{{ vm_failover_mode | string | lower }}"
+__vm_failover_mode: "{{ {'on': 'act', 'true': 'act', 'yes': 'act', 'off': 'ignore', 'false': 'ignore', 'no': 'ignore'}[__vm_failover_keyword]
+  | default(__vm_failover_keyword) }}"
+__vm_failover_keyword: "{{ vm_failover_mode | string | lower }}"
 __vm_failover_others: "{{ vm_failover_frontends | reject('equalto', inventory_hostname) | list }}"
 __vm_failover_leads_here: "{{ inventory_hostname in vm_failover_frontends }}"
 # Front-ends run the failover service. Nodes run the guard if they can be blocklisted in Ceph.
@@ -20,15 +20,15 @@ __vm_failover_started: >-
   {{ ([__vm_failover_unit] if __vm_failover_runs else []) + ([__vm_failover_guard] if __vm_failover_guards else []) }}
 __vm_failover_units: >-
   {{ dict(__vm_failover_started
-  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_texts.keys() | list}])) }}
+  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_files.keys() | list}])) }}
 __vm_failover_boards: >-
   {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('extract', hostvars, 'vm_failover_board') | map('default', {}))) }}
 
 __vm_failover_code: >-
-  {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_folder,
-  launchers={__vm_failover_folder ~ '/__main__.py': 'service'}) }}
+  {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_directory,
+  launchers={__vm_failover_directory ~ '/__main__.py': 'service'}) }}
 
-__vm_failover_texts: >-
+__vm_failover_files: >-
   {{ __vm_failover_code
   | combine({__vm_failover_command: lookup('ansible.builtin.template', 'nebula-vm-failover.j2'),
   '/etc/systemd/system/' ~ __vm_failover_unit: lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2'),

@@ -1,7 +1,7 @@
 ---
 __vm_logs_program: /usr/local/lib/nebula-ha/vm_logs
-__vm_logs_folder: /usr/local/lib/nebula-ha/vm-logs
-__vm_logs_code: "{{ lookup('nebula.ha.program', 'vm_logs', directory=__vm_logs_folder, launchers={__vm_logs_program: 'forwarder'}) }}"
+__vm_logs_directory: /usr/local/lib/nebula-ha/vm-logs
+__vm_logs_code: "{{ lookup('nebula.ha.program', 'vm_logs', directory=__vm_logs_directory, launchers={__vm_logs_program: 'forwarder'}) }}"
 __vm_logs_wanted: "{{ vm_logs_web_servers if 'vm_logs' | nebula.ha.works_around else [] }}"
 __vm_logs_sends: "{{ inventory_hostname in 'frontends' | nebula.ha.staying and __vm_logs_wanted | length > 0 }}"
 

@@ -78,7 +78,7 @@ def test_an_interrupted_update_runs_the_previous_version(tmp_path: Path, monkeyp
 
 
 def test_the_roles_remove_earlier_versions_only(tmp_path: Path) -> None:
-    """Run each role's own variables and cleanup task on a copy of the earlier layout."""
+    """Run each role's own variables and patterns on a copy of the earlier layout."""
     host = tmp_path / "host"
     folders = ("health-agent", "vm-failover", "leader-services", "vm-logs")
     stale = ["health-agent/health_agent", "health-agent/zone", "vm-failover/vm_failover", "vm-failover/zone"]
@@ -89,10 +89,9 @@ def test_the_roles_remove_earlier_versions_only(tmp_path: Path) -> None:
         role = PLUGINS.parent / "roles" / name
         variables = yaml.safe_load((role / "vars/main.yml").read_text().replace("/usr/local/lib/nebula-ha", str(host)))
         tasks = yaml.safe_load((role / "tasks/main.yml").read_text())
-        result = next(task["register"] for task in tasks if "nebula.ha.service" in task)
-        install = {"nebula.ha.text_files": {"files": f"{{{{ __{name}_code }}}}"}, "register": result}
-        variables["__vm_failover_units"] = ["running"]
-        plays.append({"hosts": "all", "gather_facts": False, "vars": variables, "tasks": [install, tasks[-1]]})
+        obsolete = next(task["nebula.ha.service"]["obsolete"] for task in tasks if "nebula.ha.service" in task)
+        install = {"nebula.ha.service": {"files": f"{{{{ __{name}_code }}}}", "obsolete": obsolete}}
+        plays.append({"hosts": "all", "gather_facts": False, "vars": variables, "tasks": [install]})
     (tmp_path / "play.yml").write_text(yaml.safe_dump(plays))
     playbook = shutil.which("ansible-playbook", path=Path(sys.executable).parent)
     command = [playbook, "--inventory=localhost,", "--connection=local", tmp_path / "play.yml"]

@@ -239,3 +239,16 @@ def test_loaded_drop_in_needs_no_reload(run, machine, drop_in):
     machine.runs("chrony", Id="chrony.service", NeedDaemonReload="no", DropInPaths=f"/run/other.conf {drop_in}")
     result = run("service", files={drop_in: "x\n"}, units={"chrony": {"restart": [drop_in]}})
     assert (result["changed"], result["restart"], machine.orders) == (False, [], [])
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_obsolete_directories_go_once_files_replace_them(run, machine, tmp_path, check):
+    old, new, other = (tmp_path / name for name in ("lib-1", "lib-12", "data"))
+    for directory in (old, new, other):
+        directory.mkdir()
+        (directory / "main.py").write_text("")
+    wanted = {"obsolete": [f"{tmp_path}/lib-*"], "check": check}
+    assert run("service", **wanted)["removed"] == []
+    result = run("service", files={str(new / "main.py"): ""}, **wanted)
+    assert (result["changed"], result["removed"]) == (True, [str(old)])
+    assert (old.exists(), new.exists(), other.exists()) == (check, True, True)
