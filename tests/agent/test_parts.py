@@ -159,6 +159,7 @@ def test_a_connection_is_kept_and_requests_may_come_in_pieces_or_together(served
         (b"GET /a HTTP/0.9\r\n\r\n", b"400"),
         (b"GET /a HTTP/2.0\r\n\r\n", b"400"),
         (b"\x16\x03\x01\x02\x00\r\n\r\n", b"400"),
+        (b"GET /a HTTP/1.1\r\nContent-Type: multipart/mixed; boundary*=idna''x\r\n\r\n", b"400"),
         (b"GET /a HTTP/1.1\r\nX: " + b"x" * MAX_REQUEST_BYTES, b"431"),
     ],
 )

@@ -118,7 +118,12 @@ class _Handler(BaseHTTPRequestHandler):
         self.rfile.next_request()
 
     def parse_request(self) -> bool:
-        if not super().parse_request():
+        try:
+            if not super().parse_request():
+                return False
+        except (TypeError, ValueError):
+            # The email parser, which reads the headers, raises these for malformed Content-Type parameters.
+            self._reject(400, NOT_HTTP)
             return False
         if " HTTP/1." not in self.requestline or not self.path.startswith("/"):
             self._reject(400, NOT_HTTP)
