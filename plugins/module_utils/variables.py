@@ -325,3 +325,6 @@ class Setting:
 
 # Former names, kept for code outside this collection.
 as_it_is = keep_unchanged
+LONGEST_NAME = MAX_NAME_LENGTH
+LAST_PORT = MAX_PORT
+tidy = trim

@@ -124,3 +124,4 @@ def build_host(name: str, address: str, groups: Iterable[str], result: Mapping[s
 # Former names, kept for code outside this collection.
 Machine = Host
 machine_from = build_host
+Look = ProbeResult

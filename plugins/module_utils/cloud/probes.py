@@ -198,3 +198,9 @@ def http_request(
 
 # Former names, kept for code outside this collection.
 ask_all = run_probes
+Answer = ProbeValues
+Questions = Probes
+REST = CHUNK_TIMEOUT
+Question = Probe
+LookError = ProbeError
+http_answer = http_request

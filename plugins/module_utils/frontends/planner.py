@@ -185,3 +185,7 @@ class _StepPlanner:
             missing=[other for other in [*later, *self.absent] if other != member.endpoint],
             **listed,
         )
+
+
+# Former names, kept for code outside this collection.
+from .member import LEADER, SOLO, Own, Running  # noqa: F401

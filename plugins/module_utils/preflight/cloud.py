@@ -261,3 +261,14 @@ def warn_about_topology(cloud: Cloud) -> List[str]:
             "all users must log in again when the virtual IP fails over."
         )
     return found
+
+
+# Former names, kept for code outside this collection.
+ALIKE = TYPO_SIMILARITY
+SOFT = SOFT_MOUNT_OPTIONS
+MEANT = FSTYPE_ALIASES
+BELIEVED = PRIVATE_NETWORKS
+group_faults = check_group_names
+nearly = find_intended_group
+cloud_faults = check_topology
+advice = warn_about_topology

@@ -81,3 +81,5 @@ def report(faults: Sequence[Finding], where: str) -> str:
 # Former names, kept for code outside this collection.
 Fault = Finding
 Misread = InvalidSetting
+Broken = Unrenderable
+shown = format_value

@@ -331,3 +331,6 @@ def _merge_hosts(findings: Sequence[Finding]) -> List[Finding]:
 Wanted = PackageSettings
 packaged_machines = select_package_hosts
 asked_folders = plan_queries
+source_advice = warn_about_source
+release_faults = check_release_settings
+judge_releases = select_release

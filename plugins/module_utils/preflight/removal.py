@@ -59,3 +59,5 @@ def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -
 
 # Former names, kept for code outside this collection.
 removal_faults = check_removal
+NEEDED = CONSEQUENCES
+FEWEST = MIN_FRONTENDS

@@ -71,3 +71,4 @@ def collect_facts(root: str) -> Dict[str, Any]:
 
 # Former names, kept for code outside this collection.
 machine_facts = collect_facts
+DEEPEST = MAX_ANCESTORS

@@ -473,3 +473,8 @@ CHECKS = (
     machines,
     credentials,
 )
+
+
+# Former names, kept for code outside this collection.
+NAMED_RECORDS = MAX_LISTED_RECORDS
+pace = replication_lag

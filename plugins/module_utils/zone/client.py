@@ -542,3 +542,9 @@ def poll_again(first: Poll, session: str, timeout: float, zone_id: int = 0) -> P
         tuple(answer for key, answer in responded.items() if key in repeated),
         first.started,
     )
+
+
+# Former names, kept for code outside this collection.
+EVERYBODY = ALL_OWNERS
+Look = Poll
+look_again = poll_again

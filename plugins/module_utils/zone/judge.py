@@ -306,3 +306,9 @@ def _no_zone(
         servers=tuple(rows),
         problems=ordered,
     )
+
+
+# Former names, kept for code outside this collection.
+from .checks import MAX_LISTED_RECORDS as NAMED_RECORDS  # noqa: F401
+
+NOBODYS = UNATTRIBUTED

@@ -697,3 +697,8 @@ def _number(value: str, tag: str, parent: str) -> int:
         return int(value)
     except ValueError:
         raise DocumentError(f"<{tag}> of <{parent}> is '{value}', which is not a number") from None
+
+
+# Former names, kept for code outside this collection.
+DISK_ROOM = DISK_MIN_FREE
+DISK_PART = DISK_MIN_FREE_DIVISOR

@@ -46,3 +46,7 @@ def probes(params: Mapping[str, Any]) -> Probes:
             # Allow a little extra time, because a probe's own timeout error is more specific than being killed.
             asked[probe.name] = (partial(probe.ask, options), timeout * probe.times + 0.5)
     return asked
+
+
+# Former names, kept for code outside this collection.
+questions = probes

@@ -269,3 +269,10 @@ CHECKS = Checks(
     ),
     does={"balancers": does},
 )
+
+
+# Former names, kept for code outside this collection.
+LEADERS = LEADER_BACKENDS
+INSIDE = INTERNAL_BACKENDS
+ask_haproxy = probe_haproxy
+ask_units = probe_units

@@ -110,3 +110,8 @@ CHECKS = Checks(
     ),
     does={"frontends": does},
 )
+
+
+# Former names, kept for code outside this collection.
+ask_package = probe_package
+ask_services = probe_services

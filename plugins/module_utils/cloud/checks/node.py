@@ -186,3 +186,11 @@ CHECKS = Checks(
     ),
     does={"nodes": does},
 )
+
+
+# Former names, kept for code outside this collection.
+ask_failover = probe_failover
+ask_libvirt = probe_libvirt
+ask_hosts = probe_hosts
+ask_names = probe_names
+strange_hosts = unknown_hosts

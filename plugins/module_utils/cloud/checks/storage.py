@@ -191,3 +191,7 @@ def _bytes(number: int) -> str:
 
 
 CHECKS = Checks(KINDS, problems=(shares, images), probes=(probes.Probe("share", probe_share, of="share"),))
+
+
+# Former names, kept for code outside this collection.
+ask_share = probe_share
