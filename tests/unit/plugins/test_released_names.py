@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from io import BytesIO
 from pathlib import Path
 
+import pytest
 import yaml
 
 from lab.molecule.earlier import read_formats
@@ -48,7 +49,8 @@ def read_sources(commit: str) -> Iterator[tuple[str, bytes]]:
     """Yield the dotted name and the source of each shared module in a commit."""
     command = ["git", "archive", f"{commit}:plugins"]
     archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
-    assert archive.returncode == 0, f"This clone lacks commit {commit}: run `git fetch --unshallow` first."
+    if archive.returncode:
+        pytest.skip(f"This clone lacks commit {commit}: run `git fetch --unshallow` first.")
     with tarfile.open(fileobj=BytesIO(archive.stdout)) as files:
         for member in files:
             shared = member.name.startswith(("module_utils/", "plugin_utils/")) and member.name.endswith(".py")
