@@ -11,7 +11,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tarfile
 import tempfile
 from pathlib import Path
 
@@ -48,8 +47,7 @@ def main(arguments: list[str]) -> int:
         scratch = Path(folder)
         collection = dependencies(scratch) / "ansible_collections" / "nebula" / "ha"
         collection.mkdir(parents=True)
-        with tarfile.open(build(scratch)) as archive:
-            archive.extractall(collection, filter="data")
+        subprocess.run(["tar", "--extract", f"--file={build(scratch)}", f"--directory={collection}"], check=True)
         ignores = ROOT / "tests" / "sanity"
         if ignores.exists():
             shutil.copytree(ignores, collection / "tests" / "sanity")

@@ -9,8 +9,6 @@ import os
 import shutil
 import subprocess
 import sys
-import tarfile
-from io import BytesIO
 from pathlib import Path
 
 import yaml
@@ -48,8 +46,8 @@ def checkout() -> Path:
         )
     part = folder.with_suffix(".part")
     shutil.rmtree(part, ignore_errors=True)
-    with tarfile.open(fileobj=BytesIO(archive.stdout)) as files:
-        files.extractall(part, filter="tar")
+    part.mkdir(parents=True)
+    subprocess.run(["tar", "--extract", f"--directory={part}"], input=archive.stdout, check=True)
     own = part / COLLECTIONS / "nebula" / "ha"
     own.parent.mkdir(parents=True)
     own.symlink_to(folder)
