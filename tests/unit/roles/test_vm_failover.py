@@ -16,9 +16,9 @@ from tests.unit.roles.pretended import ROOT
 VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
 
-def said(name: str, machine: str, **changed: Any) -> Any:
+def evaluate(name: str, machine: str, **changed: Any) -> Any:
     """What one of the role's variables is on a machine."""
-    names = ("mode", "said", "leads_here", "others", "runs", "guards")
+    names = ("mode", "keyword", "leads_here", "others", "runs", "guards")
     variables: dict[str, Any] = {
         **{f"__vm_failover_{one}": trust_as_template(VARS[f"__vm_failover_{one}"]) for one in names},
         "vm_failover_mode": "act",
@@ -44,15 +44,18 @@ def said(name: str, machine: str, **changed: Any) -> Any:
     ],
 )
 def test_the_mode_as_people_type_it(typed: Any, runs: bool, reports: bool) -> None:
-    assert (said("runs", "fe1", vm_failover_mode=typed), said("runs", "node1", vm_failover_mode=typed)) == (runs, False)
-    assert (said("mode", "fe1", vm_failover_mode=typed) != "act") is reports
+    assert (evaluate("runs", "fe1", vm_failover_mode=typed), evaluate("runs", "node1", vm_failover_mode=typed)) == (
+        runs,
+        False,
+    )
+    assert (evaluate("mode", "fe1", vm_failover_mode=typed) != "act") is reports
 
 
 def test_a_node_is_guarded_where_it_can_be_shut_out_of_ceph() -> None:
     """And where anybody would."""
-    assert said("guards", "node1") is True
-    assert said("guards", "fe1") is said("guards", "node1", vm_failover_ceph={}) is False
-    assert said("guards", "node1", vm_failover_mode="report") is False
+    assert evaluate("guards", "node1") is True
+    assert evaluate("guards", "fe1") is evaluate("guards", "node1", vm_failover_ceph={}) is False
+    assert evaluate("guards", "node1", vm_failover_mode="report") is False
 
 
 def test_the_settings_are_json() -> None:
@@ -82,4 +85,4 @@ def test_the_settings_are_json() -> None:
 
 
 def test_nobody_is_a_witness_of_its_own() -> None:
-    assert said("others", "fe1", vm_failover_frontends=["fe1", "fe2"]) == ["fe2"]
+    assert evaluate("others", "fe1", vm_failover_frontends=["fe1", "fe2"]) == ["fe2"]

@@ -110,7 +110,7 @@ def test_front_ends_send_to_every_web_machine(tmp_path: Path) -> None:
 
     def service(*web_servers: str) -> Any:
         given = {"one_version": "7.4", "vm_logs_web_servers": web_servers}
-        (_host, _module, service), _cleanup = played(tmp_path, role("vm_logs"), {"fe1": {}}, answers, **given)
+        [(_host, _module, service)] = played(tmp_path, role("vm_logs"), {"fe1": {}}, answers, **given)
         return service
 
     given = service("fe1", "web1")
