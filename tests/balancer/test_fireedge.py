@@ -242,7 +242,7 @@ def test_nobody_repeats_what_a_machine_may_have_done(web: Web, path: str) -> Non
     for machine in web.machines.values():
         machine.breaks = True
     status, _server, said = browser.ask("POST", path, b"x")
-    assert (status, "before you repeat it" in json.loads(said)["message"]) == (503, True)
+    assert (status, "before you retry" in json.loads(said)["message"]) == (503, True)
     assert web.asked(path) == 1
 
 

@@ -45,7 +45,8 @@
       - "'Candidate: ' ~ __repository_release.versions in __repository_policy_output"
     quiet: true
     fail_msg: >-
-      {{ inventory_hostname }}: {{ repository_uri | regex_replace('//[^/]*@', '//') }} has no installable OpenNebula {{ __repository_release.release }}
+      {{ inventory_hostname }}: {{ repository_uri | regex_replace('//[^/]*@', '//') }}
+      has no installable OpenNebula {{ __repository_release.release }}
       ({{ 'only the test double, which a lab can accept with one_allow_standin: true'
       if 'standin' in __repository_policy_output else 'no packages of that release' }}).
       Set one_source and one_version to a repository that has

@@ -8,8 +8,9 @@ __vm_failover_guard: nebula-vm-guard.service
 __vm_failover_leads: /run/nebula-health-agent/leads
 
 # YAML reads on and off as yes and no.
-__vm_failover_mode: "{{ {'on': 'act', 'true': 'act', 'yes': 'act', 'off': 'ignore', 'false': 'ignore', 'no': 'ignore'}[__vm_failover_keyword]
-  | default(__vm_failover_keyword) }}"
+__vm_failover_mode: >-
+  {{ {'on': 'act', 'true': 'act', 'yes': 'act', 'off': 'ignore', 'false': 'ignore', 'no': 'ignore'}[__vm_failover_keyword]
+  | default(__vm_failover_keyword) }}
 __vm_failover_keyword: "{{ vm_failover_mode | string | lower }}"
 __vm_failover_others: "{{ vm_failover_frontends | reject('equalto', inventory_hostname) | list }}"
 __vm_failover_leads_here: "{{ inventory_hostname in vm_failover_frontends }}"
