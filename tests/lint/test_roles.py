@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar
+from ansible.template import Templar, trust_as_template
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
 from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
@@ -235,3 +235,18 @@ def test_variables_that_roles_read_are_there() -> None:
     paths = [path for suffix in ("yml", "j2") for path in (ROOT / "roles").rglob(f"*.{suffix}")]
     assert undefined([path.read_text(encoding="utf-8") for path in paths]) == set()
     assert undefined(["when: __one_gone | default(false)", "register: __one_found", "a: __one_found"]) == {"__one_gone"}
+
+
+def applied_tags(tasks: Any) -> list[Any]:
+    """Return the tags that includes apply to their tasks."""
+    if isinstance(tasks, dict):
+        return [*tasks.get("apply", {}).get("tags", []), *applied_tags(list(tasks.values()))]
+    return [tag for task in tasks for tag in applied_tags(task)] if isinstance(tasks, list) else []
+
+
+def test_applied_tags_evaluate_to_strings() -> None:
+    """ansible-core 2.22 crashes if a template among the tags of `apply` returns a list."""
+    templar = Templar(DataLoader(), {"ansible_skip_tags": []})
+    tags = {tag for path in ROOT.glob("roles/*/tasks/**/*.yml") for tag in applied_tags(load(path))}
+    assert "service" in tags
+    assert [tag for tag in tags if not isinstance(templar.template(trust_as_template(tag)), str)] == []

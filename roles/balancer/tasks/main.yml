@@ -56,7 +56,7 @@
   ansible.builtin.include_role:
     name: nebula.ha.rolling_restart
     apply:
-      tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
+      tags: [service, "{{ 'service' if 'configure' in ansible_skip_tags else 'configure' }}"]
   vars:
     rolling_restart_turns: "{{ __balancer_turns }}"
     rolling_restart_last: [ip, -oneline, "-4", address, show, to, "{{ balancer_user_address }}"]

@@ -3,6 +3,7 @@
   nebula.ha.service:
     packages: "{{ ceph_packages + (ceph_node_packages if __ceph_is_node else []) }}"
     files: "{{ {__one_ceph_conf: lookup('ansible.builtin.template', 'nebula-ha.conf.j2')} }}"
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Check whether oneadmin exists
   ansible.builtin.getent:
@@ -10,6 +11,7 @@
     key: oneadmin
     fail_key: false
   when: ansible_check_mode
+  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Write the Ceph keyring
   ansible.builtin.template:

@@ -1,8 +1,5 @@
 ---
 - name: Configure access to Ceph
-  ansible.builtin.include_tasks:
-    file: connect.yml
-    apply:
-      tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  ansible.builtin.include_tasks: connect.yml
   when: ceph_monitors | length > 0
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]

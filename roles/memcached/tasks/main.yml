@@ -14,7 +14,7 @@
   ansible.builtin.include_role:
     name: nebula.ha.rolling_restart
     apply:
-      tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
+      tags: [service, "{{ 'service' if 'configure' in ansible_skip_tags else 'configure' }}"]
   vars:
     rolling_restart_turns: "{{ __memcached_turns }}"
     rolling_restart_address: "{{ memcached_address }}"
