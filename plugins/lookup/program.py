@@ -72,7 +72,7 @@ sys.path.insert(0, {library!r})
 
 from nebula_ha.daemons.{program}.{module} import main
 
-sys.exit(main(sys.argv[1:]))
+raise SystemExit(main(sys.argv[1:]))
 """
 
 

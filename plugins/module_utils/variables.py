@@ -25,7 +25,7 @@ from .opennebula.workarounds import NAMES
 # Whitespace, and the zero-width characters that editors and web pages leave around copied text.
 _EDGE = "[\\s\\u200b-\\u200f\\u2060\\ufeff]+"
 _EDGES = re.compile(f"^{_EDGE}|{_EDGE}$")
-_QUOTES = ('""', "''", "“”", "„“")
+_QUOTES = ('""', "''", "\u201c\u201d", "\u201e\u201c")
 TRUE = ("true", "yes", "on", "y", "t", "1")
 FALSE = ("false", "no", "off", "n", "f", "0")
 _LABEL = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)")

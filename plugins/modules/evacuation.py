@@ -79,7 +79,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import PAUSE
 
 # Seconds within which OpenNebula must start a requested action.
 START_TIMEOUT = 10.0
-ALL_OWNERS, ALL = -2, -1
+ALL_OWNERS = -2
+ALL = -1
 
 
 class EvacuationTask:

@@ -51,7 +51,7 @@ options:
     type: list
     elements: dict
     default: []
-    suboptions:
+    suboptions: &section
       name:
         description: The attribute, such as C(VM_MAD).
         type: str
@@ -92,6 +92,7 @@ options:
         type: list
         elements: dict
         default: []
+        suboptions: *section
   backup:
     description:
       - Create a timestamped backup next to the file.

@@ -234,6 +234,7 @@ def _in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 
 # Former names, kept for code outside this collection.
+# pylint: disable=unused-import
 from .checks.balancer import BACKENDS, LEADERS  # noqa: F401
 from .checks.certificate import AGING as CERTIFICATE_AGING  # noqa: F401
 from .checks.certificate import DAY, names_host  # noqa: F401

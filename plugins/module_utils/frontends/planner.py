@@ -131,7 +131,7 @@ class _StepPlanner:
                 outdated=self._outdated(plan.restart),
                 databases=[name for name in plan.restart if self.found[name].database_stale],
             )
-            for _ in plan.restart
+            for _name in plan.restart
         ]
         if plan.restart_first:
             yield from restarts
@@ -188,4 +188,5 @@ class _StepPlanner:
 
 
 # Former names, kept for code outside this collection.
+# pylint: disable=unused-import
 from .member import LEADER, SOLO, Own, Running  # noqa: F401

@@ -115,7 +115,7 @@ def edit(text: str, settings: Mapping[str, Any]) -> str:
     for name, value in settings.items():
         if not _NAME.fullmatch(name):
             raise ServiceConfError(f"'{name}' is not a valid setting name; use letters, digits and _, without colons")
-        block, _, inner = name.rpartition(".")
+        block, _dot, inner = name.rpartition(".")
         try:
             text = _set_in_block(text, block, inner, value) if block else _set(text, name, value)
         except ServiceConfError as error:

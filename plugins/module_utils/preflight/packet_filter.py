@@ -167,7 +167,7 @@ def _nft_rules(statements: Sequence[Mapping[str, Any]], sets: Mapping[str, Any])
     """Convert an nftables rule. A verdict map yields one rule per element."""
     conditions: List[Any] = []
     for statement in statements:
-        kind, argument = next(iter(statement.items()))
+        kind, argument = next(iter(statement.items()), ("", None))
         if kind == "match":
             conditions += _nft_conditions(argument["left"], argument["op"], argument["right"], sets)
         elif kind == "vmap":

@@ -75,6 +75,7 @@ def _set(root: ElementTree.Element, tag: str, value: str) -> None:
 
 
 # Former names, kept for code outside this collection.
+# pylint: disable=unused-import
 from ..zone.refused import packed  # noqa: F401
 
 Founding = RecoveryChanges

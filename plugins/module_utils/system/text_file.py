@@ -56,11 +56,14 @@ def make_diff(path: str, before: str, after: str) -> Dict[str, str]:
     }
 
 
-def write_files(module: Any, files: Mapping[str, str], validate: Mapping[str, str] = {}) -> Dict[str, List[Any]]:
+def write_files(
+    module: Any, files: Mapping[str, str], validate: Mapping[str, str] | None = None
+) -> Dict[str, List[Any]]:
     """Write world-readable files that only the current user can modify. Return the changed paths and the diff.
 
     Files that have a command in `validate` are validated and written last, because the command may read the others.
     """
+    validate = validate or {}
     written = [path for path, text in files.items() if not is_up_to_date(path, text)]
     written.sort(key=lambda path: path in validate)
     diff = [make_diff(path, read_or_empty(path), files[path]) for path in written]

@@ -309,6 +309,7 @@ def _no_zone(
 
 
 # Former names, kept for code outside this collection.
+# pylint: disable=unused-import
 from .checks import MAX_LISTED_RECORDS as NAMED_RECORDS  # noqa: F401
 
 NOBODYS = UNATTRIBUTED
