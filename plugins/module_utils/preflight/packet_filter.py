@@ -166,8 +166,7 @@ def _nft_filters(ruleset: str) -> Iterator[Dict[str, Any]]:
 def _nft_rules(statements: Sequence[Mapping[str, Any]], sets: Mapping[str, Any]) -> Iterator[Rule]:
     """Convert an nftables rule. A verdict map yields one rule per element."""
     conditions: List[Any] = []
-    for statement in statements:
-        kind, argument = next(iter(statement.items()), ("", None))
+    for kind, argument in (item for statement in statements for item in statement.items()):
         if kind == "match":
             conditions += _nft_conditions(argument["left"], argument["op"], argument["right"], sets)
         elif kind == "vmap":
