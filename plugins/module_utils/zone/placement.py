@@ -1,96 +1,94 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find hosts with enough capacity for the VMs of another host. No I/O."""
+"""Choose hosts for the VMs of another host, by capacity, requirements, VM groups and priority. No I/O."""
 
 from __future__ import annotations
 
+import heapq
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Tuple
-from xml.etree import ElementTree
+from types import MappingProxyType
 
-from .model import HostState
+from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_pages
+from .requirements import CURRENT_VMS, ExpressionError, parse_expression
+from .vm_groups import Conflict, Locations, Role, VmGroup, find_conflicts, parse_groups, select_running
+from .vm_pool import (
+    ACTIVE,
+    DEFAULT_POOL,
+    MOVES,
+    POWEROFF,
+    RUNNING,
+    START_FAILED,
+    STARTS,
+    SUSPENDED,
+    UNKNOWN,
+    Guest,
+    HistoryRecord,
+    Lock,
+    parse_guests,
+    parse_lock,
+    parse_own_images,
+)
 
-# OpenNebula's VM state numbers. Only an ACTIVE VM occupies a host. Among its LCM states, RUNNING allows live migration
-# and UNKNOWN means that the host is unresponsive.
-ACTIVE = 3
-RUNNING = 3
-UNKNOWN = 16
-# A VM recovered from an unresponsive host goes through prolog (60) and boot (2), each of which can fail.
-STARTS = (2, 60)
-START_FAILED = (36, 61)
-# A migrating VM is assigned to its target host from the start, while it still runs (4) or is saved (7) on the source.
-MOVES = (4, 7)
-POWEROFF = 8
-# OpenNebula's pool for volatile disks if the Ceph system datastore has no POOL_NAME.
-DEFAULT_POOL = "one"
-# Matches scheduling requirements that only name clusters. Such a VM can run on any host of its cluster.
+__all__ = [
+    "ACTIVE",
+    "BOUND",
+    "CAPACITY",
+    "DEFAULT_POOL",
+    "GROUP",
+    "MOVES",
+    "OWN_CLUSTER",
+    "POWEROFF",
+    "REQUIREMENTS",
+    "RUNNING",
+    "STARTS",
+    "START_FAILED",
+    "SUSPENDED",
+    "UNKNOWN",
+    "Conflict",
+    "Guest",
+    "HistoryRecord",
+    "Lock",
+    "Node",
+    "Plan",
+    "Role",
+    "VmGroup",
+    "after",
+    "evacuate",
+    "find_conflicts",
+    "needs_monitoring",
+    "parse_groups",
+    "parse_guests",
+    "parse_lock",
+    "parse_nodes",
+    "parse_own_images",
+    "place",
+    "plan_repair",
+]
+
+# The causes for which a VM stays.
+BOUND = "bound"
+REQUIREMENTS = "requirements"
+CAPACITY = "capacity"
+GROUP = "group"
+# These drivers boot each other's VMs, but cannot exchange running VMs.
+QEMU_DRIVERS = frozenset({"kvm", "qemu"})
+# The number of characters of an expression that a message quotes.
+QUOTED = 120
+# Matches requirements that only name clusters. Kept for code outside this collection.
 OWN_CLUSTER = re.compile(r'(?:[\s()|&]|CLUSTER_ID\s*=\s*"?\d+"?)*')
 
 
 @dataclass(frozen=True)
-class Node:
-    """A host and its free capacity: memory in KiB, CPU in hundredths of a core."""
-
-    id: int
-    name: str
-    cluster: int
-    serves: bool
-    memory: int
-    cpu: int
-
-
-@dataclass(frozen=True)
-class Lock:
-    """A lock set by `onevm lock`: its level and the user who may release it."""
-
-    level: int
-    owner: int
-
-
-@dataclass(frozen=True)
-class Guest:
-    """A VM that occupies a host. `bound` is the reason why it cannot migrate, if any."""
-
-    id: int
-    name: str
-    node: int
-    state: int
-    memory: int
-    cpu: int
-    bound: str = ""
-    # The VM's system datastore, and the attributes of its user template.
-    datastore: int = 0
-    user_template: Mapping[str, str] = field(default_factory=dict, compare=False)
-    # Whether the VM has not yet left its previous host. Only one.vm.info reports this, not the pool.
-    arriving: bool = False
-    # The ID of the previous host, and the Unix time at which the VM left it.
-    before: int = field(default=-1, compare=False)
-    since: int = field(default=0, compare=False)
-    # The RBD image names of the VM's Ceph disks, and whether it also has other disks.
-    images: Tuple[str, ...] = field(default=(), compare=False)
-    has_other_disks: bool = field(default=False, compare=False)
-    lock: Lock | None = None
-    # The Ceph images that only this VM may have open.
-    own_images: Tuple[str, ...] = field(default=(), compare=False)
-
-    @property
-    def runs(self) -> bool:
-        """Whether the VM can be live-migrated: it is not starting, stopping or migrating."""
-        return self.state == RUNNING and not self.arriving
-
-    def __str__(self) -> str:
-        return f"{self.name} ({self.id})"
-
-
-@dataclass(frozen=True)
 class Plan:
-    """An ordered list of migrations, and the reason for each VM that cannot migrate."""
+    """An ordered list of migrations, and the reason and the kind of cause for each VM that cannot migrate."""
 
     moves: tuple[tuple[Guest, Node], ...]
     stays: Mapping[Guest, str]
+    causes: Mapping[Guest, str] = field(default_factory=dict)
 
     @property
     def sentence(self) -> str:
@@ -98,117 +96,298 @@ class Plan:
         return "; ".join(f"{guest} {why}" for guest, why in self.stays.items())
 
 
-def parse_nodes(text: str) -> list[Node]:
-    """Read the document of one.hostpool.info."""
-    found = []
-    for item in ElementTree.fromstring(text).iter("HOST"):
-        share = {
-            name: int(item.findtext(f"HOST_SHARE/{name}") or 0)
-            for name in ("MAX_MEM", "MAX_CPU", "MEM_USAGE", "CPU_USAGE")
-        }
-        found.append(
-            Node(
-                id=int(item.findtext("ID", "")),
-                name=item.findtext("NAME", ""),
-                cluster=int(item.findtext("CLUSTER_ID", "")),
-                serves=HostState(int(item.findtext("STATE", ""))).monitored,
-                memory=share["MAX_MEM"] - share["MEM_USAGE"],
-                cpu=share["MAX_CPU"] - share["CPU_USAGE"],
-            )
+class _Target:
+    """A host whose capacity shrinks while a plan is made."""
+
+    __slots__ = ("cpu", "id", "memory", "node", "pages", "vms")
+
+    def __init__(self, node: Node) -> None:
+        self.node, self.id, self.vms = node, node.id, node.vms
+        self.memory, self.cpu = node.memory, node.cpu
+        self.pages: tuple[HugePages, ...] = node.huge_pages
+
+    def has_pages(self, unit: Sequence[Guest]) -> bool:
+        """Return whether the free huge pages suffice for all the given VMs."""
+        pages = self.pages
+        for guest in unit:
+            left = take_pages(pages, guest)
+            if left is None:
+                return False
+            pages = left
+        return True
+
+    def take(self, guest: Guest) -> None:
+        """Reserve capacity for a VM."""
+        self.memory -= guest.memory
+        self.cpu -= guest.cpu
+        self.pages = take_pages(self.pages, guest) or self.pages
+        self.vms |= {guest.id}
+
+
+class _Planner:
+    """One greedy pass over the VMs of a host."""
+
+    def __init__(
+        self,
+        source: Node,
+        nodes: Iterable[Node],
+        locations: Locations,
+        avoid: Mapping[int, Collection[int]],
+        live: bool,
+    ) -> None:
+        others = {one.id: one for one in nodes if one.serves and one.id != source.id and one.cluster == source.cluster}
+        self._source, self._locations, self._avoid, self._live = source, locations, avoid, live
+        self._others = [_Target(one) for _number, one in sorted(others.items())]
+        self._targets = [one for one in self._others if _runs_vms_of(one.node, source, live)]
+        self._matches: dict[tuple[str, str], list[_Target]] = {}
+
+    def run(self, units: Iterable[Sequence[Guest]], pack: bool) -> Plan:
+        """Place each unit of VMs on one host. With `pack`, fit as many as possible instead of spreading the load."""
+        queue = sorted((self._rank(unit, pack), unit) for unit in units)
+        moves: list[tuple[Guest, Node]] = []
+        left: list[Sequence[Guest]] = []
+        while queue:
+            unit = heapq.heappop(queue)[1]
+            target = self._choose(unit, pack)
+            if target:
+                for guest in unit:
+                    target.take(guest)
+                    self._locations.add(guest, target.id)
+                    moves.append((guest, target.node))
+                # A VM that requires another VM on its host may have a target now.
+                for waiting in [one for one in left if any(CURRENT_VMS in guest.requirements for guest in one)]:
+                    left.remove(waiting)
+                    heapq.heappush(queue, (self._rank(waiting, pack), waiting))
+            elif len(unit) > 1 and not self._locations.members[unit[0].id][0].strict:
+                for guest in unit:
+                    heapq.heappush(queue, (self._rank([guest], pack), [guest]))
+            else:
+                left.append(unit)
+        reasons = {guest: self._explain(guest) for unit in left for guest in unit}
+        for guest, node in moves:
+            self._locations.add(guest, node.id, -1)
+        return Plan(
+            tuple(sorted(moves, key=lambda move: _order(move[0]))),
+            {guest: why for guest, (_cause, why) in reasons.items()},
+            {guest: cause for guest, (cause, _why) in reasons.items()},
         )
-    return found
+
+    def find_hosts(self, unit: Sequence[Guest]) -> list[_Target]:
+        """Return the hosts that can take all the given VMs, regardless of VM groups."""
+        found = self._find_allowed(unit[0])
+        for guest in unit[1:]:
+            allowed = set(self._find_allowed(guest))
+            found = [one for one in found if one in allowed]
+        memory, cpu = sum(guest.memory for guest in unit), sum(guest.cpu for guest in unit)
+        found = [one for one in found if one.memory >= memory and one.cpu >= cpu]
+        return [one for one in found if one.has_pages(unit)] if any(guest.page_size for guest in unit) else found
+
+    def _rank(self, unit: Sequence[Guest], pack: bool) -> tuple[int, int, int, int]:
+        """Return a unit's position in the queue. When packing, VMs with few possible hosts choose first."""
+        choices = min(len(self._find_allowed(guest)) for guest in unit) if pack else 0
+        return -max(guest.priority for guest in unit), choices, -sum(guest.memory for guest in unit), unit[0].id
+
+    def _choose(self, unit: Sequence[Guest], pack: bool) -> _Target | None:
+        """Return the host with the fewest conflicts, and among those the emptiest, or the fullest when packing."""
+        found = self.find_hosts(unit)
+        if found and unit[0].id in self._locations.members:
+            costs = self._locations.rate(unit[0], [one.id for one in found])
+            for guest in unit[1:]:
+                more = self._locations.rate(guest, costs)
+                costs = {node: (costs[node][0] + cost[0], costs[node][1] + cost[1]) for node, cost in more.items()}
+            least = min(costs.values(), default=(0, 0))
+            found = [one for one in found if costs.get(one.id) == least]
+        if not found:
+            return None
+        return min(found, key=lambda one: one.memory) if pack else max(found, key=lambda one: one.memory)
+
+    def _find_allowed(self, guest: Guest) -> list[_Target]:
+        """Return the hosts that a VM may use, regardless of capacity and VM groups."""
+        if _find_binding(guest, self._live):
+            return []
+        avoided = self._avoid.get(guest.id)
+        return [one for one in self._match(guest) if one.id not in avoided] if avoided else self._match(guest)
+
+    def _match(self, guest: Guest) -> list[_Target]:
+        """Return the hosts that meet a VM's requirements."""
+        texts = (guest.requirements, guest.automatic_requirements)
+        if texts not in self._matches or CURRENT_VMS in guest.requirements:
+            found = self._targets
+            try:
+                for text in filter(None, texts):
+                    found = [one for one in found if one.node.satisfies(text, one.vms)]
+            except ExpressionError:
+                found = []
+            self._matches[texts] = found
+        return self._matches[texts]
+
+    def _explain(self, guest: Guest) -> tuple[str, str]:
+        """Return the cause and the reason why a VM has no target."""
+        if _find_binding(guest, self._live):
+            return BOUND, _find_binding(guest, self._live)
+        unmet = "" if self._match(guest) else self._explain_requirements(guest)
+        if unmet:
+            return REQUIREMENTS, unmet
+        if self._match(guest) and not self._find_allowed(guest):
+            return CAPACITY, "has no suitable node left to try"
+        if self.find_hosts([guest]):
+            name = self._locations.members[guest.id][0].name
+            return GROUP, f"cannot move without breaking a rule of the strict VM group {name}"
+        pages = f" in huge pages of {guest.page_size // 1024} MiB" if guest.page_size else ""
+        demand = f"{guest.memory // 1024} MiB{pages} and {guest.cpu / 100:g} CPU"
+        which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
+        return CAPACITY, f"needs {demand}, and no other node {which} has that capacity"
+
+    def _explain_requirements(self, guest: Guest) -> str:
+        """Return why no host matches a VM, or an empty string if there is no other host at all."""
+        if self._others and not self._targets:
+            return f"needs the driver {self._source.driver}, which no other node in its cluster uses"
+        found = self._targets
+        texts = {"SCHED_REQUIREMENTS": guest.requirements, "AUTOMATIC_REQUIREMENTS": guest.automatic_requirements}
+        for name, text in texts.items():
+            try:
+                parse_expression(text)
+            except ExpressionError as error:
+                return f"has {name} that cannot be evaluated ({_quote(text)}): {error}"
+            found = [one for one in found if one.node.satisfies(text, one.vms)]
+            if self._targets and not found:
+                return f"has {name} that no other node in its cluster meets ({_quote(text)})"
+        return ""
 
 
-def parse_guests(text: str) -> list[Guest]:
-    """Parse the VMs that occupy a host from the response of one.vmpool.infoextended or one.vm.info."""
-    found = []
-    for item in ElementTree.fromstring(text).iter("VM"):
-        history = item.findall("HISTORY_RECORDS/HISTORY")
-        if int(item.findtext("STATE", "")) == ACTIVE and history:
-            images, has_other_disks = _parse_disks(item)
-            found.append(
-                Guest(
-                    id=int(item.findtext("ID", "")),
-                    name=item.findtext("NAME", ""),
-                    node=int(history[-1].findtext("HID", "")),
-                    state=int(item.findtext("LCM_STATE", "")),
-                    memory=int(item.findtext("TEMPLATE/MEMORY") or 0) * 1024,
-                    cpu=round(float(item.findtext("TEMPLATE/CPU") or 0) * 100),
-                    bound=_find_constraint(item),
-                    datastore=int(history[-1].findtext("DS_ID") or 0),
-                    user_template={child.tag: (child.text or "").strip() for child in item.findall("USER_TEMPLATE/*")},
-                    arriving=any(not int(one.findtext("ETIME") or 0) for one in history[:-1]),
-                    before=int(history[-2].findtext("HID", "")) if len(history) > 1 else -1,
-                    since=int(history[-1].findtext("STIME") or 0),
-                    images=images,
-                    has_other_disks=has_other_disks,
-                    lock=parse_lock(item),
-                    own_images=parse_own_images(item),
-                )
+def place(
+    node: Node,
+    nodes: Iterable[Node],
+    guests: Sequence[Guest],
+    *,
+    residents: Iterable[Guest] = (),
+    groups: Iterable[VmGroup] = (),
+    avoid: Mapping[int, Collection[int]] = MappingProxyType({}),
+    live: bool = False,
+) -> Plan:
+    """Assign VMs, by priority and then largest first, to the other serving hosts in the cluster of `node`.
+
+    `residents` are the zone's other VMs, for the group rules. `avoid` maps a VM's ID to the hosts that it must not use.
+    `live` adds the restrictions of live migration.
+    """
+    nodes, guests = list(nodes), sorted({guest.id: guest for guest in guests}.values(), key=_order)
+    moving = {guest.id for guest in guests}
+    groups = [group for group in groups if any(not moving.isdisjoint(role.vms) for role in group.roles)]
+    locations = Locations(groups, (guest for guest in residents if guest.id not in moving))
+    units = _form_units(guests, locations, strict_only=False)
+    best = _Planner(node, nodes, locations, avoid, live).run(units, pack=False)
+    # Running more VMs goes before an even load, and before affinity that is not strict.
+    split = _form_units(guests, locations, strict_only=True)
+    for attempt in [units] if len(split) == len(units) else [units, split]:
+        if CAPACITY in best.causes.values() or GROUP in best.causes.values():
+            other = _Planner(node, nodes, locations, avoid, live).run(attempt, pack=True)
+            best = other if _places_more(other, best) else best
+    return best
+
+
+def after(nodes: Iterable[Node], residents: Iterable[Guest], plan: Plan) -> tuple[list[Node], list[Guest]]:
+    """Return the hosts and VMs as they are once a plan is carried out. Huge pages that it frees are not counted."""
+    hosts = {node.id: node for node in nodes}
+    guests = {guest.id: guest for guest in residents}
+    for guest, target in plan.moves:
+        if guest.node in hosts:
+            old = hosts[guest.node]
+            hosts[old.id] = replace(
+                old, memory=old.memory + guest.memory, cpu=old.cpu + guest.cpu, vms=old.vms - {guest.id}
             )
-    return found
+        new = _Target(hosts[target.id])
+        new.take(guest)
+        hosts[new.id] = replace(new.node, memory=new.memory, cpu=new.cpu, vms=new.vms, huge_pages=new.pages)
+        state = RUNNING if guest.state == UNKNOWN else guest.state
+        guests[guest.id] = replace(guest, node=target.id, before=guest.node, state=state)
+    return list(hosts.values()), list(guests.values())
 
 
-def parse_lock(item: ElementTree.Element) -> Lock | None:
-    """Return a VM's lock, if it has one."""
-    level = int(item.findtext("LOCK/LOCKED") or 0)
-    return Lock(level, int(item.findtext("LOCK/OWNER", ""))) if level else None
-
-
-def parse_own_images(item: ElementTree.Element) -> Tuple[str, ...]:
-    """Return a VM's Ceph images except those that it reads in place, such as an ISO, which other VMs use too."""
-    disks = item.findall("TEMPLATE/DISK")
-    read_only = {disk.findtext("SOURCE") for disk in disks if (disk.findtext("READONLY") or "").upper() == "YES"}
-    return tuple(image for image in _parse_disks(item)[0] if image not in read_only)
-
-
-def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
-    """Return the RBD image names of a VM's own Ceph disks, and whether it has shareable or non-Ceph disks."""
-    number, found, has_other_disks = item.findtext("ID", ""), [], False
-    for disk in item.findall("TEMPLATE/DISK"):
-        source, own = disk.findtext("SOURCE") or "", f"{number}-{disk.findtext('DISK_ID')}"
-        if disk.findtext("TM_MAD") != "ceph" or (disk.findtext("SHAREABLE") or "").upper() == "YES":
-            has_other_disks = True
-        elif not source:
-            found.append(f"{disk.findtext('POOL_NAME') or DEFAULT_POOL}/one-sys-{own}")
-        else:
-            found.append(source if disk.findtext("CLONE") == "NO" else f"{source}-{own}")
-    return tuple(found), has_other_disks
-
-
-def _find_constraint(item: ElementTree.Element) -> str:
-    if item.find("TEMPLATE/PCI") is not None:
-        return "uses a PCI device of the node"
-    if (item.findtext("TEMPLATE/TOPOLOGY/PIN_POLICY") or "NONE").upper() != "NONE":
-        return "is pinned to CPUs of the node"
-    if not OWN_CLUSTER.fullmatch(item.findtext("USER_TEMPLATE/SCHED_REQUIREMENTS") or ""):
-        return "has placement requirements (SCHED_REQUIREMENTS)"
-    return ""
-
-
-def place(node: Node, nodes: Iterable[Node], guests: Sequence[Guest]) -> Plan:
-    """Assign VMs, largest first, to the host in the same cluster that has the most free memory."""
-    others = {one.id: one for one in nodes if one.serves and one.id != node.id and one.cluster == node.cluster}
-    moves, stays = [], {}
-    for guest in sorted(guests, key=lambda one: (-one.memory, one.id)):
-        candidates = [one for one in others.values() if one.memory >= guest.memory and one.cpu >= guest.cpu]
-        if guest.bound:
-            stays[guest] = guest.bound
-        elif not candidates:
-            demand = f"{guest.memory // 1024} MiB and {guest.cpu / 100:g} CPU"
-            stays[guest] = f"needs {demand}, and no other node in its cluster has that capacity"
-        else:
-            target = max(candidates, key=lambda one: (one.memory, -one.id))
-            moves.append((guest, target))
-            others[target.id] = replace(target, memory=target.memory - guest.memory, cpu=target.cpu - guest.cpu)
-    return Plan(tuple(moves), stays)
-
-
-def evacuate(name: str, nodes: Sequence[Node], guests: Iterable[Guest]) -> Plan:
-    """Plan the migration of all VMs off a working host."""
+def evacuate(name: str, nodes: Sequence[Node], guests: Iterable[Guest], groups: Iterable[VmGroup] = ()) -> Plan:
+    """Plan the live migration of all active VMs off a working host."""
     node = next(one for one in nodes if one.name == name)
-    own = [one for one in guests if one.node == node.id]
+    guests = list(guests)
+    own = [one for one in guests if one.node == node.id and one.vm_state == ACTIVE]
     blocked = {one: f"is locked (onevm unlock {one.id})" for one in own if one.lock}
     blocked.update({one: "is unresponsive (state UNKNOWN)" for one in own if one.state == UNKNOWN})
-    found = place(node, nodes, [one for one in own if one not in blocked])
-    return replace(found, stays={**found.stays, **blocked})
+    residents = [one for one in guests if one.node != node.id]
+    movable = [one for one in own if one not in blocked]
+    found = place(node, nodes, movable, residents=residents, groups=groups, live=True)
+    return Plan(found.moves, {**found.stays, **blocked}, {**found.causes, **dict.fromkeys(blocked, BOUND)})
+
+
+def plan_repair(
+    nodes: Iterable[Node], guests: Iterable[Guest], groups: Iterable[VmGroup], movable: Collection[int]
+) -> tuple[Guest, Node] | None:
+    """Choose one live migration of a VM in `movable` that lowers the total weight of the conflicts.
+
+    Strict groups come first, then the largest gain, then the VM with the lowest priority and the least memory.
+    """
+    hosts, guests, groups = {node.id: node for node in nodes}, list(guests), list(groups)
+    involved = {guest.id: guest for one in find_conflicts(hosts.values(), guests, groups) for guest in one.guests}
+    if not involved:
+        return None
+    locations = Locations(groups, [*select_running(guests), *(one for one in guests if one.vm_state != ACTIVE)])
+    planners: dict[int, _Planner] = {}
+    options = []
+    for guest in involved.values():
+        if guest.id not in movable or not guest.runs or guest.lock or guest.node not in hosts:
+            continue
+        if guest.node not in planners:
+            planners[guest.node] = _Planner(hosts[guest.node], hosts.values(), locations, {}, live=True)
+        locations.add(guest, guest.node, -1)
+        now = locations.count_conflicts(guest)
+        costs = locations.rate(guest, [one.id for one in planners[guest.node].find_hosts([guest])])
+        locations.add(guest, guest.node)
+        better = [(cost, -hosts[node].memory, node) for node, cost in costs.items() if cost[0] < now]
+        if better:
+            cost, _memory, target = min(better)
+            strict = locations.members[guest.id][0].strict
+            options.append((not strict, cost[0] - now, guest.priority, guest.memory, guest.id, target))
+    if not options:
+        return None
+    *_rank, number, target = min(options)
+    return involved[number], hosts[target]
+
+
+def _order(guest: Guest) -> tuple[int, int, int]:
+    return -guest.priority, -guest.memory, guest.id
+
+
+def _form_units(guests: Iterable[Guest], locations: Locations, strict_only: bool) -> list[list[Guest]]:
+    """Divide VMs into units that move to one host: affine VMs together, and every other VM alone."""
+    units: dict[object, list[Guest]] = {}
+    for guest in guests:
+        key: object = guest.id
+        if guest.id in locations.members:
+            group, role = locations.members[guest.id]
+            if group.together[role.name] and (group.strict or not strict_only):
+                key = (group.id, group.together[role.name])
+        units.setdefault(key, []).append(guest)
+    return list(units.values())
+
+
+def _places_more(plan: Plan, other: Plan) -> bool:
+    """Return whether a plan leaves fewer VMs behind than another, at the highest priority at which they differ."""
+    first, second = (Counter(guest.priority for guest in one.stays) for one in (plan, other))
+    levels = sorted({*first, *second}, reverse=True)
+    return [first[level] for level in levels] < [second[level] for level in levels]
+
+
+def _find_binding(guest: Guest, live: bool) -> str:
+    """Return the reason why a VM cannot leave its host for any other, or an empty string."""
+    if live and guest.has_filesystem_disk and not guest.bound:
+        return "has a FILESYSTEM disk, which prevents live migration"
+    return guest.bound
+
+
+def _runs_vms_of(target: Node, source: Node, live: bool) -> bool:
+    """Return whether the drivers of two hosts are compatible, which one.vm.migrate does not check."""
+    drivers = {target.driver, source.driver} - {""}
+    return len(drivers) < 2 or (not live and drivers == QEMU_DRIVERS)
+
+
+def _quote(expression: str) -> str:
+    """Shorten an expression to one line for a message."""
+    line = " ".join(expression.split())
+    return line if len(line) <= QUOTED else f"{line[:QUOTED]}..."

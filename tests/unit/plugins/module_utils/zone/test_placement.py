@@ -77,12 +77,6 @@ def test_what_a_zone_answered_is_read(fixtures: Path) -> None:
     pool = (fixtures / "zone/placement/vmpool.xml").read_text()
     assert parse_guests(pool) == [Guest(3, "tiny-4", 5, 3, 32768, 10)]
     for template, bound in (
-        ('<SCHED_REQUIREMENTS>CLUSTER_ID="0" | CLUSTER_ID = 100</SCHED_REQUIREMENTS>', ""),
-        ('<SCHED_REQUIREMENTS>NAME="kvm1"</SCHED_REQUIREMENTS>', "has placement requirements (SCHED_REQUIREMENTS)"),
-    ):
-        changed = pool.replace("<USER_TEMPLATE></USER_TEMPLATE>", f"<USER_TEMPLATE>{template}</USER_TEMPLATE>")
-        assert parse_guests(changed)[0].bound == bound
-    for template, bound in (
         ("<PCI><ADDRESS>0</ADDRESS></PCI>", "uses a PCI device of the node"),
         ("<TOPOLOGY><PIN_POLICY>CORE</PIN_POLICY></TOPOLOGY>", "is pinned to CPUs of the node"),
         ("<TOPOLOGY><PIN_POLICY>NONE</PIN_POLICY></TOPOLOGY>", ""),

@@ -1,0 +1,251 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parse OpenNebula's VM documents. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Tuple
+from xml.etree import ElementTree
+
+# OpenNebula's VM state numbers. Among the LCM states of an ACTIVE VM, RUNNING allows live migration and UNKNOWN
+# means that the host is unresponsive.
+ACTIVE = 3
+RUNNING = 3
+UNKNOWN = 16
+# A VM recovered from an unresponsive host goes through prolog (60) and boot (2), each of which can fail.
+STARTS = (2, 60)
+START_FAILED = (36, 61)
+# A migrating VM is assigned to its target host from the start, while it still runs (4) or is saved (7) on the source.
+MOVES = (4, 7)
+# A VM in one of these states is stopped, but keeps its host and its share of the host's capacity.
+SUSPENDED = 5
+POWEROFF = 8
+# OpenNebula's pool for volatile disks if the Ceph system datastore has no POOL_NAME.
+DEFAULT_POOL = "one"
+PRIORITY_ATTRIBUTE = "NEBULA_HA_PRIORITY"
+PRIORITY = re.compile(r"""[\s"']*([-+]?[0-9]{1,18})(?:\.[0-9]*)?[\s"']*""")
+# The clusters at the start of AUTOMATIC_REQUIREMENTS. The list is outdated once a host has changed its cluster, and
+# one.vm.migrate computes it anew. Placement keeps a VM in its host's cluster instead.
+CLUSTER_CLAUSE = re.compile(r"\A\(CLUSTER_ID = \d+(?: \| CLUSTER_ID = \d+)*\)(?: & |\Z)")
+HISTORY_LENGTH = 20
+# The number of characters of a pool that are parsed at a time.
+CHUNK = 65536
+
+
+@dataclass(frozen=True)
+class Lock:
+    """A lock set by `onevm lock`: its level and the user who may release it."""
+
+    level: int
+    owner: int
+
+
+@dataclass(frozen=True)
+class HistoryRecord:
+    """One period of a VM on a host, with the action that ended it and the user who requested that action."""
+
+    seq: int
+    node: int
+    action: int = 0
+    user: int = -1
+    # Unix times: the start of the record, and the start and end of its running phase.
+    began: int = 0
+    run_began: int = 0
+    run_ended: int = 0
+
+
+@dataclass(frozen=True)
+class Guest:
+    """A VM that occupies a host. `bound` is the reason why it cannot migrate, if any."""
+
+    id: int
+    name: str
+    node: int
+    state: int
+    memory: int
+    cpu: int
+    bound: str = ""
+    # The VM's system datastore, and the attributes of its user template.
+    datastore: int = 0
+    user_template: Mapping[str, str] = field(default_factory=dict, compare=False)
+    # Whether the VM has not yet left its previous host. Only one.vm.info reports this, not the pool.
+    arriving: bool = False
+    # The ID of the previous host, and the Unix time at which the VM left it.
+    before: int = field(default=-1, compare=False)
+    since: int = field(default=0, compare=False)
+    # The RBD image names of the VM's Ceph disks, and whether it also has other disks.
+    images: Tuple[str, ...] = field(default=(), compare=False)
+    has_other_disks: bool = field(default=False, compare=False)
+    lock: Lock | None = None
+    # The Ceph images that only this VM may have open.
+    own_images: Tuple[str, ...] = field(default=(), compare=False)
+    # The VM's STATE; `state` is its LCM_STATE.
+    vm_state: int = ACTIVE
+    # The latest history records, oldest first. A pool reports only the last.
+    history: Tuple[HistoryRecord, ...] = field(default=(), compare=False)
+    priority: int = 0
+    # The transfer driver (TM_MAD) of the system datastore.
+    system_driver: str = field(default="", compare=False)
+    uefi: bool = field(default=False, compare=False)
+    tpm: bool = field(default=False, compare=False)
+    # SCHED_REQUIREMENTS, and the requirements that oned derives from the template.
+    requirements: str = field(default="", compare=False)
+    automatic_requirements: str = field(default="", compare=False)
+    # The size of the VM's huge pages in KiB, or 0, and the NUMA node that the VM asks for, or -1.
+    page_size: int = field(default=0, compare=False)
+    numa_node: int = field(default=-1, compare=False)
+    # Whether a disk is a directory of the host (virtiofs), which rules out live migration.
+    has_filesystem_disk: bool = field(default=False, compare=False)
+
+    @property
+    def runs(self) -> bool:
+        """Whether the VM can be live-migrated: it is not starting, stopping or migrating."""
+        return self.state == RUNNING and not self.arriving
+
+    def __str__(self) -> str:
+        return f"{self.name} ({self.id})"
+
+
+def parse_guests(text: str, stopped: bool = False) -> list[Guest]:
+    """Parse the active VMs in a response of one.vmpool.infoextended or one.vm.info.
+
+    With `stopped`, include the VMs that are powered off or suspended.
+    """
+    states = (ACTIVE, POWEROFF, SUSPENDED) if stopped else (ACTIVE,)
+    found = []
+    for item in _stream_vms(text):
+        history = item.findall("HISTORY_RECORDS/HISTORY")
+        if int(item.findtext("STATE", "")) in states and history:
+            found.append(_parse_guest(item, history))
+    return found
+
+
+def parse_priority(text: str) -> int:
+    """Read a value of NEBULA_HA_PRIORITY. Anything but a number counts as 0."""
+    found = PRIORITY.fullmatch(text)
+    return int(found[1]) if found else 0
+
+
+def _stream_vms(text: str) -> Iterator[ElementTree.Element]:
+    """Yield the VM elements of a document one by one, because the tree of a large pool takes hundreds of MB."""
+    parser: ElementTree.XMLPullParser[ElementTree.Element] = ElementTree.XMLPullParser(("start",))
+    root = None
+    for start in (*range(0, len(text), CHUNK), None):
+        if start is None:
+            parser.close()
+        else:
+            parser.feed(text[start : start + CHUNK])
+        events = list(parser.read_events())
+        if root is None and events:
+            root = events[0][-1]
+        if isinstance(root, ElementTree.Element) and root.tag != "VM":
+            # The last child is incomplete until the document ends.
+            complete = root[:] if start is None else root[:-1]
+            del root[: len(complete)]
+            yield from (item for item in complete if item.tag == "VM")
+    if isinstance(root, ElementTree.Element) and root.tag == "VM":
+        yield root
+
+
+def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) -> Guest:
+    template = _child(item, "TEMPLATE")
+    topology = _child(template, "TOPOLOGY")
+    user_template = {child.tag: (child.text or "").strip() for child in _child(item, "USER_TEMPLATE")}
+    records = tuple(_parse_record(record) for record in history[-HISTORY_LENGTH:])
+    images, has_other_disks = _parse_disks(item)
+    return Guest(
+        id=int(item.findtext("ID", "")),
+        name=item.findtext("NAME", ""),
+        node=records[-1].node,
+        state=int(item.findtext("LCM_STATE", "")),
+        memory=int(template.findtext("MEMORY") or 0) * 1024,
+        cpu=round(float(template.findtext("CPU") or 0) * 100),
+        bound=_find_constraint(template, topology),
+        datastore=int(history[-1].findtext("DS_ID") or 0),
+        user_template=user_template,
+        arriving=any(not int(one.findtext("ETIME") or 0) for one in history[:-1]),
+        before=records[-2].node if len(records) > 1 else -1,
+        since=records[-1].began,
+        images=images,
+        has_other_disks=has_other_disks,
+        lock=parse_lock(item),
+        own_images=_drop_read_only(item, images),
+        vm_state=int(item.findtext("STATE", "")),
+        history=records,
+        priority=parse_priority(user_template.get(PRIORITY_ATTRIBUTE, "")),
+        system_driver=history[-1].findtext("TM_MAD", ""),
+        uefi=(_child(template, "OS").findtext("FIRMWARE") or "BIOS").upper() != "BIOS",
+        tpm=bool(_child(template, "TPM").findtext("MODEL")),
+        requirements=user_template.get("SCHED_REQUIREMENTS", ""),
+        automatic_requirements=CLUSTER_CLAUSE.sub("", template.findtext("AUTOMATIC_REQUIREMENTS", "")),
+        page_size=_parse_count(topology.findtext("HUGEPAGE_SIZE", ""), 0) * 1024,
+        numa_node=_parse_count(topology.findtext("NODE_AFFINITY", ""), -1),
+        has_filesystem_disk=any(disk.findtext("TYPE", "").upper() == "FILESYSTEM" for disk in template.findall("DISK")),
+    )
+
+
+def _child(item: ElementTree.Element, tag: str) -> ElementTree.Element:
+    """Return a child element, or an empty element if there is none."""
+    found = item.find(tag)
+    return ElementTree.Element(tag) if found is None else found
+
+
+def _parse_count(text: str, default: int) -> int:
+    """Read a number that a user wrote and oned did not validate."""
+    found = re.match(r"\s*([0-9]{1,18})", text)
+    return int(found[1]) if found else default
+
+
+def _parse_record(record: ElementTree.Element) -> HistoryRecord:
+    return HistoryRecord(
+        seq=int(record.findtext("SEQ") or 0),
+        node=int(record.findtext("HID", "")),
+        action=int(record.findtext("ACTION") or 0),
+        user=int(record.findtext("UID") or -1),
+        began=int(record.findtext("STIME") or 0),
+        run_began=int(record.findtext("RSTIME") or 0),
+        run_ended=int(record.findtext("RETIME") or 0),
+    )
+
+
+def parse_lock(item: ElementTree.Element) -> Lock | None:
+    """Return a VM's lock, if it has one."""
+    level = int(item.findtext("LOCK/LOCKED") or 0)
+    return Lock(level, int(item.findtext("LOCK/OWNER", ""))) if level else None
+
+
+def parse_own_images(item: ElementTree.Element) -> Tuple[str, ...]:
+    """Return a VM's Ceph images except those that it reads in place, such as an ISO, which other VMs use too."""
+    return _drop_read_only(item, _parse_disks(item)[0])
+
+
+def _drop_read_only(item: ElementTree.Element, images: Tuple[str, ...]) -> Tuple[str, ...]:
+    disks = item.findall("TEMPLATE/DISK") if images else []
+    read_only = {disk.findtext("SOURCE") for disk in disks if (disk.findtext("READONLY") or "").upper() == "YES"}
+    return tuple(image for image in images if image not in read_only)
+
+
+def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
+    """Return the RBD image names of a VM's own Ceph disks, and whether it has shareable or non-Ceph disks."""
+    number, found, has_other_disks = item.findtext("ID", ""), [], False
+    for disk in item.findall("TEMPLATE/DISK"):
+        source, own = disk.findtext("SOURCE") or "", f"{number}-{disk.findtext('DISK_ID')}"
+        if disk.findtext("TM_MAD") != "ceph" or (disk.findtext("SHAREABLE") or "").upper() == "YES":
+            has_other_disks = True
+        elif not source:
+            found.append(f"{disk.findtext('POOL_NAME') or DEFAULT_POOL}/one-sys-{own}")
+        else:
+            found.append(source if disk.findtext("CLONE") == "NO" else f"{source}-{own}")
+    return tuple(found), has_other_disks
+
+
+def _find_constraint(template: ElementTree.Element, topology: ElementTree.Element) -> str:
+    if template.find("PCI") is not None:
+        return "uses a PCI device of the node"
+    if (topology.findtext("PIN_POLICY") or "NONE").upper() != "NONE":
+        return "is pinned to CPUs of the node"
+    return ""
