@@ -10,11 +10,13 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
     UNKNOWN,
     Guest,
+    HistoryRecord,
     Lock,
     Node,
     evacuate,
     parse_guests,
     parse_nodes,
+    place,
 )
 from hypothesis import given
 from hypothesis import strategies as st
@@ -90,3 +92,98 @@ def test_a_volatile_ceph_disk_is_found_in_its_pool(fixtures: Path, attribute: st
     disk = f"<DISK><DISK_ID>9</DISK_ID><TM_MAD>ceph</TM_MAD>{attribute}</DISK>"
     text = (fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", f"{disk}</TEMPLATE>")
     assert parse_guests(text)[0].own_images == (f"{pool}/one-sys-3-9",)
+
+
+def test_a_vm_from_the_web_interface_moves(fixtures: Path) -> None:
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
+    (node,) = parse_nodes(hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR>"))
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text()
+    pool = pool.replace("<USER_TEMPLATE>", "<USER_TEMPLATE><SCHED_REQUIREMENTS>HYPERVISOR=kvm</SCHED_REQUIREMENTS>")
+    # The VM's automatic requirements still name a cluster that its host has left.
+    (guest,) = parse_guests(pool.replace("CLUSTER_ID = 0", "CLUSTER_ID = 100"))
+    assert place(OLD, [node], [guest]).moves == ((guest, node),)
+    assert node.vms == {3}
+    (pinned,) = parse_nodes(
+        hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR><PIN_POLICY>PINNED</PIN_POLICY>")
+    )
+    assert "has AUTOMATIC_REQUIREMENTS that no other node" in place(OLD, [pinned], [guest]).sentence
+
+
+@pytest.mark.parametrize(
+    ("requirements", "reason"),
+    [
+        ("NAME = old", "has SCHED_REQUIREMENTS that no other node in its cluster meets (NAME = old)"),
+        ("NAME =", "has SCHED_REQUIREMENTS that cannot be evaluated (NAME =): expected a value at the end"),
+    ],
+)
+def test_unmet_requirements_are_quoted(requirements: str, reason: str) -> None:
+    plan = place(OLD, [LARGE], [replace(WEB, requirements=requirements)])
+    assert (plan.stays, plan.causes) == ({WEB: reason}, {WEB: "requirements"})
+
+
+def test_a_vm_follows_the_vm_that_it_requires() -> None:
+    guests = [replace(WEB, requirements="CURRENT_VMS = 8"), replace(WEB, id=8, memory=GIB, requirements="ID = 3")]
+    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, SMALL]
+
+
+def test_priority_decides_who_gets_the_capacity() -> None:
+    urgent = replace(WEB, id=8, memory=2 * GIB, priority=1)
+    plan = place(OLD, [SMALL], [WEB, urgent])
+    assert (plan.moves, plan.causes) == (((urgent, SMALL),), {WEB: "capacity"})
+
+
+def test_a_vm_leaves_the_only_host_of_another_vm_free() -> None:
+    guests = [replace(WEB, memory=4 * GIB), replace(WEB, id=8, cpu=400, requirements="NAME = large")]
+    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
+
+
+def test_avoided_nodes_are_skipped() -> None:
+    assert place(OLD, [LARGE, SMALL], [WEB], avoid={7: {2}}).moves == ((WEB, SMALL),)
+    assert place(OLD, [LARGE], [WEB], avoid={7: {2}}).stays == {WEB: "has no suitable node left to try"}
+
+
+@pytest.mark.parametrize(
+    ("driver", "live", "moves"),
+    [("kvm", True, True), ("qemu", False, True), ("qemu", True, False), ("lxc", False, False)],
+)
+def test_the_drivers_must_be_compatible(driver: str, live: bool, moves: bool) -> None:
+    assert bool(place(replace(OLD, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
+
+
+def test_a_filesystem_disk_prevents_only_live_migration(fixtures: Path) -> None:
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("[FILE]", "[FILESYSTEM]"))
+    assert place(OLD, [LARGE], [guest]).moves
+    assert place(OLD, [LARGE], [guest], live=True).causes == {guest: "bound"}
+
+
+def test_huge_pages_are_counted(fixtures: Path) -> None:
+    pages = "<NODE><HUGEPAGE><PAGES>30</PAGES><SIZE>2048</SIZE><USAGE>10</USAGE></HUGEPAGE><NODE_ID>0</NODE_ID></NODE>"
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text().replace("<NUMA_NODES>", f"<NUMA_NODES>{pages}")
+    topology = "<TOPOLOGY><HUGEPAGE_SIZE>2</HUGEPAGE_SIZE></TOPOLOGY></TEMPLATE>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", topology))
+    plan = place(OLD, [LARGE, *parse_nodes(hosts)], [guest, replace(guest, id=4)])
+    assert [(one.id, node.id) for one, node in plan.moves] == [(3, 5)]
+    assert plan.sentence.startswith("tiny-4 (4) needs 32 MiB in huge pages of 2 MiB")
+
+
+@pytest.mark.parametrize(
+    ("text", "priority"), [(" 10 ", 10), ("-1", -1), ("+5", 5), ("'7'", 7), ("2.0", 2), ("high", 0)]
+)
+def test_priority_is_read_as_typed(fixtures: Path, text: str, priority: int) -> None:
+    attribute = f"<USER_TEMPLATE><NEBULA_HA_PRIORITY>{text}</NEBULA_HA_PRIORITY>"
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text().replace("<USER_TEMPLATE>", attribute)
+    assert parse_guests(pool)[0].priority == priority
+
+
+def test_a_large_pool_of_stopped_vms_is_read(fixtures: Path) -> None:
+    one = (fixtures / "zone/placement/vmpool.xml").read_text().strip()[len("<VM_POOL>") : -len("</VM_POOL>")]
+    one = one.replace("<STATE>3<", "<STATE>8<").replace("</OS>", "<FIRMWARE>UEFI</FIRMWARE></OS>")
+    one = one.replace("</TEMPLATE>", "<TPM><MODEL>tpm-crb</MODEL></TPM></TEMPLATE>")
+    one = one.replace("<USER_TEMPLATE>", "<USER_TEMPLATE><VM>a user's attribute</VM>")
+    pool = "".join(one.replace("<ID>3<", f"<ID>{number}<") for number in range(100))
+    guests = parse_guests(f"<VM_POOL>{pool}</VM_POOL>", stopped=True)
+    assert [guest.id for guest in guests] == list(range(100))
+    assert {(guest.vm_state, guest.uefi, guest.tpm, guest.system_driver) for guest in guests} == {
+        (8, True, True, "ssh")
+    }
+    assert guests[-1].history == (HistoryRecord(0, 5, 0, -1, 1795277539, 1795277541, 0),)
