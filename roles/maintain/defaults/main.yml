@@ -16,6 +16,9 @@ maintain_update: false
 # Whether the work is already done, so that the host is only returned to service.
 maintain_done: false
 
+# Whether the VMs that leave a node migrate back when it is in service again.
+maintain_return: false
+
 # Seconds to wait for a healthy zone, before and after the maintenance.
 maintain_wait_s: 300
 

@@ -27,6 +27,10 @@ argument_specs:
         description: Whether the work is already done, so that the host is only returned to service.
         type: bool
         default: false
+      maintain_return:
+        description: Whether the VMs that leave a node migrate back when it is in service again.
+        type: bool
+        default: false
       maintain_wait_s:
         description: Seconds to wait for a healthy zone, before and after the maintenance.
         type: int

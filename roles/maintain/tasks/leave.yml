@@ -14,6 +14,7 @@
     port: "{{ __maintain_port }}"
     name: "{{ inventory_hostname }}"
     wait: "{{ maintain_move_s }}"
+    remember: "{{ maintain_return | bool }}"
   delegate_to: "{{ __maintain_peer.name }}"
   register: __maintain_evacuation
   when: inventory_hostname in maintain_nodes

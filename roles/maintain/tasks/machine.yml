@@ -27,3 +27,10 @@
   when:
     - __maintain_needed
     - not ansible_check_mode
+
+- name: Predict which VMs return
+  ansible.builtin.include_tasks: return_vms.yml
+  when:
+    - __maintain_needed
+    - ansible_check_mode
+    - inventory_hostname in maintain_nodes

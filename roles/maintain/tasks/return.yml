@@ -25,6 +25,10 @@
     kvm_node_frontend: "{{ __maintain_peer.name }}"
   when: inventory_hostname in maintain_nodes
 
+- name: Return the node's VMs
+  ansible.builtin.include_tasks: return_vms.yml
+  when: inventory_hostname in maintain_nodes
+
 - name: Delete the update-in-progress marker
   ansible.builtin.file:
     path: "{{ __maintain_marker }}"

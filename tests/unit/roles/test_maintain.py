@@ -71,3 +71,21 @@ def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
     }
     calls = played(tmp_path, PLAY, {"current": {}, "kernel": {}, "library": {}}, answers, "--check")
     assert [host for host, _module, given in calls if given.get("state") == "stopped"] == ["kernel", "library"]
+
+
+@pytest.mark.parametrize(
+    ("variables", "expected"),
+    [
+        ("maintain_return=true", [("evacuated", True), ("returned", None)]),
+        ("maintain_done=false", [("evacuated", False), ("returned", None)]),
+        ("maintain_done=true", [("returned", None)]),
+    ],
+)
+def test_vms_are_recorded_on_request_and_any_run_returns_them(tmp_path, variables, expected):
+    inventory = tmp_path / "more.ini"
+    inventory.write_text(INVENTORY)
+    answers = {"all": {"evacuation": [{"changed": True, "moved": {"web (5)": "node1"}, "stays": {}}]}}
+    options = ("--check", "-i", str(inventory), "-e", f"maintain_update=false {variables}")
+    calls = played(tmp_path, PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}, answers, *options)
+    evacuations = [given for _host, module, given in calls if module.endswith("evacuation")]
+    assert [(given.get("state", "evacuated"), given.get("remember")) for given in evacuations] == expected

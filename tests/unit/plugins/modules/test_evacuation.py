@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.modules import evacuation as module
 
 from .conftest import Run
 from .oned import SESSION
-from .pools import DISABLED, Node, Pools
+from .pools import DISABLED, MONITORED, Node, Pools, attributes
 
 MIGRATE, RUNNING = 4, 3
 
@@ -26,13 +26,16 @@ class Guest:
     template: str = ""
     # Where it came from, which its own document says, and whether it has left there
     past: str = ""
+    user_template: str = ""
+    vm_state: int = 3
 
     def document(self, alone: bool = False) -> str:
         state, node = self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
         left = int(len(self.looks) == 1)
         past = f"<HISTORY><HID>{self.past}</HID><ETIME>{left}</ETIME></HISTORY>" if self.past and alone else ""
         return (
-            f"<VM><ID>{self.id}</ID><NAME>vm{self.id}</NAME><STATE>3</STATE><LCM_STATE>{state}</LCM_STATE><TEMPLATE>"
+            f"<VM><ID>{self.id}</ID><NAME>vm{self.id}</NAME><STATE>{self.vm_state}</STATE><LCM_STATE>{state}</LCM_STATE>"
+            f"<USER_TEMPLATE>{self.user_template}</USER_TEMPLATE><TEMPLATE>"
             f"<CPU>1</CPU><MEMORY>1024</MEMORY>{self.template}</TEMPLATE><HISTORY_RECORDS>{past}<HISTORY><HID>{node}"
             "</HID><ETIME>0</ETIME></HISTORY></HISTORY_RECORDS></VM>"
         )
@@ -45,10 +48,27 @@ class Cloud(Pools):
     nodes: list[Node] = field(default_factory=lambda: [Node(number, f"kvm{number}") for number in (1, 2)])
     guests: list[Guest] = field(default_factory=list)
     arrives: bool = True
+    groups: str = ""
+    # The attribute NEBULA_HA_RETURN of kvm1.
+    record: str = ""
 
     def _hostpool_info(self) -> str:
         share = "<HOST_SHARE><MAX_MEM>9999999</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE><CLUSTER_ID>0</CLUSTER_ID>"
-        return super()._hostpool_info().replace("</HOST>", f"{share}</HOST>")
+        record = f"<TEMPLATE><NEBULA_HA_RETURN>{self.record}</NEBULA_HA_RETURN>"
+        return super()._hostpool_info().replace("</HOST>", f"{share}</HOST>").replace("<TEMPLATE>", record, 1)
+
+    def _host_update(self, number: int, template: str, merge: int) -> int:
+        assert (number, merge) == (1, 1)
+        self.record = attributes(template)["NEBULA_HA_RETURN"]
+        return number
+
+    def _hostpool_monitoring(self, seconds: int) -> str:
+        assert seconds == 0
+        sample = "<MONITORING><ID>3</ID><CAPACITY><FREE_CPU>700</FREE_CPU></CAPACITY></MONITORING>"
+        return f"<MONITORING_DATA>{sample}</MONITORING_DATA>"
+
+    def _vmgrouppool_info(self, *_all: int) -> str:
+        return f"<VM_GROUP_POOL>{self.groups}</VM_GROUP_POOL>"
 
     def _vmpool_infoextended(self, *_all: int) -> str:
         return f"<VM_POOL>{''.join(guest.document() for guest in self.guests)}</VM_POOL>"
@@ -58,7 +78,7 @@ class Cloud(Pools):
 
     def _vm_migrate(self, number: int, target: int, live: bool, enforce: bool, datastore: int, kind: int) -> int:
         assert (live, enforce, datastore, kind) == (True, True, -1, 0)
-        assert self.nodes[0].probes == [DISABLED], "others may still come"
+        assert target == 1 or self.nodes[0].probes == [DISABLED], "others may still come"
         guest = next(guest for guest in self.guests if guest.id == number)
         ((_state, node),) = guest.looks
         guest.past = str(node)
@@ -118,3 +138,59 @@ def test_a_move_that_failed_ends_it(run: Run, auth: str) -> None:
 def test_a_node_that_the_zone_does_not_have_is_named(run: Run, auth: str) -> None:
     with Cloud() as cloud:
         assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in go(run, cloud, auth, name="kvm9")["msg"]
+
+
+def test_requirements_on_the_load_select_the_target(run: Run, auth: str) -> None:
+    guest = Guest(5, [(RUNNING, 1)], user_template="<SCHED_REQUIREMENTS>FREE_CPU > 100</SCHED_REQUIREMENTS>")
+    with Cloud(nodes=[Node(number, f"kvm{number}") for number in (1, 2, 3)], guests=[guest]) as cloud:
+        assert go(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm3"}
+        assert "host.update" not in cloud.calls
+
+
+def test_a_group_rule_is_broken_unless_it_is_strict(run: Run, auth: str) -> None:
+    group = (
+        "<VM_GROUP><ID>0</ID><NAME>shop</NAME><ROLES><ROLE><NAME>web</NAME><POLICY>ANTI_AFFINED</POLICY><VMS>5,6</VMS>"
+        "</ROLE></ROLES><TEMPLATE><NEBULA_HA_STRICT>{}</NEBULA_HA_STRICT></TEMPLATE></VM_GROUP>"
+    )
+    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 2)])], groups=group.format("YES")) as cloud:
+        assert "a rule of the strict VM group shop" in go(run, cloud, auth)["msg"]
+        cloud.groups = group.format("NO")
+        expected = ["vm5 (5) and vm6 (6) share kvm2, but VM group shop wants them on different nodes"]
+        assert go(run, cloud, auth, check=True)["conflicts"] == go(run, cloud, auth)["conflicts"] == expected
+
+
+def test_a_migration_of_a_killed_run_is_awaited(run: Run, auth: str) -> None:
+    guest = Guest(5, [*[(MIGRATE, 2)] * 6, (RUNNING, 2)], past="1")
+    with Cloud(guests=[guest]) as cloud:
+        assert not go(run, cloud, auth)["failed"]
+        assert guest.looks == [(RUNNING, 2)]
+
+
+def test_the_recorded_vms_return(run: Run, auth: str) -> None:
+    with Cloud(guests=[*(Guest(number, [(RUNNING, 1)]) for number in (5, 6, 7)), Guest(8, [(RUNNING, 2)])]) as cloud:
+        go(run, cloud, auth, remember=True)
+        assert go(run, cloud, auth, remember=True)["changed"] is False
+        cloud.guests[1].vm_state = 8
+        del cloud.guests[2]
+        expected = (True, {"vm5 (5)": "kvm1"}, {"vm6 (6)": "was stopped since the evacuation"})
+        predicted = go(run, cloud, auth, state="returned", check=True)
+        assert (predicted["changed"], predicted["moved"], predicted["stays"]) == expected
+        assert (cloud.calls.count("vm.migrate"), cloud.record) == (3, "5:0:2 6:0:2 7:0:2")
+        assert "is in state DISABLED" in go(run, cloud, auth, state="returned")["msg"]
+        cloud.nodes[0].probes = [MONITORED]
+        result = go(run, cloud, auth, state="returned")
+        assert (result["changed"], result["moved"], result["stays"]) == expected
+        assert go(run, cloud, auth, state="returned")["changed"] is False
+
+
+def test_a_repeated_evacuation_adds_to_the_record(run: Run, auth: str) -> None:
+    with Cloud(guests=[Guest(5, [(RUNNING, 2)]), Guest(6, [(RUNNING, 1)])], record="5:0:2 6:0:3") as cloud:
+        go(run, cloud, auth, remember=True)
+        assert cloud.record == "5:0:2 6:0:2"
+
+
+def test_a_failed_return_does_not_fail_the_run(run: Run, auth: str) -> None:
+    with Cloud(guests=[Guest(5, [(RUNNING, 2)])], record="5:0:2", arrives=False) as cloud:
+        result = go(run, cloud, auth, state="returned")
+        assert (result["failed"], result["moved"], cloud.record) == (False, {}, "")
+        assert "failed to migrate" in result["stays"]["vm5 (5)"]

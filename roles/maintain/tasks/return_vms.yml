@@ -1,0 +1,18 @@
+---
+# The record in the zone decides, not maintain_return, so that any later run finishes an interrupted one.
+- name: Migrate the recorded VMs back to the node
+  nebula.ha.evacuation:
+    host: "{{ __maintain_address }}"
+    port: "{{ __maintain_port }}"
+    name: "{{ inventory_hostname }}"
+    wait: "{{ maintain_move_s }}"
+    state: returned
+  delegate_to: "{{ __maintain_peer.name }}"
+  register: __maintain_returned
+
+- name: Show which VMs return
+  ansible.builtin.debug:
+    msg: >-
+      {{ (__maintain_returned.moved.items() | map('join', ' to ') | list + __maintain_returned.stays.items() | map('join', ' ') | list)
+      | join('; ') or 'No VMs are left to return to ' ~ inventory_hostname ~ '.' }}
+  when: __maintain_returned is changed
