@@ -33,7 +33,7 @@ PRIORITY = re.compile(r"""[\s"']*([-+]?[0-9]{1,18})(?:\.[0-9]*)?[\s"']*""")
 CLUSTER_CLAUSE = re.compile(r"\A\(CLUSTER_ID = \d+(?: \| CLUSTER_ID = \d+)*\)(?: & |\Z)")
 HISTORY_LENGTH = 20
 # The number of characters of a pool that are parsed at a time.
-CHUNK = 65536
+CHUNK = 16384
 
 
 @dataclass(frozen=True)
