@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import urlsplit
 
+from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
 from .opennebula.resources import declared
 from .opennebula.workarounds import NAMES
@@ -276,6 +277,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_workarounds_off": workarounds,
     "one_networks": declared,
     "one_images": declared,
+    "one_vm_groups": declared_groups,
     "one_templates": declared,
     "one_datastore_fstype": word,
     "one_election_timeout_ms": number,

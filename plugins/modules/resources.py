@@ -2,13 +2,13 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Manage the declared datastores, virtual networks, images and templates of a zone."""
+"""Manage the declared datastores, virtual networks, images, VM groups and templates of a zone."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: resources
-short_description: Manage the datastores, virtual networks, images and templates of a zone
+short_description: Manage the datastores, virtual networks, images, VM groups and templates of a zone
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
@@ -18,6 +18,8 @@ description:
   - Attributes are named as in OpenNebula's documentation. A repeatable attribute, such as C(NIC), takes a list.
   - C(PERMISSIONS) are the three digits of C(onevnet chmod). An image also takes the name of a C(DATASTORE).
   - Address ranges are added, enlarged and updated, but never shrunk or removed.
+  - Roles of a VM group are added and updated, but never removed. A change that OpenNebula refuses because the role or
+    group has VMs causes a warning.
   - The source, size, type, format and persistence of an image apply only when it is created.
   - Passwords, keys, tokens and scripts are masked in diffs and messages.
 extends_documentation_fragment:
@@ -41,6 +43,10 @@ options:
     default: {}
   images:
     description: Images by name, each with its attributes.
+    type: dict
+    default: {}
+  vm_groups:
+    description: VM groups by name, each with its attributes. A role's host rules take host names or IDs.
     type: dict
     default: {}
   templates:
@@ -100,6 +106,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes 
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.networks import find_vlan_conflict
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.ranges import plan_ranges
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.redaction import MASK, redact_message
+from ansible_collections.nebula.ha.plugins.module_utils.declarations.vm_groups import ROLE, declared_groups
 from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import (
@@ -117,6 +124,13 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources imp
     parse_one,
     select_updates,
     template,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.vm_groups import (
+    RoleChange,
+    add_group_owner,
+    has_role,
+    plan_group,
+    resolve_hosts,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import MERGE, Client
 from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change, first_look
@@ -332,13 +346,57 @@ class Reconciler:
             time.sleep(min(PAUSE, 0.1 + elapsed))
 
 
+class GroupReconciler(Reconciler):
+    """Bring VM groups to their declared state. Roles have their own calls."""
+
+    def run(self, resources: Dict[str, Attributes]) -> None:
+        """Resolve host names, then reconcile. In check mode, new nodes have not been registered."""
+        hosts = {host.name: host.id for host in first_look(self.module, self.client.hosts, self.timeout) or ()}
+        resolved = {}
+        for name, group in resources.items():
+            try:
+                resolved[name] = resolve_hosts(group, hosts, strict=not self.module.check_mode)
+            except InvalidValueError as error:
+                raise ChangeError(f"Cannot apply the VM group {name}: {error}.") from None
+        super().run(resolved)
+
+    def update_attributes(self, found: Resource, wanted: Attributes) -> None:
+        """Update the roles and the template, as far as the group's VMs allow."""
+        plan = plan_group(wanted, found)
+        for warning in plan.warnings:
+            self.module.warn(f"VM group {found.name}: {warning}")
+        for role in plan.before:
+            self.update_role(found, role)
+        if plan.update_template:
+            super().update_attributes(found, wanted)
+        for role in plan.after:
+            self.update_role(found, role)
+
+    def update_role(self, found: Resource, role: RoleChange) -> None:
+        """Add or update one role."""
+        before, after = role
+
+        def verify() -> str:
+            return (
+                "" if has_role(self.read(found.id), after) else f"does not store the role {after['NAME']} as declared"
+            )
+
+        self.record(found, "roles of the ", {ROLE: [before] if before else []}, {ROLE: [{**before, **after}]})
+        verb, ids = ("roleupdate", [found.id, int(before["ID"])]) if before else ("roleadd", [found.id])
+        self.write(found.name, verb, [*ids, template({ROLE: [after]})], verify)
+
+
 def reconcile(module: AnsibleModule, client: Client, wanted: Dict[str, Dict[str, Attributes]]) -> None:
     """Reconcile all kinds in dependency order, and exit."""
     report = Report()
+    templates = {
+        name: add_group_owner(item, wanted["vm_groups"], ONEADMIN) for name, item in wanted["templates"].items()
+    }
     try:
-        for kind, resources in wanted.items():
+        for kind, resources in {**wanted, "templates": templates}.items():
             if resources:
-                Reconciler(module, client, KINDS[kind], report).run(resources)
+                reconciler = GroupReconciler if kind == "vm_groups" else Reconciler
+                reconciler(module, client, KINDS[kind], report).run(resources)
     except ChangeError as error:
         everything = [item for resources in wanted.values() for item in resources.values()]
         raise ChangeError(redact_message(str(error), everything)) from None
@@ -358,9 +416,10 @@ def main() -> None:
     )
     errors, wanted = [], {}
     for name in KINDS:
+        read = declared_groups if name == "vm_groups" else declared
         try:
             # Removed from the parameters, which Ansible returns with the result and prints with -vvv.
-            wanted[name] = declared(module.params.pop(name))
+            wanted[name] = read(module.params.pop(name))
         except InvalidValueError as unfit:
             errors.append(f"{name}: {unfit}.")
     run_task(module, lambda client: reconcile(module, client, wanted), "\n".join(errors))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from . import api, cloud, guests, hooks
+from . import api, cloud, guests, hooks, vm_groups
 from .api import AUTHORIZATION, INTERNAL, Refused, Request, find
 from .resources import IMAGES, NETWORKS, TEMPLATES
 from .wire import I8, Scalar
@@ -102,6 +102,15 @@ METHODS: dict[str, Method] = {
     "one.vn.add_ar": _write("is", NETWORKS.add_range),
     "one.vn.update_ar": _write("is", NETWORKS.update_range),
     "one.vn.chmod": _write("iiiiiiiiii", NETWORKS.chmod),
+    "one.vmgrouppool.info": _read("iii", vm_groups.pool_info),
+    "one.vmgroup.info": _read("i?b", vm_groups.info),
+    "one.vmgroup.allocate": _write("s", vm_groups.allocate),
+    "one.vmgroup.update": _write("isi", vm_groups.update),
+    "one.vmgroup.chmod": _write("iiiiiiiiii", vm_groups.chmod),
+    "one.vmgroup.delete": _write("i", vm_groups.delete),
+    "one.vmgroup.roleadd": _write("is", vm_groups.role_add),
+    "one.vmgroup.roleupdate": _write("iis", vm_groups.role_update),
+    "one.vmgroup.roledelete": _write("ii", vm_groups.role_delete),
     "one.templatepool.info": _read("iii", TEMPLATES.pool),
     "one.template.info": _read("i?bb", TEMPLATES.info),
     "one.template.allocate": _write("s", TEMPLATES.allocate),

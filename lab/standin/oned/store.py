@@ -42,6 +42,7 @@ TABLES = {
     "network_pool": _POOL.format(128) + ", UNIQUE(name)",
     "image_pool": _POOL.format(128) + ", UNIQUE(name)",
     "template_pool": _POOL.format(128) + ", UNIQUE(name)",
+    "vmgroup_pool": _POOL.format(128) + ", UNIQUE(name,uid)",
     "vm_pool": _POOL.format(128),
     "document_pool": _POOL.format(128).replace("uid", "type INTEGER, uid", 1),
 }

@@ -42,6 +42,6 @@ def satisfies(name: str, stored: Value, wanted: Value) -> bool:
 
 
 def _canonical(name: str, value: str) -> str:
-    if name == "SECURITY_GROUPS":
+    if name in ("SECURITY_GROUPS", "AFFINED", "ANTI_AFFINED", "HOST_AFFINED", "HOST_ANTI_AFFINED"):
         return ",".join(sorted({group.strip() for group in value.split(",")}))
-    return (value.upper() if name == "DISK_TYPE" else value).strip(WHITESPACE)
+    return (value.upper() if name in ("DISK_TYPE", "POLICY") else value).strip(WHITESPACE)

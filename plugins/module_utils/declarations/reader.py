@@ -37,8 +37,13 @@ def declared(value: Any) -> Dict[str, Attributes]:
         if attributes is not None:
             resources[reader.name] = attributes
     if errors:
-        raise InvalidValueError(".\n   ".join([*map(str, errors[:-1]), errors[-1].problem]), errors[-1].fix)
+        raise combine_errors(errors)
     return resources
+
+
+def combine_errors(errors: List[InvalidValueError]) -> InvalidValueError:
+    """Join errors into one, each on its own line."""
+    return InvalidValueError(".\n   ".join([*map(str, errors[:-1]), errors[-1].problem]), errors[-1].fix)
 
 
 class _ResourceReader:

@@ -19,6 +19,7 @@ SEPARATORS = {
     **dict.fromkeys(("DNS", "SEARCH_DOMAIN", "FILES", "FILES_DS", "INIT_SCRIPTS"), " "),
     **dict.fromkeys(("BRIDGE_LIST", "CEPH_HOST", "SAFE_DIRS", "RESTRICTED_DIRS"), " "),
     **dict.fromkeys(("SECURITY_GROUPS", "LABELS", "CVLANS", "VLAN_TAGGED_ID", "ROUTES", "BOOT"), ","),
+    **dict.fromkeys(("HOST_AFFINED", "HOST_ANTI_AFFINED"), ","),
     "SSH_PUBLIC_KEY": "\n",
 }
 # YAML 1.1 reads digits with colons as a number in base 60, and digits after a leading zero as octal.
@@ -194,5 +195,6 @@ _CONVERTERS: Mapping[str, Callable[[str], str]] = {
     **dict.fromkeys(("MEMORY_MAX", "SIZE", "DISK/SIZE"), _read_mebibytes),
     **dict.fromkeys(("VCPU", "VCPU_MAX", "AR/SIZE", "AR/PREFIX_LENGTH"), _read_integer),
     **dict.fromkeys(("AUTOMATIC_VLAN_ID", "AUTOMATIC_OUTER_VLAN_ID", "PERSISTENT", "AR/SHARED"), _read_flag),
-    "CONTEXT/NETWORK": _read_flag,
+    **dict.fromkeys(("CONTEXT/NETWORK", "NEBULA_HA_STRICT"), _read_flag),
+    **dict.fromkeys(("VMGROUP/VMGROUP_NAME", "VMGROUP/ROLE"), str.strip),
 }

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read a zone's datastores, networks, images and templates, and compare them with their declarations."""
+"""Read a zone's datastores, networks, images, VM groups and templates, and compare them with their declarations."""
 
 from __future__ import annotations
 
@@ -82,6 +82,7 @@ KINDS: Mapping[str, Kind] = {
         copied=True,
         pending=(4,),  # LOCKED
     ),
+    "vm_groups": Kind("VM group", "vmgroup", "VM_GROUP", once=("ROLE",)),
     "templates": Kind("template", "template", "VMTEMPLATE", decrypt=(False, True)),
 }
 
@@ -99,6 +100,7 @@ class Resource:
     # Values outside the template, such as VLAN_ID_AUTOMATIC.
     properties: Vector = field(default_factory=dict)
     ranges: Tuple[Vector, ...] = ()
+    roles: Tuple[Vector, ...] = ()
 
 
 def template(attributes: Attributes) -> str:
@@ -167,6 +169,7 @@ def _resource(item: ElementTree.Element) -> Resource:
         attributes=attributes,
         properties=properties,
         ranges=tuple(map(_leaves, item.findall("AR_POOL/AR"))),
+        roles=tuple(map(_leaves, item.findall("ROLES/ROLE"))),
     )
 
 

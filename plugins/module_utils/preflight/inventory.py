@@ -19,6 +19,7 @@ from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrende
 from .redaction import is_sensitive
 from .releases import check_release_settings, warn_about_source
 from .timers import check_timers, warn_about_timers
+from .vm_groups import check_vm_groups, warn_about_vm_groups
 
 GROUP = "frontends"
 # Per-host variables. All others must have the same value on every host.
@@ -81,6 +82,7 @@ def check_inventory(
     findings += _check_rpc_port(cloud.values)
     findings += check_addresses(cloud, all_hosts)
     findings += check_topology(cloud)
+    findings += check_vm_groups(cloud)
     findings += check_certificate(cloud, files or {}, now)
     return findings
 
@@ -90,7 +92,12 @@ def collect_inventory_warnings(
 ) -> List[str]:
     """Return warnings about an inventory that works but could be improved."""
     cloud = build_cloud(groups, hosts)[0]
-    return [*warn_about_topology(cloud), *warn_about_timers(cloud), *warn_about_source(cloud.values)]
+    return [
+        *warn_about_topology(cloud),
+        *warn_about_timers(cloud),
+        *warn_about_source(cloud.values),
+        *warn_about_vm_groups(cloud),
+    ]
 
 
 def _read_shared_value(

@@ -140,6 +140,9 @@ one_networks: {}
 # Images by name, with their attributes, such as PATH.
 one_images: {}
 
+# VM groups by name, with their roles and affinity rules.
+one_vm_groups: {}
+
 # VM templates by name, with their attributes.
 one_templates: {}
 

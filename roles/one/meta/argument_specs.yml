@@ -205,6 +205,10 @@ argument_specs:
         type: dict
         no_log: true
         default: {}
+      one_vm_groups:
+        description: VM groups by name, with their roles and affinity rules.
+        type: dict
+        default: {}
       one_templates:
         description: VM templates by name, with their attributes.
         type: dict

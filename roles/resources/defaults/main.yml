@@ -10,6 +10,9 @@ resources_networks: "{{ 'one_networks' | nebula.ha.setting }}"
 # Images by name, with their attributes.
 resources_images: "{{ 'one_images' | nebula.ha.setting }}"
 
+# VM groups by name, with their roles and affinity rules.
+resources_vm_groups: "{{ 'one_vm_groups' | nebula.ha.setting }}"
+
 # Templates of virtual machines by name, with their attributes.
 resources_templates: "{{ 'one_templates' | nebula.ha.setting }}"
 

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Create the virtual networks, images and templates declared in the inventory
+    short_description: Create the virtual networks, images, VM groups and templates declared in the inventory
     description:
       - Creates missing resources and updates those that differ. Nothing is deleted.
     options:
@@ -19,6 +19,10 @@ argument_specs:
         type: dict
         no_log: true
         default: !unsafe "{{ 'one_images' | nebula.ha.setting }}"
+      resources_vm_groups:
+        description: VM groups by name, with their roles and affinity rules.
+        type: dict
+        default: !unsafe "{{ 'one_vm_groups' | nebula.ha.setting }}"
       resources_templates:
         description: Templates of virtual machines by name, with their attributes.
         type: dict

@@ -59,12 +59,15 @@ one_floating_address: 192.0.2.10
 # Set up fencing, then change this to act to restart the VMs of a failed node.
 # vm_failover_mode: report
 
-# --- Networks, images and templates (examples) ---
+# --- Networks, images, VM groups and templates (examples) ---
 # Attributes have OpenNebula's names. Resources are created and updated, never deleted.
 # one_networks:
 #   lan: {VN_MAD: bridge, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, GATEWAY: 192.0.2.1, PERMISSIONS: '644'}
 # one_images:
 #   debian: {PATH: 'https://images.example.org/debian-12-genericcloud-amd64.qcow2'}
+# A template joins a VM group with VMGROUP: {VMGROUP_NAME: web, ROLE: app}.
+# one_vm_groups:
+#   web: {ROLE: [{NAME: app, POLICY: ANTI_AFFINED}]}
 # one_templates:
 #   small: {CPU: 1, MEMORY: 1024, DISK: {IMAGE: debian}, NIC: {NETWORK: lan}, GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}}
 
