@@ -7,6 +7,7 @@ action_groups:
     - datastore
     - evacuation
     - host
+    - rebalancing
     - resources
     - zone_health
     - zone_info

@@ -23,6 +23,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     check_hosts,
     collect_host_warnings,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.rebalancing import check_rebalancing_series
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.redaction import redact
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.releases import (
     Choice,
@@ -69,6 +70,7 @@ class ActionModule(ActionBase):
         settings = dataclasses.replace(settings, version=str(choice.release or settings.version))
         faults = [*check_hosts(found, settings, limits), *choice.faults]
         faults += check_networks(self._value(variables, "one_networks", {}), found, settings.addresses, settings.parts)
+        faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         faults = [fault.redacted(()) for fault in faults]
         result.update(

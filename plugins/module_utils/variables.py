@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 
 from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
+from .opennebula.rebalancing import OFF
 from .opennebula.resources import declared
 from .opennebula.workarounds import NAMES
 
@@ -232,6 +233,14 @@ def workarounds(value: Any) -> List[str]:
     return found
 
 
+def rebalancing_policy(value: Any) -> str:
+    """Read a rebalancing policy. YAML reads an unquoted off or on as a boolean, and on means balance."""
+    try:
+        return "balance" if boolean(value) else OFF
+    except InvalidValueError:
+        return word(value)
+
+
 def time_zone(value: Any) -> str:
     """Read a time zone name. It is validated only if the controller has a time zone database."""
     found = text(value)
@@ -279,6 +288,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_images": declared,
     "one_vm_groups": declared_groups,
     "one_templates": declared,
+    "one_rebalance": rebalancing_policy,
     "one_datastore_fstype": word,
     "one_election_timeout_ms": number,
     "one_election_timeout_step_ms": number,

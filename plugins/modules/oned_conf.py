@@ -93,6 +93,11 @@ options:
         elements: dict
         default: []
         suboptions: *section
+      rebalancing:
+        description:
+          - V(true) selects live migration and the guarded optimizer, and saves the earlier values in the file.
+          - V(false) restores the saved values, if there are any.
+        type: bool
   backup:
     description:
       - Create a timestamped backup next to the file.
@@ -150,7 +155,7 @@ import os
 from typing import Any, Dict, Iterator, List, Mapping, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula import oned_conf
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula import oned_conf, rebalancing
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import make_diff, read_text, replace_text
 
@@ -186,6 +191,8 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
         raise ConfError(f"{params['path']}, {error}; fix the file or restore it from the package") from None
     sections = [oned_conf.section_from(section) for section in params["sections"]]
     after = oned_conf.edit(before, params["settings"], sections)
+    if params.get("rebalancing") is not None:
+        after = rebalancing.edit_conf(after, params["rebalancing"])
     faults = oned_conf.find_errors(after) if after != before else []
     if faults:
         raise ConfError("; ".join(faults))
@@ -235,6 +242,7 @@ def main() -> None:
                     "path": {"type": "path", "required": True},
                     "settings": settings,
                     "sections": sections,
+                    "rebalancing": {"type": "bool"},
                 },
             },
             "backup": {"type": "bool", "default": False},

@@ -54,6 +54,8 @@ class Series:
     web: str
     # Ports in addition to those common to all series (network/ports.py).
     own_ports: Tuple[Port, ...]
+    # Whether oned has the optimizer OneDRS.
+    has_drs: bool = False
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -119,6 +121,7 @@ _TABLE = (
         leader_services=_LEADER,
         gate_address="host",
         api_protocols=("xmlrpc",),
+        has_drs=False,
         web="sunstone",
         own_ports=(
             _web_port("sunstone", "Sunstone", 9869, "web interface", "one_sunstone_port"),
@@ -139,6 +142,7 @@ _TABLE = (
         leader_services=_LEADER,
         gate_address="server.bind",
         api_protocols=("xmlrpc", "grpc"),
+        has_drs=True,
         web="fireedge",
         own_ports=(
             Port(

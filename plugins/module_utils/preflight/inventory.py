@@ -16,6 +16,7 @@ from .addresses import check_addresses
 from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
+from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .redaction import is_sensitive
 from .releases import check_release_settings, warn_about_source
 from .timers import check_timers, warn_about_timers
@@ -83,6 +84,9 @@ def check_inventory(
     findings += check_addresses(cloud, all_hosts)
     findings += check_topology(cloud)
     findings += check_vm_groups(cloud)
+    findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))
+    if "one_datastore_source" not in cloud.unresolved:
+        findings += check_rebalancing_storage(cloud.text("one_rebalance"), bool(cloud.text("one_datastore_source")))
     findings += check_certificate(cloud, files or {}, now)
     return findings
 

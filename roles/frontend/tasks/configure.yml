@@ -12,6 +12,14 @@
     files:
       /etc/systemd/system/opennebula.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'unit.conf.j2') }}"
 
+# Before oned.conf names the optimizer, because the scheduler driver does not start without it.
+- name: Prepare rebalancing
+  ansible.builtin.include_tasks:
+    file: optimizer.yml
+    apply:
+      tags: [configure]
+  when: __frontend_rebalances
+
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 - name: Write oned.conf and monitord.conf
   nebula.ha.oned_conf:
@@ -19,6 +27,7 @@
       - path: /etc/one/oned.conf
         settings: "{{ __frontend_settings | combine(__frontend_grpc_settings) }}"
         sections: "{{ __frontend_restricted if frontend_restrict_vlan_trunks else [] }}"
+        rebalancing: "{{ __frontend_rebalances }}"
       - path: /etc/one/monitord.conf
         settings: "{{ __frontend_monitor_settings }}"
   register: __frontend_conf

@@ -36,6 +36,9 @@ __frontend_grpc_settings: >-
   {{ {'GRPC_LISTEN_ADDRESS': '[' ~ frontend_listen_address ~ ']' if ':' in frontend_listen_address else frontend_listen_address}
   if 'grpc' in 'api_protocols' | nebula.ha.of_series(unknown=[]) else {} }}
 
+__frontend_rebalances: "{{ 'one_rebalance' | nebula.ha.setting != 'off' }}"
+__frontend_schedulers: /var/lib/one/remotes/scheduler
+
 # Added to the attributes that oned.conf already restricts.
 __frontend_restricted:
   - name: VM_RESTRICTED_ATTR

@@ -146,6 +146,9 @@ one_vm_groups: {}
 # VM templates by name, with their attributes.
 one_templates: {}
 
+# Live-migrate running VMs with OneDRS, to spread them evenly (balance) or to use few nodes (pack). Needs OpenNebula 7.4 and shared storage.
+one_rebalance: "off"
+
 # Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it was
 # created. Other leaders cannot start VMs from it, and it is lost with that host.
 one_images_without_share: false

@@ -214,6 +214,13 @@ argument_specs:
         type: dict
         no_log: true
         default: {}
+      one_rebalance:
+        description: >-
+          Live-migrate running VMs with OneDRS, to spread them evenly (C(balance)) or to use few nodes (C(pack)). Needs OpenNebula 7.4 and
+          shared storage.
+        type: str
+        choices: ["off", balance, pack]
+        default: "off"
       one_images_without_share:
         description:
           - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it

@@ -12,3 +12,12 @@
   run_once: true
   when: (resources_datastores | combine(resources_networks, resources_images, resources_vm_groups, resources_templates)) | length > 0
   tags: [service]
+
+- name: Set the rebalancing policy of the clusters
+  nebula.ha.rebalancing:
+    host: "{{ resources_address }}"
+    port: "{{ resources_port }}"
+    policy: "{{ 'one_rebalance' | nebula.ha.setting }}"
+    hosts: "{{ __resources_nodes }}"
+  run_once: true
+  tags: [service]

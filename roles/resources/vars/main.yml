@@ -16,3 +16,9 @@ __resources_ceph:
   CLONE_TARGET_SHARED: SELF
   LN_TARGET_SHARED: NONE
   DISK_TYPE_SHARED: RBD
+
+# The nodes' names in the zone.
+__resources_nodes: >-
+  {{ 'nodes' | nebula.ha.staying
+  + 'nodes' | nebula.ha.staying | map('extract', hostvars) | selectattr('kvm_node_name', 'defined')
+  | map(attribute='kvm_node_name') | list }}

@@ -59,6 +59,10 @@ one_floating_address: 192.0.2.10
 # Set up fencing, then change this to act to restart the VMs of a failed node.
 # vm_failover_mode: report
 
+# --- Rebalancing (7.4, with shared storage) ---
+# Live-migrate VMs to spread them evenly (balance) or to use few nodes (pack).
+# one_rebalance: 'off'
+
 # --- Networks, images, VM groups and templates (examples) ---
 # Attributes have OpenNebula's names. Resources are created and updated, never deleted.
 # one_networks:

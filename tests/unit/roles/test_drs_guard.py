@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The guard around OneDRS lets only live migrations of running VMs through."""
+
+from xml.etree.ElementTree import fromstring
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import build_one_drs
+
+from lab.standin.oned.template import element
+from roles.frontend.files.drs_guard import restrict_request, select_actions
+from tests.unit.roles.pretended import played, role
+
+UNKNOWN, POWEROFF = (3, 16), (8, 0)
+
+
+def vm(number, host=0, state=(3, 3), extra=""):
+    return (
+        f"<VM><ID>{number}</ID><STATE>{state[0]}</STATE><LCM_STATE>{state[1]}</LCM_STATE>"
+        f"<TEMPLATE><CPU>1</CPU><MEMORY>1024</MEMORY>{extra}</TEMPLATE>"
+        f"<HISTORY_RECORDS><HISTORY><HID>9</HID></HISTORY><HISTORY><HID>{host}</HID></HISTORY></HISTORY_RECORDS></VM>"
+    )
+
+
+def host(number, state=2, gib=4, vms=()):
+    return (
+        f"<HOST><ID>{number}</ID><STATE>{state}</STATE><VMS>{''.join(f'<ID>{n}</ID>' for n in vms)}</VMS>"
+        f"<HOST_SHARE><MAX_MEM>{gib << 20}</MAX_MEM><MEM_USAGE>0</MEM_USAGE><MAX_CPU>400</MAX_CPU>"
+        "<CPU_USAGE>0</CPU_USAGE></HOST_SHARE></HOST>"
+    )
+
+
+def test_request_leaves_only_running_vms_free_to_move():
+    special = ("<VMGROUP><ROLE>a</ROLE></VMGROUP>", "<PCI><CLASS>0300</CLASS></PCI>")
+    vms = [vm(0), vm(1, state=UNKNOWN), vm(2, state=POWEROFF), vm(3, extra=special[0]), vm(4, extra=special[1])]
+    needs = "".join(f"<VM><ID>{n}</ID><HOSTS><ID>0</ID><ID>1</ID></HOSTS></VM>" for n in range(6))
+    request = fromstring(
+        f"<R><VM_POOL>{''.join(vms)}{vm(5, 2, UNKNOWN)}</VM_POOL><HOST_POOL>{host(0, vms=range(5))}{host(1)}"
+        f"</HOST_POOL><VM_GROUP_POOL><VM_GROUP/></VM_GROUP_POOL><REQUIREMENTS>{needs}</REQUIREMENTS><CLUSTER_POOL>"
+        f"<CLUSTER><TEMPLATE>{element('ONE_DRS', build_one_drs('pack'))}</TEMPLATE></CLUSTER></CLUSTER_POOL></R>"
+    )
+    assert request.findtext(".//MIGRATION_THRESHOLD") == "0"
+    assert restrict_request(request)
+    allowed = [[item.text for item in hosts] for hosts in request.findall("REQUIREMENTS/VM/HOSTS")]
+    assert allowed == [["0", "1"], ["0"], ["0"], ["0"], ["0"]]
+    assert request.find("VM_POOL/VM[ID='5']") is None and request.find(".//VM_GROUP") is None
+    assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
+
+
+@pytest.mark.parametrize(
+    ("now", "moved"),
+    [
+        ({}, ["0"]),
+        ({"per_host": 2}, ["0", "1"]),
+        ({"per_host": 2, "target": host(1, gib=1)}, ["0"]),
+        ({"first": vm(0, state=UNKNOWN)}, ["1"]),
+        ({"first": vm(0, state=POWEROFF)}, ["1"]),
+        ({"first": vm(0, host=1)}, ["1"]),
+        ({"source": host(0, state=3)}, []),
+        ({"target": host(1, state=4)}, []),
+        ({"zone": "<NEBULA_HA_PAUSED>YES</NEBULA_HA_PAUSED>"}, []),
+    ],
+)
+def test_plan_is_checked_against_the_current_state(now, moved):
+    documents = {
+        "one.system.config": f"<C><MAX_ACTIONS_PER_HOST>{now.get('per_host', 1)}</MAX_ACTIONS_PER_HOST>"
+        "<MAX_ACTIONS_PER_CLUSTER>30</MAX_ACTIONS_PER_CLUSTER></C>",
+        "one.zone.info": f"<ZONE><TEMPLATE>{now.get('zone', '')}</TEMPLATE></ZONE>",
+        "one.hostpool.info": f"<HOST_POOL>{now.get('source', host(0))}{now.get('target', host(1))}</HOST_POOL>",
+    }
+
+    def fetch(method, *arguments):
+        return fromstring(documents.get(method) or [now.get("first", vm(0)), vm(1)][arguments[0]])
+
+    action = "<ACTION><VM_ID>{}</VM_ID><OPERATION>migrate</OPERATION><HOST_ID>1</HOST_ID></ACTION>"
+    plan = fromstring(f"<PLAN>{action.format(0)}{action.format(1)}</PLAN>")
+    assert [item.findtext("VM_ID") for item in select_actions(plan, fetch)] == moved
+
+
+def test_guard_is_installed_before_oned_conf_names_it(tmp_path):
+    hosts = {"on": {"one_address": "192.0.2.1", "one_rebalance": "pack"}, "off": {"one_address": "192.0.2.2"}}
+    answers = {"all": {"stat": [{"stat": {"exists": False}}]}}
+    calls = played(tmp_path, role("frontend"), hosts, answers, "--tags=configure", one_version="7.4")
+    switched = {name: given["files"][0]["rebalancing"] for name, module, given in calls if module == "oned_conf"}
+    assert switched == {"on": True, "off": False}
+    assert {name for name, _module, given in calls if "/nebula_drs" in str(given)} == {"on"}
+    assert [module for name, module, _given in calls if name == "on"][-1] == "oned_conf"
