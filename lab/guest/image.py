@@ -13,9 +13,9 @@ from lab.hosts.plan import CACHE
 from lab.hosts.run import locked, run
 
 HERE = Path(__file__).resolve().parent
-PROGRAMS = ("init", "record", "records")
+PROGRAMS = ("init", "record", "records", "shutdown")
 KERNEL, BUSYBOX = "linux-image-cloud-amd64", "busybox-static"
-MODULES = ("virtio_pci", "virtio_blk", "virtio_net")
+MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "button", "evdev")
 DEPENDS = re.compile(rb"\0depends=([\w,-]*)\0")  # in a module's own description
 DISK_MIB = 4
 FILE, FOLDER = 0o100755, 0o040755
