@@ -20,6 +20,8 @@ from .wire import Scalar
 
 AUTHENTICATION, AUTHORIZATION, NO_EXISTS, ACTION, XML_RPC_API, INTERNAL = 256, 512, 1024, 2048, 4096, 8192
 REPLICATION = 65536
+# The unexpired login tokens that a user can have.
+MAX_TOKENS = 10
 
 RIGHTS = [f"{who}_{what}" for who in ("OWNER", "GROUP", "OTHER") for what in "UMA"]
 _QUOTA_NAMES = ("DATASTORE_QUOTA", "NETWORK_QUOTA", "VM_QUOTA", "IMAGE_QUOTA")
@@ -74,6 +76,9 @@ class Node(Protocol):
 
     def monitoring(self, host: int) -> list[str]:
         """What this server measured on a host while it led, the oldest first."""
+
+    def drive(self, vm: int, hard: bool = False) -> None:
+        """Start the driver action that a VM's state waits for."""
 
     def reset_server(self, server: int) -> None: ...
     def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Answer: ...
@@ -530,10 +535,12 @@ def userpool_info(request: Request) -> Scalar:
 def user_allocate(request: Request) -> Scalar:
     name, password, driver = (str(arg) for arg in request.args[:3])
     new_name(request, "user_pool", "USER", name)
+    groups = request.text(3) if request.args[3:] else ""
+    group = Group.read(find(request, "group_pool", "group", int(groups.partition(",")[0] or 1)))
     oid = request.store.next_id("user_pool", 2)
-    user = User(oid, 1, name, digest(password), driver or "core", "users", _token())
+    user = User(oid, group.oid, name, digest(password), driver or "core", group.name, _token())
     request.node.write(sql_last_id("user_pool", oid))
-    request.node.write(sql_insert("user_pool", oid, name, user.render(), uid=oid, gid=1))
+    request.node.write(sql_insert("user_pool", oid, name, user.render(), uid=oid, gid=group.oid))
     return oid
 
 
@@ -569,7 +576,10 @@ def user_login(request: Request) -> Scalar:
         tokens: Tokens = tuple(known for known in user.tokens if token and known[0] != token)
     else:
         token = token or secrets.token_hex(32)
-        tokens = (*user.tokens, (token, -1 if seconds < 0 else int(time.time()) + seconds))
+        valid = [known for known in user.tokens if user.let_in(known[0])]
+        if len(valid) >= MAX_TOKENS:
+            raise Refused(XML_RPC_API, "Max number of tokens limit reached.")
+        tokens = (*valid, (token, -1 if seconds < 0 else int(time.time()) + seconds))
     user = replace(user, tokens=tokens)
     request.node.write(sql_update("user_pool", user.oid, user.name, user.render()))
     return token

@@ -245,10 +245,6 @@ def host_info(request: Request) -> Scalar:
     return host.render().replace(f"{NOTHING_MONITORED}</HOST>", f"{last[0]}</HOST>")
 
 
-def hostpool_info(request: Request) -> Scalar:
-    return f"<HOST_POOL>{''.join(request.store.bodies('host_pool'))}</HOST_POOL>"
-
-
 def host_monitoring(request: Request) -> Scalar:
     return f"<MONITORING_DATA>{''.join(request.node.monitoring(_host(request).oid))}</MONITORING_DATA>"
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import shlex
 import uuid
 from collections.abc import Mapping
+from pathlib import Path
 
 from .cloud import Datastore
 
@@ -13,6 +15,7 @@ from .cloud import Datastore
 INHERITED = ("CEPH_CONF", "CEPH_HOST", "CEPH_SECRET", "CEPH_USER", "DISK_TYPE", "POOL_NAME")
 FOLDER = "/var/lib/one/datastores"
 Disk = Mapping[str, str]
+_CDROM = {"TYPE": "CDROM", "CLONE": "NO", "READONLY": "YES"}
 
 
 def inherited(store: Datastore) -> dict[str, str]:
@@ -22,7 +25,28 @@ def inherited(store: Datastore) -> dict[str, str]:
 
 def access(image_type: str) -> dict[str, str]:
     """Return how a disk uses its image. All VMs read a CD-ROM image in place."""
-    return {"CLONE": "NO", "READONLY": "YES"} if image_type == "CDROM" else {"CLONE": "YES", "READONLY": "NO"}
+    return dict(_CDROM) if image_type == "CDROM" else {"CLONE": "YES", "READONLY": "NO"}
+
+
+def image_format(store: Datastore, path: str) -> str:
+    """Detect the format of a file to import. The copy reports a file that cannot be read."""
+    if in_ceph(inherited(store)) or restricted(store, path):
+        return "raw"
+    with contextlib.suppress(OSError), Path(path).open("rb") as file:
+        if file.read(4) == b"QFI\xfb":
+            return "qcow2"
+    return "raw"
+
+
+def context_cd(context: Mapping[str, str], folder: str) -> Disk:
+    return {**_CDROM, "DISK_ID": context["DISK_ID"], "SOURCE": f"{folder}/disk.{context['DISK_ID']}"}
+
+
+def write_context(context: Mapping[str, str], folder: str) -> str:
+    """Return the command that writes the context CD. It holds the variables as plain text, without a file system."""
+    text = "".join(f"{name}={shlex.quote(value)}\n" for name, value in sorted(context.items()))
+    path = context_cd(context, folder)["SOURCE"]
+    return f"printf %s {shlex.quote(text)} >{path} && truncate --size %4096 {path}"
 
 
 def _cloned(disk: Disk) -> bool:
@@ -65,7 +89,7 @@ def own(disk: Disk, folder: str) -> str:
 
 
 def copy(disk: Disk, folder: str) -> str:
-    """Return the command that clones the image for a VM. A new leader can safely repeat it."""
+    """Return the command that clones the image for a VM. A retry can safely repeat it."""
     if not _cloned(disk):
         return "true"
     target = own(disk, folder)
@@ -80,13 +104,15 @@ def remove(disk: Disk, folder: str) -> str:
 
 
 def libvirt(disk: Disk, folder: str) -> str:
-    target = f"<target dev='vd{chr(ord('a') + int(disk['DISK_ID']))}' bus='virtio'/>"
+    device, prefix, bus = ("cdrom", "hd", "ide") if disk.get("TYPE") == "CDROM" else ("disk", "vd", "virtio")
+    target = f"<target dev='{prefix}{chr(ord('a') + int(disk['DISK_ID']))}' bus='{bus}'/>"
     target += "<readonly/>" if disk.get("READONLY") == "YES" else ""
-    driver = "<driver name='qemu' type='raw' cache='none'/>"
+    driver = f"<driver name='qemu' type='{disk.get('DRIVER', 'raw')}' cache='none'/>"
     if not in_ceph(disk):
-        return f"<disk type='file' device='disk'>{driver}<source file='{own(disk, folder)}'/>{target}</disk>"
+        return f"<disk type='file' device='{device}'>{driver}<source file='{own(disk, folder)}'/>{target}</disk>"
     hosts = "".join(f"<host name='{host}'/>" for host in disk["CEPH_HOST"].split())
     return (
-        f"<disk type='network' device='disk'>{driver}<source protocol='rbd' name='{own(disk, folder)}'>{hosts}</source>"
+        f"<disk type='network' device='{device}'>{driver}"
+        f"<source protocol='rbd' name='{own(disk, folder)}'>{hosts}</source>"
         f"<auth username='{disk['CEPH_USER']}'><secret type='ceph' uuid='{disk['CEPH_SECRET']}'/></auth>{target}</disk>"
     )

@@ -4,29 +4,16 @@ from __future__ import annotations
 
 import subprocess
 import threading
+import time
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 from typing import Protocol
 
-from . import disks, vlans
+from . import disks, lifecycle, vlans
 from .api import Refused
 from .cloud import Datastore
-from .guests import (
-    BOOT,
-    BOOT_FAILED,
-    BOOTS,
-    BUSY,
-    DONE,
-    ENDING,
-    MIGRATE,
-    POWEROFF,
-    PROLOG,
-    PROLOG_MOVED,
-    RUNNING,
-    Change,
-    Guest,
-)
+from .guests import EPILOG, MIGRATE, PROLOG, SHUTDOWN, SHUTDOWN_POWEROFF, Change, Guest
+from .lifecycle import BOOTS, BUSY
 from .log import Log
 from .probe import COMMAND
 from .resources import ERROR, LOCKED, READY, Resource
@@ -34,15 +21,17 @@ from .store import RecordError, StoreError
 
 LIBVIRT = "virsh --quiet --connect qemu:///system"
 LONGEST_S = 300.0
+# A guest that ignores the power button is destroyed after this time (SHUTDOWN_TIMEOUT in kvmrc).
+SHUTDOWN_S = 180
 # How soon it is tried again when the zone could not keep what was done.
 PAUSE_S = 1.0
 
 
 class Zone(Protocol):
     def leading(self) -> int | None: ...
-    def guests(self) -> list[Guest]: ...
+    def guest(self, oid: int) -> Guest: ...
     def emulates(self, host: int) -> bool: ...
-    def change_guest(self, oid: int, change: Change) -> None:
+    def change_guest(self, oid: int, change: Change) -> Guest | None:
         """Keep what change makes of it as it is then; None leaves it alone."""
 
     def datastore(self, oid: int) -> Datastore: ...
@@ -63,7 +52,7 @@ def shell(script: str, host: str = "", given: str = "") -> None:
 
 
 class Hypervisor:
-    """A thread for each virtual machine and image with work to be done; a new leader does that again from its start."""
+    """A thread for each driver action and image copy. A new leader repeats copies, but no driver action."""
 
     def __init__(self, zone: Zone, log: Log) -> None:
         self._zone, self._log = zone, log
@@ -74,7 +63,7 @@ class Hypervisor:
         threading.Thread(target=self._run, name="hypervisor", daemon=True).start()
 
     def wake(self) -> None:
-        """Virtual machines, images, or who leads, may have changed."""
+        """The images or the leader may have changed."""
         self._wake.set()
 
     def _run(self) -> None:
@@ -87,9 +76,6 @@ class Hypervisor:
                 for image in self._zone.images():
                     if image.state == LOCKED:
                         self._begin(f"image {image.oid}", partial(self._copy, image))
-                for guest in self._zone.guests():
-                    if guest.state in BUSY:
-                        self._begin(guest.domain, partial(self._do, guest))
             except StoreError as error:
                 self._log.write("VMM", "E", f"What is to be done cannot be read: {error}")
 
@@ -124,41 +110,53 @@ class Hypervisor:
             state = ERROR
         self._zone.image_is(image.oid, state)
 
-    def _do(self, guest: Guest) -> None:
+    def drive(self, oid: int, hard: bool = False) -> None:
+        """Start the driver action that a VM's state waits for, if any. `hard` turns a shutdown into a destroy."""
+        guest = self._zone.guest(oid)
+        if guest.state in BUSY:
+            threading.Thread(target=self._do, args=(guest, hard), name=guest.domain, daemon=True).start()
+
+    def _do(self, guest: Guest, hard: bool) -> None:
+        outcome = lifecycle.succeeded
         try:
-            done = self._carry_out(guest)
+            self._carry_out(guest, hard)
         except (DriverError, subprocess.TimeoutExpired) as error:
             self._log.write("VMM", "E", f"{guest.domain} in state {guest.state}: {error}")
-            done = self._failed(guest)
-        self._zone.change_guest(guest.oid, lambda known: done if known.state == guest.state else None)
+            outcome = lifecycle.failed
 
-    def _carry_out(self, guest: Guest) -> Guest:
-        host = guest.stays[-1].name
+        def change(known: Guest) -> Guest | None:
+            current = (known.state, len(known.stays)) == (guest.state, len(guest.stays))
+            return outcome(known, int(time.time())) if current else None
+
+        try:
+            new = self._zone.change_guest(guest.oid, change)
+        except (Refused, StoreError, RecordError) as error:
+            self._log.write("VMM", "W", f"The driver's result for {guest.domain} is lost: {error}")
+            return
+        if new is not None and new.state in BUSY:
+            self._do(new, False)
+
+    def _carry_out(self, guest: Guest, hard: bool) -> None:
+        """A cold migration has nothing to do, because the disks are on shared storage."""
+        last, exists = guest.stays[-1], f"{LIBVIRT} domstate {guest.domain} >/dev/null 2>&1"
+        if guest.state in (*BOOTS, MIGRATE) and (network := vlans.commands(guest.all_of("NIC"))):
+            shell("; ".join(["set -e", *network]), last.name)
         if guest.state == PROLOG:
             copies = [disks.copy(disk, guest.folder) for disk in guest.all_of("DISK")]
             shell(" && ".join([f"mkdir -p {guest.folder}", *copies]))
-            return replace(guest, state=BOOT)
-        if guest.state == PROLOG_MOVED:  # its disks are on the share
-            return replace(guest, state=BOOT)
-        if guest.state in (*BOOTS, MIGRATE) and (network := vlans.commands(guest.all_of("NIC"))):
-            shell("; ".join(["set -e", *network]), host)
-        if guest.state in BOOTS:
-            # Whoever led before may have got as far.
-            start = f"{LIBVIRT} domstate {guest.domain} 2>/dev/null | grep -q running || {LIBVIRT} create /dev/stdin"
-            shell(start, host, guest.libvirt(self._zone.emulates(guest.stays[-1].host)))
-            return replace(guest, state=RUNNING)
-        if guest.state == MIGRATE:
-            shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{host}/system", guest.stays[-2].name)
-            return replace(guest, state=RUNNING)
-        shell(f"{LIBVIRT} destroy {guest.domain}; ! {LIBVIRT} domstate {guest.domain} 2>/dev/null", host)
-        if guest.state == ENDING:
-            return replace(guest, state=POWEROFF)
-        own = [disks.remove(disk, guest.folder) for disk in guest.all_of("DISK")]
-        shell("; ".join([*own, f"rm -rf {guest.folder}"]))
-        return replace(guest, state=DONE)
-
-    def _failed(self, guest: Guest) -> Guest:
-        if guest.state == MIGRATE:
-            back = replace(guest.stays[-2], ended=0)
-            return replace(guest, state=RUNNING, stays=(*guest.stays[:-2], back))
-        return replace(guest, state=BOOTS.get(guest.state, BOOT_FAILED))
+        elif guest.state in BOOTS:
+            contexts = [disks.write_context(context, guest.folder) for context in guest.all_of("CONTEXT")]
+            start = " && ".join([*contexts, f"{LIBVIRT} create /dev/stdin"])
+            shell(start, last.name, guest.libvirt(self._zone.emulates(last.host)))
+        elif guest.state == MIGRATE:
+            shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.stays[-2].name)
+        elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
+            # Like OpenNebula's driver, this takes a libvirt that is down for proof that the domain is gone.
+            stop = f"{LIBVIRT} destroy {guest.domain}; ! {exists}"
+            if last.action == lifecycle.POWERED_OFF and not hard:
+                wait = f"timeout {SHUTDOWN_S} sh -c 'while {exists}; do sleep 1; done'"
+                stop = f"{LIBVIRT} shutdown {guest.domain}; {wait} || {{ {stop}; }}"
+            shell(stop, last.name)
+        elif guest.state == EPILOG:
+            own = [disks.remove(disk, guest.folder) for disk in guest.all_of("DISK")]
+            shell("; ".join([*own, f"rm -rf {guest.folder}"]))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from . import api, cloud, guests, hooks
+from . import api, capacity, cloud, hooks, vm_calls
 from .api import AUTHORIZATION, INTERNAL, Refused, Request, find
 from .resources import IMAGES, NETWORKS, TEMPLATES
 from .wire import I8, Scalar
@@ -48,7 +48,7 @@ METHODS: dict[str, Method] = {
     "one.zone.fedreplicate": _read("IIs", api.zone_fed_replicate, admin=True),
     "one.user.info": _read("i?b", api.user_info),
     "one.userpool.info": _read("", api.userpool_info, admin=True),
-    "one.user.allocate": _write("sss", api.user_allocate),
+    "one.user.allocate": _write("sss?A", api.user_allocate),
     "one.user.update": _write("isi", api.user_update),
     "one.user.login": _write("ssi?i", api.user_login, admin=False),
     "one.user.passwd": _write("is", api.user_passwd),
@@ -72,8 +72,8 @@ METHODS: dict[str, Method] = {
     "one.datastorepool.info": _read("", cloud.datastorepool_info),
     "one.datastore.allocate": _write("si", cloud.datastore_allocate),
     "one.datastore.update": _write("isi", cloud.datastore_update),
-    "one.host.info": _read("i?b", cloud.host_info, admin=True),
-    "one.hostpool.info": _read("", cloud.hostpool_info, admin=True),
+    "one.host.info": _read("i?b", capacity.host_info, admin=True),
+    "one.hostpool.info": _read("", capacity.hostpool_info, admin=True),
     "one.host.monitoring": _read("i", cloud.host_monitoring, admin=True),
     "one.hostpool.monitoring": _read("i", cloud.hostpool_monitoring, admin=True),
     "one.host.allocate": _write("sssi", cloud.host_allocate),
@@ -107,14 +107,16 @@ METHODS: dict[str, Method] = {
     "one.template.allocate": _write("s", TEMPLATES.allocate),
     "one.template.update": _write("isi", TEMPLATES.update),
     "one.template.chmod": _write("iiiiiiiiii", TEMPLATES.chmod),
-    "one.template.instantiate": _write("isbs?b", guests.template_instantiate),
-    "one.vm.allocate": _write("s?b", guests.vm_allocate),
-    "one.vm.info": _read("i?b", guests.vm_info),
-    "one.vm.migrate": _write("iibbi?i", guests.vm_migrate),
-    "one.vm.action": _write("si", guests.vm_action),
-    "one.vm.recover": _write("ii", guests.vm_recover),
-    "one.vmpool.info": _read("iiii", guests.vmpool_info),
-    "one.vmpool.infoextended": _read("iiii", guests.vmpool_info),
+    "one.template.instantiate": _write("isbs?b", vm_calls.template_instantiate),
+    "one.vm.allocate": _write("s?b", vm_calls.vm_allocate),
+    "one.vm.info": _read("i?b", vm_calls.vm_info),
+    "one.vm.update": _write("isi", vm_calls.vm_update),
+    "one.vm.deploy": _write("ii?b", vm_calls.vm_deploy),
+    "one.vm.migrate": _write("iibbi?i", vm_calls.vm_migrate),
+    "one.vm.action": _write("si", vm_calls.vm_action),
+    "one.vm.recover": _write("ii", vm_calls.vm_recover),
+    "one.vmpool.info": _read("iiii", vm_calls.vmpool_info),
+    "one.vmpool.infoextended": _read("iiii", vm_calls.vmpool_info),
 }
 
 

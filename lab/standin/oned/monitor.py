@@ -12,7 +12,8 @@ from typing import Protocol
 
 from .api import Refused
 from .cloud import DISABLED, ERROR, INIT, MONITORED, OFFLINE, Host
-from .guests import Change, Guest, seen
+from .guests import Change, Guest
+from .lifecycle import seen
 from .log import Log
 from .probe import ProbeError, Report
 from .store import RecordError, StoreError
@@ -20,6 +21,8 @@ from .template import merge
 
 DRIVERS = ("kvm", "qemu")
 KEPT = 360
+# Every third report is a full one (SYNC_STATE_VM in monitord.conf).
+FULL_EVERY = 3
 IDLE_S = 3600.0
 
 
@@ -47,7 +50,7 @@ class Zone(Protocol):
         """Keep what change makes of the host as it is then; None leaves it alone."""
 
     def guests(self) -> list[Guest]: ...
-    def change_guest(self, oid: int, change: Change) -> None:
+    def change_guest(self, oid: int, change: Change) -> Guest | None:
         """The same for a virtual machine."""
 
 
@@ -57,6 +60,7 @@ class _Watch:
     heard: float
     renewed: float
     busy: bool = False
+    reports: int = 0
 
 
 def _in_thread(look: Callable[[], None]) -> None:
@@ -130,7 +134,8 @@ class Monitor:
                     self._tell(host, before, None)
             else:
                 self._heard(host, watch, report)
-                self._tell(host, before, report.domains)
+                self._tell(host, before, report.domains, watch.reports % FULL_EVERY == 0)
+                watch.reports += 1
         except (Refused, StoreError, RecordError) as error:
             self._log.write("InM", "W", f"What was found on host {host.name} ({host.oid}) is not kept: {error}")
         finally:
@@ -152,10 +157,10 @@ class Monitor:
         if stale:
             watch.renewed = now
 
-    def _tell(self, host: Host, before: list[Guest], domains: tuple[str, ...] | None) -> None:
+    def _tell(self, host: Host, before: list[Guest], domains: tuple[str, ...] | None, full: bool = False) -> None:
         """What the look means for virtual machines that did not change meanwhile."""
         for guest in before:
-            new = seen(guest, host.oid, domains)
+            new = seen(guest, host.oid, domains, int(time.time()), full)
             if new is not None:
                 self._zone.change_guest(guest.oid, lambda now, old=guest, new=new: new if now == old else None)  # type: ignore[misc]
 

@@ -31,6 +31,8 @@ class Release:
     transfer_drivers: tuple[dict[str, str], ...]
     # Whether whitespace around the values of a template is removed.
     trims_values: bool
+    # AUTOMATIC_REQUIREMENTS of a VM whose images and networks are in the default cluster.
+    automatic_requirements: str
 
 
 _ENDPOINT = {"ENDPOINT": "http://localhost:2633/RPC2"}
@@ -63,6 +65,7 @@ SERIES = {
         federation=_FEDERATION,
         transfer_drivers=(_VMFS,),
         trims_values=False,
+        automatic_requirements="(CLUSTER_ID = 0) & !(PUBLIC_CLOUD = YES) & !(PIN_POLICY = PINNED)",
     ),
     "7.4": Release(
         schema="7.4.0",
@@ -81,6 +84,7 @@ SERIES = {
         federation={**_FEDERATION, "MASTER_ONED_GRPC": ""},
         transfer_drivers=(),
         trims_values=True,
+        automatic_requirements="(CLUSTER_ID = 0) & !(PIN_POLICY = PINNED)",
     ),
 }
 RELEASE = SERIES[".".join(VERSION.split(".")[:2])]

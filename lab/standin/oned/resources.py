@@ -28,7 +28,7 @@ from .api import (
     whose,
 )
 from .cloud import Datastore
-from .disks import new_source
+from .disks import image_format, new_source
 from .store import Store
 from .template import Template, body, of_element, without
 from .wire import Scalar
@@ -72,13 +72,14 @@ class Resource:
     # The VLAN IDs that were assigned to a network.
     automatic: dict[str, str] = field(default_factory=dict)
     image_type: str = "OS"
+    format: str = "raw"
 
     def render(self, tag: str) -> str:
         own, template = "", without(self.template, "AR")
         if self.source:
             path, template = pick(template, "PATH")
             own = f"<DATASTORE_ID>{self.datastore}</DATASTORE_ID>{body([('SOURCE', self.source), ('PATH', path)])}"
-            own += f"<TYPE>{_IMAGE_TYPES.index(self.image_type)}</TYPE>"
+            own += f"<TYPE>{_IMAGE_TYPES.index(self.image_type)}</TYPE>{body([('FORMAT', self.format)])}"
         if tag == "VNET":
             values = {**dict(self.template), **self.automatic}
             for name in networks.VLAN_IDS:
@@ -98,7 +99,7 @@ class Resource:
         template = template_of(root) + [item for pool in root.findall("AR_POOL") for item in of_element(pool)]
         template += [("PATH", path.text or "") for path in root.findall("PATH")]
         automatic = {name: get(name) for name in networks.VLAN_IDS if get(f"{name}_AUTOMATIC") == "1"}
-        details = *place, automatic, _IMAGE_TYPES[int(get("TYPE") or 0)]
+        details = *place, automatic, _IMAGE_TYPES[int(get("TYPE") or 0)], get("FORMAT") or "raw"
         return cls(int(get("ID")), owner_of(get), get("NAME"), template, rights, int(get("STATE")), *details)
 
 
@@ -130,7 +131,8 @@ class Kind:
             new = replace(new, state=LOCKED, datastore=store.oid, source=new_source(store, oid))
             if (image_type := pick(template, "TYPE")[0].upper()) in _IMAGE_TYPES:
                 new = replace(new, image_type=image_type)
-            new = replace(new, template=without(template, *_IMAGE_PROPERTIES))
+            found = image_format(store, pick(template, "PATH")[0])
+            new = replace(new, template=without(template, *_IMAGE_PROPERTIES), format=found)
         if self is NETWORKS:
             stored, automatic = networks.create(oid, template)
             new = replace(new, template=stored, automatic=automatic)

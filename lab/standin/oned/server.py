@@ -237,7 +237,7 @@ class Server:
         zone = self._read_zone() if "zone_pool" in record.sql else None
         if "host_pool" in record.sql:
             self._monitor.wake()
-        if guests.TABLE in record.sql or IMAGES.table in record.sql:
+        if IMAGES.table in record.sql:
             self._hypervisor.wake()
         with self._cv:
             if refused:
@@ -385,6 +385,9 @@ class Server:
     def monitoring(self, host: int) -> list[str]:
         return self._monitor.measured(host)
 
+    def drive(self, vm: int, hard: bool = False) -> None:
+        self._hypervisor.drive(vm, hard)
+
     def write(self, sql: str, leaving: int | None = None) -> None:
         """One record. Without a majority this waits until there is one, or until this server leads no more."""
         if self._core.state is State.SOLO:
@@ -451,11 +454,15 @@ class Server:
     def emulates(self, host: int) -> bool:
         return Host.read(self.store.body("host_pool", host) or "").vm_mad == "qemu"
 
-    def change_guest(self, oid: int, change: Change) -> None:
+    def guest(self, oid: int) -> Guest:
+        return Guest.read(self.store.body(guests.TABLE, oid) or "")
+
+    def change_guest(self, oid: int, change: Change) -> Guest | None:
         with self._turn():
-            new = change(Guest.read(self.store.body(guests.TABLE, oid) or ""))
+            new = change(self.guest(oid))
             if new is not None:
                 self.write(guests.save(new))
+            return new
 
     def datastore(self, oid: int) -> Datastore:
         return Datastore.read(self.store.body("datastore_pool", oid) or "")

@@ -14,6 +14,10 @@ class I8(int):
     """An integer that travels with 64 bits."""
 
 
+class Array(str):
+    """An array of IDs, as a comma-separated string so that all parameters are scalars."""
+
+
 Scalar = bool | int | str
 
 
@@ -40,6 +44,8 @@ def _scalar(value: ElementTree.Element) -> Scalar:
             return I8(text)
     except ValueError as error:
         raise Fault(-503, f"Value of <{kind}> is not a number") from error
+    if kind == "array":
+        return Array(",".join(str(_scalar(item)) for item in value.findall("array/data/value")))
     if kind == "boolean":
         return text.strip() == "1"
     return text
@@ -109,6 +115,7 @@ _KINDS: dict[str, tuple[type, str]] = {
     "i": (int, "integer"),
     "I": (I8, "64-bit integer"),
     "b": (bool, "boolean"),
+    "A": (Array, "array"),
 }
 
 

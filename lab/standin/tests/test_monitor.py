@@ -120,8 +120,10 @@ class Cloud:
     def guests(self) -> list[Guest]:
         return list(self.carried.values())
 
-    def change_guest(self, oid: int, change: Change) -> None:
-        self.carried[oid] = change(self.carried[oid]) or self.carried[oid]
+    def change_guest(self, oid: int, change: Change) -> Guest | None:
+        new = change(self.carried[oid])
+        self.carried[oid] = new or self.carried[oid]
+        return new
 
     def hosts(self) -> list[Host]:
         return list(self.known.values())
