@@ -169,14 +169,16 @@ def planned() -> bool:
 
 def guests(scenario: str) -> bool:
     """Virtual machines whose node is struck: how long a client waits for the next answer."""
-    wanted = os.environ.get("GUESTS_TRIALS", "power:10,freeze:3,link:3,leader:3,recovery:3")
+    faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
+    wanted = os.environ.get("GUESTS_TRIALS", faults)
     held, records = trials(scenario, {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1"}, anew=False)
-    rows = [["FAULT", "TRIALS", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
+    rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
         counts = (str(sum(record["records"] for record in found)), str(sum(len(record["wrong"]) for record in found)))
-        rows.append([fault, str(len(found)), spread([record["seconds"] for record in found]), *counts])
-    print("\nThe node dies: smallest/median/largest\n" + "\n".join(aligned(rows)), flush=True)
+        times = (spread([record[key] for record in found]) for key in ("qemu_seconds", "seconds"))
+        rows.append([fault, str(len(found)), *times, *counts])
+    print("\nThe VM or its node fails: smallest/median/largest\n" + "\n".join(aligned(rows)), flush=True)
     if held:
         (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
     return held

@@ -1,8 +1,14 @@
 ---
-- name: Make what virtual machines need, and have them fail over
-  hosts: frontends
+- name: Set up VM failover
+  hosts: frontends:nodes
   become: true
   gather_facts: false
   roles:
     - role: nebula.ha.vm_failover
+
+- name: Create the resources of the test VMs
+  hosts: frontends
+  become: true
+  gather_facts: false
+  roles:
     - role: nebula.ha.resources

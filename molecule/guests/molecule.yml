@@ -1,5 +1,6 @@
 ---
-# A node loses power and its VM is restarted on another. GUESTS_WHOLE=1 (make test-all) adds the other faults and live evacuation.
+# A VM is restarted after a crash, and after its node loses power. GUESTS_WHOLE=1 (make test-all) adds all other tests, of which
+# `pytest -m core` selects the main cases.
 scenario:
   test_sequence:
     - dependency

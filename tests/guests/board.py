@@ -29,6 +29,9 @@ class Boards(ThreadingHTTPServer):
         self.login = "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
         # Whether they fail whoever asks them.
         self.broken = False
+        # The hosts that ignore the order to power on, and those that were ordered off.
+        self.defective: set[str] = set()
+        self.fenced: list[str] = []
 
     def runs(self, name: str) -> bool:
         """Whether a machine has power."""
@@ -37,8 +40,9 @@ class Boards(ThreadingHTTPServer):
     def reset(self, name: str, kind: str) -> None:
         """Switch a machine on or off, unless it is already."""
         if kind == "ForceOff" and self.runs(name):
+            self.fenced.append(name)
             machines.power_cut(self.lab.host(name))
-        elif kind == "On" and not self.runs(name):
+        elif kind == "On" and not self.runs(name) and name not in self.defective:
             machines.start(self.lab, self.lab.host(name), groups())
 
 

@@ -62,10 +62,17 @@ class Client:
             if told := ask(self.address, "record", self._patience).strip():
                 self.answers.append(Answer(time.monotonic(), parse(told)))
 
-    def end(self) -> list[str]:
-        """Stop asking, and say what the disk proves to be wrong."""
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        """Stop the requests, which would otherwise reach the next VM with this address."""
         self._ends.set()
         self._thread.join()
+
+    def end(self) -> list[str]:
+        """Stop asking, and say what the disk proves to be wrong."""
+        self.__exit__()
         # A block that was never written is zeros: its record is missing.
         disk = ask(self.address, "records", 10).replace("\0", "")
         return wrong(self.answers, [parse(line) for line in disk.splitlines()])

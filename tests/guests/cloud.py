@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import subprocess
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
 from typing import Any
@@ -21,7 +22,7 @@ NETWORK, IMAGE, TEMPLATE = "guests", "records", "recorder"
 # Where a guest's kernel is on every node, and its empty disk on every front-end.
 KERNEL, DISK = "srv/guest", "var/tmp/guest.img"
 EVERYBODYS, ALL = -2, -1
-RUNNING = (3, 3)
+RUNNING, POWEROFF = (3, 3), (8, 0)
 # The first while it is looked at again.
 MONITORED = ("1", "2")
 CALL_S = 20.0
@@ -87,6 +88,8 @@ class Guest:
     address: str
     # Whether it has left each node before this one. The document of a pool does not say so.
     came: bool
+    # The number of history records: one more for each migration, and for each start from POWEROFF.
+    records: int = 0
 
     @classmethod
     def read(cls, item: ET.Element) -> Guest:
@@ -99,6 +102,7 @@ class Guest:
             stays[-1].findtext("HOSTNAME", "") if stays else "",
             item.findtext("TEMPLATE/NIC/IP", ""),
             all(stay.findtext("ETIME") != "0" for stay in stays[:-1]),
+            int(stays[-1].findtext("SEQ", "")) + 1 if stays else 0,
         )
 
 
@@ -127,16 +131,44 @@ class Site:
         pool = ET.fromstring(self.call("one.vmpool.infoextended", EVERYBODYS, ALL, ALL, ALL))
         return {guest.name: guest for guest in map(Guest.read, pool.iter("VM"))}
 
-    def instantiate(self, name: str, wishes: str = "") -> Guest:
-        """Create a VM from the template, and wait until its qemu runs."""
+    def shell(self, host: str, script: str, timeout: float = 60) -> str:
+        """Run a script as root over a new ssh connection, and return its output. The script has to succeed."""
+        command = access.ssh(self.lab, self.lab.host(host), "sudo", "sh", "-e")
+        done = subprocess.run(command, input=script, capture_output=True, text=True, timeout=timeout, check=False)
+        assert done.returncode == 0, f"{host}: `{script}` ended with {done.returncode}: {done.stderr}"
+        return done.stdout
+
+    def create(self, name: str, wishes: str = "", node: str = "") -> None:
+        """Create a VM from the template. If a node is given, deploy it there regardless of capacity."""
         pool = ET.fromstring(self.call("one.templatepool.info", EVERYBODYS, ALL, ALL))
         template = next(int(one.findtext("ID", "")) for one in pool if one.findtext("NAME") == TEMPLATE)
-        self.call("one.template.instantiate", template, name, False, wishes, False)
-        return self.running(name)
+        number = self.call("one.template.instantiate", template, name, bool(node), wishes, False)
+        if node:
+            self.call("one.vm.deploy", number, self.hosts()[node][0], False, -1, "")
 
-    def start(self, name: str, wishes: str = "") -> Guest:
+    def instantiate(self, name: str, wishes: str = "", node: str = "") -> Guest:
+        """Create a VM from the template, and wait until its qemu runs."""
+        self.create(name, wishes, node)
+        return self.running(name, node)
+
+    def reaches(self, guest: Guest, state: tuple[int, int], node: str = "", timeout: float = 120) -> Guest:
+        """Wait until a VM has a state, on a certain node if one is given."""
+
+        def there(found: Guest) -> bool:
+            return found.state == state and node in ("", found.node)
+
+        found = ask.wait_for(lambda: self.guests()[guest.name], there, timeout)
+        assert there(found), found
+        return found
+
+    def power_off(self, guest: Guest, action: str = "poweroff-hard") -> Guest:
+        """Power a VM off as a user."""
+        self.call("one.vm.action", action, guest.number)
+        return self.reaches(guest, POWEROFF)
+
+    def start(self, name: str, wishes: str = "", node: str = "") -> Guest:
         """Create a VM from the template, and wait until it responds."""
-        found = self.instantiate(name, wishes)
+        found = self.instantiate(name, wishes, node)
         assert ask.wait_for(lambda: client.ask(found.address, "record"), bool, 60), f"{found} does not answer"
         return found
 
@@ -185,10 +217,19 @@ class Site:
         told = self.machines[self.leader().name].file(WAITS)
         return str(told.content_string) if told.exists else ""
 
+    def wait_for_api(self, seconds: float = 180) -> None:
+        """Wait until all front-ends follow a leader that responds at the virtual IP."""
+
+        def outcome() -> str:
+            return call(self.api, "one.system.version", (self.session,), CALL_S, self.ca).outcome
+
+        assert ask.wait_until_whole(list(self.endpoints.values()), self.session, seconds) == []
+        assert ask.wait_for(outcome, "acknowledged".__eq__, seconds) == "acknowledged"
+
     def whole(self, seconds: float = 180) -> None:
         """Wait until every node serves and nothing is left to do for it."""
+        self.wait_for_api(seconds)
         found = ask.wait_for(
             self.hosts, lambda hosts: all(serves and not mark for _number, serves, mark in hosts.values()), seconds
         )
         assert all(serves and not mark for _number, serves, mark in found.values()), found
-        assert ask.wait_until_whole(list(self.endpoints.values()), self.session, seconds) == []

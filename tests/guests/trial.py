@@ -1,14 +1,16 @@
-"""Trials: a node is struck, and its virtual machine answers again, from another one and with all its records."""
+"""Trials: a VM or its node fails, and the VM responds again with all its records."""
 
 from __future__ import annotations
 
 import dataclasses
+import math
 import time
 from collections.abc import Callable
 
 from lab.hosts import machines, network
 from lab.hosts.cgroups import groups
-from lab.hosts.plan import Host
+from lab.hosts.plan import SHARE, Host
+from tests.guests import qemu
 from tests.guests.client import Client, pause
 from tests.guests.cloud import Guest, Site
 from tests.zone.ask import wait_for
@@ -16,6 +18,11 @@ from tests.zone.ask import wait_for
 # Seconds in which it has to answer again, and some of service before and after.
 BACK_WITHIN = 75.0
 STEADY_S = 3.0
+# The additional seconds for faults that take longer to detect or to pass.
+SLOWER = {"hang": 25.0, "storage": 60.0, "disk": 30.0, "reboot": 60.0}
+# A fault that is injected on a node ends after this time, unless fencing has ended it.
+FAULT_S = 180
+AGENT, AGENT_STATE = "nebula-vm-agent", "/var/lib/nebula-vm-agent"
 # For one answer: beside a node that boots, an emulated guest is slow.
 PATIENCE_S = 2.0
 # What the zone says of a node that can write no more: its board switched it off, or Ceph shut it out.
@@ -31,6 +38,12 @@ class Trial:
     seconds: float
     wrong: list[str]
     records: int
+    # Seconds from the fault to the start of the qemu process that responded.
+    qemu_seconds: float
+
+    def __str__(self) -> str:
+        times = f"qemu runs after {self.qemu_seconds:.1f} s, responds after {self.seconds:.1f} s"
+        return f"{self.fault}: {times}, {self.records} records acknowledged"
 
 
 def off(host: Host) -> None:
@@ -39,55 +52,113 @@ def off(host: Host) -> None:
     machines.power_cut(host)
 
 
-def power(site: Site, node: Host) -> None:
+def _node(site: Site, guest: Guest) -> Host:
+    return site.lab.host(guest.node)
+
+
+def power(site: Site, guest: Guest) -> None:
     """The node loses its power."""
-    off(node)
+    off(_node(site, guest))
 
 
-def freeze(site: Site, node: Host) -> None:
-    """Nothing on it runs any more. Its kernel is this machine's, which would go on answering pings for it."""
-    network.switch(node, "down")
-    groups().freeze(node)
+def hang(site: Site, guest: Guest) -> None:
+    """The node's processes stop. Its kernel, which is this machine's, still answers pings."""
+    groups().freeze(_node(site, guest))
 
 
-def link(site: Site, node: Host) -> None:
+def link(site: Site, guest: Guest) -> None:
     """Its cable is pulled: it runs on alone."""
-    network.switch(node, "down")
+    network.switch(_node(site, guest), "down")
 
 
-def leader(site: Site, node: Host) -> None:
+def freeze(site: Site, guest: Guest) -> None:
+    """The node hangs together with its kernel."""
+    link(site, guest)
+    hang(site, guest)
+
+
+def leader(site: Site, guest: Guest) -> None:
     """The node and the leading front-end lose their power at once."""
     leads = site.leader()
-    off(node)
+    power(site, guest)
     off(leads)
 
 
-def recovery(site: Site, node: Host) -> None:
+def recovery(site: Site, guest: Guest) -> None:
     """The leading front-end dies when the node can write no more and nothing has moved yet."""
     leads = site.leader()
-    off(node)
-    assert wait_for(lambda: site.hosts()[node.name][2].split()[:1], PROVEN.__contains__, 60) in PROVEN
+    power(site, guest)
+    assert wait_for(lambda: site.hosts()[guest.node][2].split()[:1], PROVEN.__contains__, 60) in PROVEN
     off(leads)
 
 
-FAULTS: dict[str, Callable[[Site, Host], None]] = {
-    "power": power,
-    "freeze": freeze,
-    "link": link,
-    "leader": leader,
-    "recovery": recovery,
-}
+def storage(site: Site, guest: Guest) -> None:
+    """The node alone loses its path to the storage servers."""
+    servers = ", ".join(str(server.address) for server in site.lab.of(SHARE))
+    drop = f"chain out {{ type filter hook output priority -10; ip daddr {{ {servers} }} drop; }}"
+    undo = f"systemd-run --collect --on-active={FAULT_S} nft delete table ip lab_fault"
+    site.shell(guest.node, f"{undo}; nft 'table ip lab_fault {{ {drop}; }}'")
+
+
+def disk(site: Site, guest: Guest) -> None:
+    """The file system of the agent's state turns read-only, as ext4 does after an I/O error.
+
+    A container's root cannot be remounted, so the state is first moved to a tmpfs.
+    """
+    script = f"""
+        systemctl stop {AGENT}
+        cp -a {AGENT_STATE} /run/lab-fault
+        mount -t tmpfs lab-fault {AGENT_STATE}
+        cp -a /run/lab-fault/. {AGENT_STATE}
+        touch /run/lab-fault
+        systemctl start {AGENT}
+        systemd-run --collect --on-active={FAULT_S} mount -o remount,rw {AGENT_STATE}
+        timeout 20 sh -c 'until find {AGENT_STATE} -newer /run/lab-fault | grep -q .; do sleep 0.2; done'
+        timeout 20 sh -c 'until mount -o remount,ro {AGENT_STATE}; do sleep 0.2; done'
+    """
+    site.shell(guest.node, script)
+
+
+def reboot(site: Site, guest: Guest) -> None:
+    """An operator reboots the node without `maintain`. The timer lets ssh end first."""
+    site.shell(guest.node, "systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot")
+
+
+def crash(site: Site, guest: Guest) -> None:
+    """The VM's qemu is killed, as by the OOM killer."""
+    qemu.kill(site, guest, "KILL")
+
+
+def sigterm(site: Site, guest: Guest) -> None:
+    """The VM's qemu is terminated, which libvirt logs much like a shutdown of the guest."""
+    qemu.kill(site, guest, "TERM")
+
+
+Fault = Callable[[Site, Guest], None]
+# The faults that make a node unreachable, and so need no BMC if the disks are in Ceph.
+FAULTS: dict[str, Fault] = {"power": power, "freeze": freeze, "link": link, "leader": leader, "recovery": recovery}
+# The faults of a node that still answers pings.
+PARTIAL: dict[str, Fault] = {"hang": hang, "storage": storage, "disk": disk}
+CRASHES: dict[str, Fault] = {"crash": crash, "sigterm": sigterm}
+
+
+def limit(fault: str) -> float:
+    """Return the seconds in which a VM has to respond again."""
+    return BACK_WITHIN + SLOWER.get(fault, 0.0)
 
 
 def heal(site: Site) -> None:
     """Everything runs and is connected."""
-    for host in site.lab.hosts:
-        if groups().running(host):
+
+    def restore(host: Host) -> None:
+        if not groups().running(host):
+            machines.power_on(site.lab, host)
+        elif network.has_link(host.link):  # a host has none for a moment while it boots
             if groups().frozen(host):
                 groups().freeze(host, thaw=True)
             network.switch(host, "up")
-        else:
-            machines.power_on(site.lab, host)
+
+    machines.each(restore, site.lab.hosts)
     site.whole()
 
 
@@ -99,18 +170,19 @@ def served(client: Client) -> Client:
 
 
 def try_one(site: Site, guest: Guest, fault: str) -> Trial:
-    """Strike the node of a virtual machine under a client."""
-    client = served(Client(guest.address, PATIENCE_S))
-    boot, struck = client.answers[-1].record.boot, time.monotonic()
-    FAULTS[fault](site, site.lab.host(guest.node))
+    """Inject a fault while a client sends requests to a VM."""
+    with Client(guest.address, PATIENCE_S) as client:
+        boot, struck = served(client).answers[-1].record.boot, time.monotonic()
+        {**FAULTS, **PARTIAL, **CRASHES, "reboot": reboot}[fault](site, guest)
 
-    def back() -> float:
-        return next((answer.at - struck for answer in client.answers if answer.record.boot != boot), 0.0)
+        def back() -> float:
+            return next((answer.at - struck for answer in client.answers if answer.record.boot != boot), 0.0)
 
-    seconds = wait_for(back, bool, 2 * BACK_WITHIN) or float("inf")
-    heal(site)
-    time.sleep(STEADY_S)
-    return Trial(fault, seconds, client.end(), len(client.answers))
+        seconds = wait_for(back, bool, limit(fault) + BACK_WITHIN) or math.inf
+        started = min((one.started for one in qemu.processes(site, guest) if one.started > struck), default=math.inf)
+        heal(site)
+        time.sleep(STEADY_S)
+        return Trial(fault, seconds, client.end(), len(client.answers), started - struck)
 
 
 @dataclasses.dataclass
@@ -124,8 +196,9 @@ class Move:
 
 def watched(guest: Guest, during: Callable[[], object]) -> Move:
     """Do something to a virtual machine under a client."""
-    client = served(Client(guest.address))
-    during()
-    time.sleep(STEADY_S)
-    found = client.end()
+    with Client(guest.address) as client:
+        served(client)
+        during()
+        time.sleep(STEADY_S)
+        found = client.end()
     return Move(pause(client.answers), found, len({answer.record.boot for answer in client.answers}) != 1)
