@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from . import api, capacity, cloud, guests, hooks, vm_calls, vm_groups
+from . import api, capacity, cloud, hooks, vm_calls, vm_groups
 from .api import AUTHORIZATION, INTERNAL, Refused, Request, find
 from .resources import IMAGES, NETWORKS, TEMPLATES
 from .wire import I8, Scalar

@@ -15,6 +15,7 @@ from typing import Any
 from ...module_utils.zone.client import CredentialsError, read_session
 from ...module_utils.zone.model import endpoint_key
 from ..journal import log
+from ..systemd import Systemd
 from . import draining
 from .config import Config, ConfigError, parse
 from .database import DatabaseProbe
@@ -28,7 +29,6 @@ from .oned import OnedProbe
 from .peers import PeerProbe
 from .quorum import QuorumProbe
 from .state import AgentState
-from .systemd import Systemd
 
 # TICK is the interval in seconds for updating the marker file and systemd. READY_SECONDS limits the wait for the first
 # probe results before the agent reports that it is ready.

@@ -33,11 +33,11 @@ from ...module_utils.zone.model import (
 )
 from ...module_utils.zone.tail import Decision, Peer, Step, decide
 from ..journal import log
+from ..systemd import Systemd
 from . import files, guard_status
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
-from .systemd import Systemd
 
 # Poll interval and request timeout in seconds.
 PAUSE = 0.5

@@ -1,4 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restart the VMs of a failed node on other nodes."""
+"""The HA manager, which keeps VMs running, and the programs that support it on the nodes."""

@@ -12,7 +12,6 @@ from contextlib import suppress
 SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=3")
 CLOSE = ("ssh", "-O", "exit")
 VIRSH = "virsh --quiet --connect qemu:///system"
-DATASTORES = "/var/lib/one/datastores"
 TIMEOUT_S = 10.0
 # Timeout for destroying VMs, which is slow if their processes are frozen.
 DESTROY_TIMEOUT_S = 60.0
@@ -48,12 +47,6 @@ def domains(node: str) -> set[str] | None:
     if done is None or done.returncode:
         return None
     return {name for name in done.stdout.split() if name.startswith("one-")}
-
-
-def has_storage(node: str) -> bool:
-    """Return whether a node has mounted its shared storage, or needs none."""
-    expected = f"findmnt --fstab --nocanonicalize --mountpoint {DATASTORES}"
-    return succeeds(node, f"! {expected} || timeout --signal KILL 2 mountpoint {DATASTORES}")
 
 
 def destroy_vms(node: str, stay: Collection[int]) -> bool:

@@ -1,107 +1,89 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Send commands to VMs by ID, after checking their current state."""
+"""Read VMs from the zone. The pool of a large cloud is too big to read every second, so it is cached."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from enum import Enum, auto
-from xml.etree import ElementTree
+import time
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
 
-from ...module_utils.zone.client import Client
-from ...module_utils.zone.placement import (
-    ACTIVE,
-    POWEROFF,
-    RUNNING,
-    START_FAILED,
-    STARTS,
-    UNKNOWN,
-    Guest,
-    Node,
-    parse_guests,
-    parse_lock,
-)
-from ..journal import ERROR, NOTICE, log
-from . import locks, ssh
+from ...module_utils.zone.client import CallError, Client
+from ...module_utils.zone.placement import Guest, parse_guests
 
 ALL_OWNERS, ALL = -2, -1
-# The operation code for one.vm.recover.
-RETRY = 2
-# The ACTION of a history record that a person ended: poweroff, poweroff-hard.
-POWERED_OFF = ("19", "20")
-# The LCM states BOOT_UNKNOWN and BOOT_POWEROFF. If the start fails, the VM returns to UNKNOWN or POWEROFF.
-RESUMING = (19, 20)
+# To update more VMs than this, reading the pool is faster.
+MANY = 100
 
 
-class Progress(Enum):
-    """The state of a VM that waits for its returned node."""
-
-    # It runs, was moved or was powered off by a user.
-    SETTLED = auto()
-    # OpenNebula shows it as running until the node's probes have reported.
-    UNNOTICED = auto()
-    DOWN = auto()
-    STARTING = auto()
-
-
-def active(oned: Client) -> list[Guest]:
-    """List the active VMs. Starting VMs are read singly, because the pool omits their previous node."""
-    found: list[Guest] = []
-    for guest in parse_guests(oned.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL)):
-        found += _current(oned, guest) if guest.state in (*STARTS, *START_FAILED) else [guest]
-    return found
+def read(oned: Client, number: int) -> Guest | None:
+    """Read a VM with its history. Return None if it no longer occupies a node."""
+    try:
+        return next(iter(parse_guests(oned.call("one.vm.info", number, False), stopped=True)), None)
+    except CallError as error:
+        if not error.refused:
+            raise
+        return None
 
 
-def move(oned: Client, guest: Guest, target: Node) -> None:
-    """Cold-migrate a VM, enforcing capacity and keeping its datastore."""
-    _command(oned, guest, "one.vm.migrate", target.id, False, True, -1, 0)
+def read_all(oned: Client) -> list[Guest]:
+    """Read all VMs that occupy a node. Each has its last history record only."""
+    return parse_guests(oned.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL), stopped=True)
 
 
-def retry(oned: Client, guest: Guest) -> None:
-    """Retry a VM's failed start."""
-    _command(oned, guest, "one.vm.recover", RETRY)
+def phase(guest: Guest) -> tuple[object, ...]:
+    """Return a value that changes with every command that starts, stops or moves a VM."""
+    last = [(record.seq, record.action, record.user) for record in guest.history[-1:]]
+    return guest.node, guest.vm_state, guest.state, *last
 
 
-def unpause(guest: Guest, node: Node) -> None:
-    """Resume a VM that libvirt has paused."""
-    if not ssh.succeeds(node.name, f"{ssh.VIRSH} resume one-{guest.id}"):
-        log(
-            f"{guest} did not resume: check `onevm show {guest.id}`, then run onevm poweroff --hard and onevm resume",
-            ERROR,
-        )
+@dataclass(frozen=True)
+class Entry:
+    """A VM, and the monotonic time at which it was first seen in its phase."""
+
+    guest: Guest
+    since: float
+    # Whether the VM has its whole history, and whether it has been in its phase since the cache was filled.
+    complete: bool
+    inherited: bool
 
 
-def progress(item: ElementTree.Element, node: Node, domains: Collection[str], resumed: bool) -> Progress:
-    """Classify a VM by its document. `resumed` is whether its restart was already ordered."""
-    state = int(item.findtext("STATE") or 0), int(item.findtext("LCM_STATE") or 0)
-    last = item.findall("HISTORY_RECORDS/HISTORY")[-1]
-    if int(last.findtext("HID", "")) != node.id:
-        return Progress.SETTLED
-    if state[0] == ACTIVE and state[1] in RESUMING:
-        return Progress.STARTING
-    if f"one-{item.findtext('ID')}" in domains:
-        return Progress.SETTLED
-    if state == (ACTIVE, UNKNOWN) or (state[0] == POWEROFF and last.findtext("ACTION") not in POWERED_OFF):
-        return Progress.DOWN
-    return Progress.UNNOTICED if state == (ACTIVE, RUNNING) and not resumed else Progress.SETTLED
+class VmCache:
+    """The VMs that occupy a node."""
 
+    def __init__(self, oned: Client) -> None:
+        self._oned = oned
+        self._filled = False
+        self.entries: dict[int, Entry] = {}
 
-def resume(oned: Client, number: int, item: ElementTree.Element, node: Node) -> None:
-    """Restart a VM on its node."""
-    log(f"Restarting {item.findtext('NAME')} ({number}) on its own node", NOTICE)
-    with locks.unlocked(oned, node.id, number, parse_lock(item)):
-        oned.call("one.vm.action", "resume", number)
+    def read_pool(self) -> None:
+        """Update all VMs."""
+        self.entries = {guest.id: self._enter(guest, False) for guest in read_all(self._oned)}
+        self._filled = True
 
+    def update(self, numbers: Collection[int]) -> None:
+        """Update some VMs."""
+        if len(numbers) > MANY:
+            self.read_pool()
+        else:
+            self._read_singly(numbers)
 
-def _current(oned: Client, guest: Guest) -> list[Guest]:
-    """Read a VM again. The list is empty if the VM is no longer active."""
-    return parse_guests(oned.call("one.vm.info", guest.id, False))
+    def complete(self, numbers: Iterable[int]) -> None:
+        """Read the history of those VMs that lack it."""
+        self._read_singly([vm for vm in numbers if vm in self.entries and not self.entries[vm].complete])
 
+    def _read_singly(self, numbers: Iterable[int]) -> None:
+        for number in numbers:
+            if guest := read(self._oned, number):
+                self.entries[number] = self._enter(guest, True)
+            else:
+                self.entries.pop(number, None)
 
-def _command(oned: Client, guest: Guest, method: str, *arguments: object) -> None:
-    """Call a method on a VM unless its node or state has changed meanwhile."""
-    for current in _current(oned, guest):
-        if (current.node, current.state) == (guest.node, guest.state):
-            with locks.unlocked(oned, guest.node, guest.id, current.lock):
-                oned.call(method, guest.id, *arguments)
+    def _enter(self, guest: Guest, complete: bool) -> Entry:
+        known = self.entries.get(guest.id)
+        if known is None or phase(known.guest) != phase(guest):
+            return Entry(guest, time.monotonic(), complete, not self._filled)
+        if known.complete and not complete:
+            guest = replace(guest, history=known.guest.history, before=known.guest.before)
+        return replace(known, guest=guest, complete=complete or known.complete)

@@ -53,6 +53,8 @@ RANGES: Mapping[str, Range] = {
     "rolling_restart_port": OPTIONAL_PORT,
     # Preflight rejects shorter passwords.
     "secrets_length": Range(12),
+    # The HA manager reads 20 history records of a VM.
+    "vm_failover_restarts": Range(1, 8),
     # HAProxy, systemd and oned read 0 as unlimited.
     "balancer_api_connections": NON_NEGATIVE,
     "frontend_stop_timeout_s": NON_NEGATIVE,

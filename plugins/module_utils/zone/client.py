@@ -68,6 +68,8 @@ SAMPLE_EXTRA = 0.95
 # An agent status older than this many seconds is discarded as stale.
 AGENT_MAX_AGE = 10.0
 AGENT_MAX_BYTES = 2**20
+# The size up to which parsed responses are cached.
+CACHED_BYTES = 2**20
 
 
 class Errno(enum.IntEnum):
@@ -134,13 +136,25 @@ def read_session(path: str) -> str:
     return session
 
 
-@functools.lru_cache(maxsize=8)
-def _reply(document: bytes) -> Any:
-    """Parse an XML-RPC response.
+def _parse_reply(document: bytes) -> Any:
+    """Parse an XML-RPC response. xmlrpc.client.loads would make a Python call for each escaped character of a pool."""
+    target = xmlrpc.client.Unmarshaller()
+    # Without an encoding, it takes the text as expat has decoded it.
+    target.xml("", False)
+    parser = xml.parsers.expat.ParserCreate()
+    parser.buffer_text = True
+    parser.StartElementHandler, parser.EndElementHandler = target.start, target.end
+    parser.CharacterDataHandler = target.data
+    parser.Parse(document, True)
+    return target.close()
 
-    Cached, because an idle oned sends its agent the same response several times a second.
-    """
-    return xmlrpc.client.loads(document)[0]
+
+# An idle oned sends its agent the same small response several times a second.
+_parse_small_reply = functools.lru_cache(maxsize=8)(_parse_reply)
+
+
+def _reply(document: bytes) -> Any:
+    return _parse_small_reply(document) if len(document) < CACHED_BYTES else _parse_reply(document)
 
 
 @functools.lru_cache(maxsize=64)

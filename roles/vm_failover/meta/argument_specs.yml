@@ -1,13 +1,13 @@
 ---
 argument_specs:
   main:
-    short_description: Restart the VMs of a failed node on other nodes
+    short_description: Keep VMs running through node failures, crashes and power losses
     description:
-      - Runs on the front-ends, and acts on the leader. Needs the keys of the role oneadmin_ssh and the health agents.
+      - Runs on the front-ends and nodes. Needs the keys of the role oneadmin_ssh and the health agents.
     options:
       vm_failover_mode:
         description: >-
-          Response to a failed node. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is ignored, and
+          Response to a failed node or VM. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is ignored, and
           C(on) and C(off) mean C(act) and C(ignore).
         type: str
         # Without choices, which Ansible compares exactly. Preflight checks the value against KEYWORDS in role_options.py.
@@ -28,9 +28,22 @@ argument_specs:
         type: int
         default: 1
       vm_failover_default:
-        description: Whether virtual machines without the attribute NEBULA_HA_FAILOVER are started elsewhere.
+        description: Whether virtual machines without the attribute NEBULA_HA_FAILOVER are protected.
         type: bool
         default: true
+      vm_failover_restarts:
+        description: How often a VM that keeps failing is started on its node, and then on one other node. From 1 to 8.
+        type: int
+        default: 3
+      vm_failover_watchdog:
+        description: >-
+          Whether a watchdog on each node fences it if no BMC does. Needs the mode C(act) and shared storage. Set it for the whole cloud.
+        type: bool
+        default: false
+      vm_failover_shared_storage:
+        description: Whether the nodes mount shared storage, for which VM restarts then wait.
+        type: bool
+        default: !unsafe "{{ 'one_datastore_source' | nebula.ha.setting | length > 0 }}"
       vm_failover_ceph:
         description: >-
           The Ceph cluster that blocklists a node without a working BMC: C(conf), C(user) and C(pool). Empty means none.

@@ -1,3 +1,4 @@
 ---
 - nebula-vm-failover.service
 - nebula-vm-guard.service
+- nebula-vm-agent.service

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: vm_failover
   namespace: nebula
   author: Nebula HA contributors
-  description: Restart the VMs of a failed node on other nodes
+  description: Keep VMs running through node failures, crashes and power losses
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

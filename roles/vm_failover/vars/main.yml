@@ -4,6 +4,7 @@ __vm_failover_command: /usr/local/bin/nebula-vm-failover
 __vm_failover_config: /etc/nebula-ha/vm-failover.json
 __vm_failover_unit: nebula-vm-failover.service
 __vm_failover_guard: nebula-vm-guard.service
+__vm_failover_agent: nebula-vm-agent.service
 # The health agent creates this file while the front-end is the leader.
 __vm_failover_leads: /run/nebula-health-agent/leads
 
@@ -14,11 +15,14 @@ __vm_failover_mode: >-
 __vm_failover_keyword: "{{ vm_failover_mode | string | lower }}"
 __vm_failover_others: "{{ vm_failover_frontends | reject('equalto', inventory_hostname) | list }}"
 __vm_failover_leads_here: "{{ inventory_hostname in vm_failover_frontends }}"
-# Front-ends run the failover service. Nodes run the guard if they can be blocklisted in Ceph.
+# Front-ends run the HA manager. Nodes run the agent, and the guard if they can be blocklisted in Ceph.
 __vm_failover_runs: "{{ __vm_failover_leads_here and __vm_failover_mode != 'ignore' and vm_failover_nodes | length > 0 }}"
+__vm_failover_reports: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode != 'ignore' }}"
+__vm_failover_watchdog: "{{ vm_failover_watchdog | bool and __vm_failover_mode == 'act' and vm_failover_shared_storage | bool }}"
 __vm_failover_guards: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode == 'act' and vm_failover_ceph | length > 0 }}"
 __vm_failover_started: >-
-  {{ ([__vm_failover_unit] if __vm_failover_runs else []) + ([__vm_failover_guard] if __vm_failover_guards else []) }}
+  {{ ([__vm_failover_agent] if __vm_failover_reports else []) + ([__vm_failover_unit] if __vm_failover_runs else [])
+  + ([__vm_failover_guard] if __vm_failover_guards else []) }}
 __vm_failover_units: >-
   {{ dict(__vm_failover_started
   | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_files.keys() | list}])) }}
@@ -27,12 +31,13 @@ __vm_failover_boards: >-
 
 __vm_failover_code: >-
   {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_directory,
-  launchers={__vm_failover_directory ~ '/__main__.py': 'service'}) }}
+  launchers={__vm_failover_directory ~ '/__main__.py': 'cli'}) }}
 
 __vm_failover_files: >-
   {{ __vm_failover_code
   | combine({__vm_failover_command: lookup('ansible.builtin.template', 'nebula-vm-failover.j2'),
   '/etc/systemd/system/' ~ __vm_failover_unit: lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2'),
   '/etc/systemd/system/' ~ __vm_failover_guard: lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2'),
+  '/etc/systemd/system/' ~ __vm_failover_agent: lookup('ansible.builtin.template', 'nebula-vm-agent.service.j2'),
   '/etc/ssh/ssh_config.d/nebula-vm-failover.conf': lookup('ansible.builtin.template', 'ssh.conf.j2'),
   '/etc/sysctl.d/90-nebula-ha-ping.conf': lookup('ansible.builtin.template', 'ping.conf.j2')}) }}

@@ -20,7 +20,7 @@ from tests.programs import write
 
 ENTRIES = {
     "health_agent": ["cli"],
-    "vm_failover": ["service"],
+    "vm_failover": ["cli"],
     "leader_services": ["reconcile", "lost_uploads"],
     "vm_logs": ["forwarder"],
 }
@@ -51,7 +51,7 @@ def test_a_program_gets_only_what_it_imports() -> None:
 
 
 def test_the_ipmitool_wrapper_keeps_its_path() -> None:
-    assert program_files("vm_failover", "/opt", {"/opt/run": "service"})["/opt/ipmitool"].startswith("#!/bin/sh")
+    assert program_files("vm_failover", "/opt", {"/opt/run": "cli"})["/opt/ipmitool"].startswith("#!/bin/sh")
 
 
 @pytest.mark.parametrize(("name", "launchers"), [("none", {"/a": "cli"}), ("vm_logs", {"/a": "none"}), ("vm_logs", {})])

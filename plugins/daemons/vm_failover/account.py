@@ -1,0 +1,48 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The manager's own OpenNebula user, whose ID in a VM's history tells its commands from those of people."""
+
+from __future__ import annotations
+
+import secrets
+import time
+from xml.etree import ElementTree
+
+from ...module_utils.zone.client import Client
+from .state import NO_ACCOUNT
+
+NAME = "nebula-ha-manager"
+ONEADMIN_GROUP = 0
+# oned allows a user ten unexpired tokens.
+TOKEN_S = 120
+
+
+class Account:
+    """Create the user when it is first needed. Nobody knows its password: oneadmin issues short-lived tokens."""
+
+    def __init__(self, oned: Client) -> None:
+        self._oned = oned
+        self._session = ""
+        self._issued = 0.0
+        self.id = NO_ACCOUNT
+
+    def refresh(self) -> None:
+        """Look up the user's ID."""
+        users = ElementTree.fromstring(self._oned.call("one.userpool.info")).iter("USER")
+        own = (one for one in users if one.findtext("NAME") == NAME and one.findtext("GID") == str(ONEADMIN_GROUP))
+        self.id = next((int(one.findtext("ID", "")) for one in own), NO_ACCOUNT)
+
+    def forget_session(self) -> None:
+        """Log in again at the next use."""
+        self._session = ""
+
+    def client(self) -> Client:
+        """Return a client that acts as the user."""
+        if not self._session or time.monotonic() - self._issued > TOKEN_S / 2:
+            self.refresh()
+            if self.id == NO_ACCOUNT:
+                self.id = self._oned.call("one.user.allocate", NAME, secrets.token_hex(32), "core", [ONEADMIN_GROUP])
+            self._issued = time.monotonic()
+            self._session = f"{NAME}:{self._oned.call('one.user.login', NAME, '', TOKEN_S, ONEADMIN_GROUP)}"
+        return Client(self._oned.endpoint, self._session, self._oned.timeout)

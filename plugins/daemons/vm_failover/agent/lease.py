@@ -1,0 +1,77 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node's watchdog lease on the shared storage. docs/watchdog.md has the safety argument.
+
+Every operation is a mkdir or rmdir, which no client can serve from its cache. The storage server therefore decides
+whether a renewal or release came before the revocation.
+"""
+
+from __future__ import annotations
+
+import shutil
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+DIRECTORY = ".nebula-ha"
+# Seconds for which a renewal, by the storage or by the leader, lets a node feed its watchdog.
+LEASE_S = 20.0
+# The timeout that the agent requests from the watchdog device.
+WATCHDOG_S = 10
+# For clock drift and the reset itself.
+MARGIN_S = 2.0
+
+
+def reset_within(watchdog_timeout: int) -> float:
+    """Return the seconds after the last renewal by which a node has been reset.
+
+    The timeout counts twice, because the kernel feeds the watchdog once more if the agent is killed.
+    """
+    return LEASE_S + 2 * watchdog_timeout + MARGIN_S
+
+
+@dataclass(frozen=True)
+class StorageLease:
+    """The directory of one lease. Its random name is never used again."""
+
+    share: Path
+    node: str
+    name: str
+
+    @property
+    def _top(self) -> Path:
+        return self.share / DIRECTORY / f"{self.node}.lease" / self.name
+
+    @property
+    def _valid(self) -> Path:
+        return self._top / "valid"
+
+    def create(self) -> None:
+        """Create the lease, on the node."""
+        self._valid.mkdir(mode=0o700, parents=True)
+
+    def renew(self) -> None:
+        """Renew the lease, on the node. Raise OSError if the storage fails or the lease is revoked."""
+        with suppress(FileNotFoundError):
+            (self._valid / "renewal").rmdir()
+        (self._valid / "renewal").mkdir()
+
+    def release(self) -> None:
+        """Make the lease irrevocable, on the node, so that no leader relies on the watchdog."""
+        (self._valid / "released").mkdir(exist_ok=True)
+
+    def revoke(self) -> None:
+        """Revoke the lease, on the leader. Raise OSError unless it can never be renewed or released again."""
+        with suppress(FileNotFoundError):
+            (self._valid / "renewal").rmdir()
+        with suppress(FileNotFoundError):
+            self._valid.rmdir()
+        # Without this directory, the storage is not mounted here.
+        self._top.stat()
+
+    def remove_others(self) -> None:
+        """Remove the node's earlier leases. Each is renamed first, or it would look revoked for a moment."""
+        for other in list(self._top.parent.iterdir()):
+            if other != self._top:
+                shutil.rmtree(other.rename(other.with_suffix(".old")))

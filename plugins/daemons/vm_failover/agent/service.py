@@ -1,0 +1,173 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The agent's process: its threads, its TCP server and its graceful stop."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import resource
+import secrets
+import signal
+import socket
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from ...journal import ERROR, WARNING, log
+from ...systemd import Systemd
+from ..config import Config
+from . import checks, protocol
+from .domains import Domains, system_is_stopping
+from .files import write_durably
+from .lease import StorageLease
+from .protocol import CEPH, SHARE, Channel, Order, ProtocolError, Report
+from .tpm import TpmCopier
+from .watchdog import Watchdog
+
+TICK_S = 0.5
+DISK_CHECK_S = 5.0
+IDLE_TIMEOUT_S = 10.0
+MAX_CONNECTIONS = 32
+# The kernel goes on accepting this many connections for a hung node, which tells the leader that it is not merely off.
+BACKLOG = 4096
+RELEASE_TIMEOUT_S = 30.0
+# MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT: lock pages once they are used.
+LOCK_MEMORY = 7
+
+
+def read_key(path: Path) -> bytes:
+    """Return the agent's key, and create it at the first start."""
+    if not path.exists():
+        write_durably(path, secrets.token_hex(32).encode())
+    return path.read_bytes()
+
+
+def repeat(work: Callable[[], None], interval: float) -> None:
+    """Call a function in a thread, again and again. An I/O error is logged once and stops nothing."""
+
+    def loop() -> None:
+        last_error = ""
+        while True:
+            try:
+                work()
+                last_error = ""
+            except OSError as error:
+                if str(error) != last_error:
+                    log(str(error), WARNING)
+                last_error = str(error)
+            time.sleep(interval)
+
+    threading.Thread(target=loop, daemon=True).start()
+
+
+class Agent:
+    """Answer the front-ends from memory, so that a slow node still responds and only a hung one does not."""
+
+    def __init__(self, config: Config, directory: Path) -> None:
+        self._key = read_key(directory / Path(protocol.KEY_FILE).name)
+        self._domains = Domains(directory / "vms.json")
+        self._disk = checks.DiskCheck(directory / "alive")
+        self._storage = {}
+        if config.share:
+            self._storage[SHARE] = checks.StorageCheck(partial(checks.share_works, Path(config.share), config.name))
+        if config.ceph:
+            self._storage[CEPH] = checks.StorageCheck(partial(checks.ceph_works, config.ceph))
+        lease = StorageLease(Path(config.share), config.name, "")
+        self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
+        self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
+        self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
+        self._systemd = Systemd()
+
+    def report(self) -> Report:
+        """Describe the node now."""
+        storage = {kind: round(check.seconds(), 1) for kind, check in self._storage.items()}
+        found = replace(
+            self._domains.describe(), clock=time.monotonic(), disk_failed=self._disk.seconds(), storage=storage
+        )
+        return self._watchdog.describe(found)
+
+    def run(self, stop: threading.Event) -> None:
+        """Run until `stop` is set."""
+        repeat(self._domains.update, TICK_S)
+        repeat(self._disk.update, DISK_CHECK_S)
+        for check in self._storage.values():
+            repeat(check.update, checks.INTERVAL_S)
+        repeat(self._watchdog.renew, 1.0)
+        repeat(self._watchdog.store, TICK_S)
+        repeat(TpmCopier().update, 1.0)
+        repeat(self._accept, 0.0)
+        self._systemd.notify("READY=1")
+        while not stop.wait(TICK_S):
+            self._tick()
+        self._stop()
+
+    def _tick(self) -> None:
+        self._watchdog.feed(bool(self._domains.describe().running))
+        self._systemd.notify("WATCHDOG=1")
+
+    def _wait(self, finished: Callable[[], bool], seconds: float) -> bool:
+        deadline = time.monotonic() + seconds
+        while not finished() and time.monotonic() < deadline:
+            self._tick()
+            time.sleep(TICK_S / 5)
+        return finished()
+
+    def _stop(self) -> None:
+        """Record the last VMs, and stop the watchdog once no leader can rely on it."""
+        if system_is_stopping() and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
+            # The lease stays on record for the next boot.
+            self._wait(self._domains.is_stored, RELEASE_TIMEOUT_S)
+            self._watchdog.stop_device()
+            return
+        self._watchdog.disable()
+        if self._wait(lambda: not self._watchdog.armed, RELEASE_TIMEOUT_S):
+            self._watchdog.stop_device()
+            self._watchdog.store()
+        else:
+            log("Neither the leader nor the storage accepts the release: the watchdog will reset this node.", ERROR)
+
+    def _accept(self) -> None:
+        try:
+            connection, _address = self._server.accept()
+        except OSError:
+            time.sleep(TICK_S)
+            raise
+        if self._slots.acquire(blocking=False):
+            threading.Thread(target=self._serve, args=(connection,), daemon=True).start()
+        else:
+            connection.close()
+
+    def _serve(self, connection: socket.socket) -> None:
+        try:
+            with connection, suppress(OSError, ProtocolError):
+                connection.settimeout(IDLE_TIMEOUT_S)
+                channel = Channel(connection, self._key, is_agent=True)
+                while True:
+                    self._watchdog.obey(channel.receive(Order))
+                    channel.send(self.report())
+        finally:
+            self._slots.release()
+
+    def close(self) -> None:
+        """Stop listening, even if a thread that is blocked on the storage outlives the process."""
+        self._server.shutdown(socket.SHUT_RDWR)
+
+
+def main(config: Config) -> None:
+    """Run the agent as a systemd service."""
+    stop = threading.Event()
+    signal.signal(signal.SIGTERM, lambda *_arguments: stop.set())
+    # The agent must keep running while the host swaps, or after its root disk has failed.
+    # Under a finite limit, locking would make the start of a thread fail.
+    unlimited = resource.getrlimit(resource.RLIMIT_MEMLOCK)[0] == resource.RLIM_INFINITY
+    if not unlimited or ctypes.CDLL(None).mlockall(LOCK_MEMORY):
+        log("Cannot lock the agent's memory.", WARNING)
+    agent = Agent(config, Path(os.environ.get("STATE_DIRECTORY", protocol.STATE_DIRECTORY)))
+    agent.run(stop)
+    agent.close()

@@ -1,0 +1,81 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The command nebula-vm-failover. Each subcommand imports only what it needs, because the agent locks its memory."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import threading
+import traceback
+
+from ..journal import ERROR, log
+from .config import AUTH, CONFIG, Config
+
+# The exit status for an invalid command line, and for `reaches` without an answer.
+USAGE = 2
+
+
+def parse_arguments(arguments: list[str]) -> argparse.Namespace:
+    """Parse the command line."""
+    parser = argparse.ArgumentParser("nebula-vm-failover", description="Keep VMs running. Run this as oneadmin.")
+    commands = parser.add_subparsers(dest="command", metavar="COMMAND", help="without one, run the HA manager")
+    commands.add_parser("is-off", help="confirm that a node is powered off").add_argument("node")
+    reaches = commands.add_parser("reaches", help="check a node for the leader (internal)")
+    reaches.add_argument("address")
+    reaches.add_argument("hung", nargs="?", choices=["hung"])
+    commands.add_parser("agent", help="run the node agent (internal)")
+    commands.add_parser("guard", help="run the Ceph guard (internal)").add_argument(
+        "stopped", nargs="?", choices=["stopped"]
+    )
+    return parser.parse_args(arguments)
+
+
+def _exit_with_thread(failure: threading.ExceptHookArgs) -> None:
+    """End the process if one of its threads dies, so that systemd restarts it."""
+    traceback.print_exception(failure.exc_type, failure.exc_value, failure.exc_traceback)
+    sys.stderr.flush()
+    os._exit(1)
+
+
+def main(arguments: list[str]) -> int:
+    """Run a service or a subcommand."""
+    options, path = parse_arguments(arguments), os.environ.get("VM_FAILOVER_CONFIG", CONFIG)
+    if options.command == "guard":
+        from . import guard
+
+        guard.main(path, stopped=bool(options.stopped))
+        return 0
+    try:
+        config = Config.read(path)
+    except OSError as error:
+        print(f"Cannot read the configuration: {error}. Run this as oneadmin.", file=sys.stderr)
+        return USAGE
+    threading.excepthook = _exit_with_thread
+    if options.command == "reaches":
+        from .monitor import responds
+
+        return 0 if responds(options.address, config.agent_port, bool(options.hung)) else 1
+    if options.command == "agent":
+        from .agent import service
+
+        service.main(config)
+        return 0
+    return _run_on_frontend(options, config)
+
+
+def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
+    from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
+    from . import commands
+    from .service import CALL_TIMEOUT_S, HaManager
+
+    auth = os.environ.get("VM_FAILOVER_AUTH", AUTH)
+    try:
+        if options.command is None:
+            HaManager(config, lambda: read_session(auth)).run()
+        return commands.is_off(config, Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S), options.node)
+    except (CredentialsError, CallError) as error:
+        log(str(error), ERROR)
+        return 1

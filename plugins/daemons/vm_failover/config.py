@@ -1,0 +1,82 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The settings that the role writes, for the manager and the node agent."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from .agent.protocol import PORT
+from .ceph import Ceph
+from .state import Policy
+
+CONFIG = "/etc/nebula-ha/vm-failover.json"
+AUTH = "/var/lib/one/.one/one_auth"
+RUNTIME_DIRECTORY = "/run/nebula-vm-failover"
+# Messages for the operator, which the health report reads.
+WAITS = f"{RUNTIME_DIRECTORY}/waits"
+ADDRESS_BOOK = "/var/lib/nebula-vm-failover/addresses.json"
+
+
+@dataclass(frozen=True)
+class Config:
+    """The contents of the configuration file."""
+
+    endpoint: str
+    leads: Path
+    # Each node's address and BMC settings, by its name in the zone.
+    addresses: Mapping[str, str]
+    bmcs: Mapping[str, Mapping[str, str]]
+    # The other front-ends, and the path of this program on them.
+    witnesses: tuple[str, ...]
+    program: str
+    policy: Policy
+    # None in a cloud without Ceph.
+    ceph: Ceph | None = None
+    waits: str = WAITS
+    # The other front-ends' addresses by name, and addresses that move between hosts.
+    frontends: Mapping[str, str] = field(default_factory=dict)
+    virtual_ips: tuple[str, ...] = ()
+    address_book: str = ADDRESS_BOOK
+    # This host's name, and the mount point of the shared storage if there is any.
+    name: str = ""
+    share: str = ""
+    agent_port: int = PORT
+    watchdog: bool = False
+
+    @classmethod
+    def read(cls, path: str) -> Config:
+        """Load the configuration from a JSON file."""
+        values = json.loads(Path(path).read_text(encoding="utf-8"))
+        return cls(
+            values["endpoint"],
+            Path(values["leads"]),
+            values["addresses"],
+            values["boards"],
+            tuple(values["witnesses"]),
+            values["program"],
+            Policy(**values["policy"]),
+            Ceph(**values["ceph"]) if values.get("ceph") else None,
+            values.get("waits", WAITS),
+            values.get("frontends", {}),
+            tuple(values.get("virtual_ips", ())),
+            values.get("address_book", ADDRESS_BOOK),
+            values.get("name", ""),
+            values.get("share", ""),
+            values.get("agent_port", PORT),
+            values.get("watchdog", False),
+        )
+
+    @property
+    def agent_keys(self) -> Path:
+        """The directory for the keys of the node agents."""
+        return Path(self.address_book).with_name("keys")
+
+    @property
+    def fenced_nodes(self) -> Path:
+        """The directory in which a file names each fenced node, for oneadmin's SSH configuration."""
+        return Path(self.waits).with_name("fenced")

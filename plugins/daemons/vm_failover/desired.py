@@ -1,0 +1,93 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive from a VM's history and its node's report whether the VM should run. No I/O.
+
+The manager sends commands as its own OpenNebula user. The last history record therefore shows whether a person or the
+manager powered a VM off, and a new leader needs no other memory.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...module_utils.zone.placement import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
+from .state import ClusterState, Policy
+
+# The VM attribute that enables or disables failover.
+FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
+# The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
+MIGRATE, RESUME, GRACEFUL_POWEROFF, MONITOR = 1, 11, 19, 44
+# LCM states of the manager's operations. OpenNebula repeats none of them after a leader change.
+BOOT, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 18, 19, 20, 36
+MOVING = (43, 45, 60)
+MOVE_FAILED = (44, 46, 61)
+IN_PROGRESS = (BOOT, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, *MOVING)
+FAILED = (BOOT_FAILURE, *MOVE_FAILED)
+# A VM that ran for this long has recovered, so its earlier failures no longer count.
+STABLE_S = 600
+
+
+def failover_enabled(guest: Guest, policy: Policy) -> bool:
+    """Return whether failover is enabled for a VM, by its own attribute or by default."""
+    setting = guest.user_template.get(FAILOVER_ATTRIBUTE, "").lower()
+    return policy.default if not setting else setting in ("yes", "true", "1", "on")
+
+
+def is_up(guest: Guest) -> bool:
+    """Return whether OpenNebula has started a VM and has not seen it end."""
+    return guest.vm_state == ACTIVE and guest.state in (RUNNING, UNKNOWN)
+
+
+def is_managed(guest: Guest, state: ClusterState) -> bool:
+    """Return whether the manager sent the last command that changed a VM's state."""
+    return bool(guest.history) and guest.history[-1].user == state.account
+
+
+def is_waiting(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM ran when its node was fenced, and could not move."""
+    return guest.id in state.waiting.get(state.nodes_by_id[guest.node].name, ())
+
+
+def should_run(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM was started and nobody has stopped it. In doubt, a VM that is off stays off."""
+    report = state.last_reports.get(state.nodes_by_id[guest.node].name)
+    stopped = report is not None and guest.id in report.stopped and guest.id not in state.unverified
+    if is_up(guest):
+        return not stopped
+    if is_managed(guest, state):
+        return True
+    if guest.vm_state != POWEROFF or not guest.history or stopped:
+        return False
+    action = guest.history[-1].action
+    if is_waiting(guest, state):
+        # Earlier releases resumed such VMs as oneadmin.
+        return action in (MONITOR, RESUME)
+    return action == MONITOR and report is not None and guest.id in report.failed
+
+
+def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord]:
+    """Return the manager's starts of a VM that failed or did not last since the VM went down, the latest first."""
+    failures = []
+    for record in reversed(guest.history):
+        if record.user != state.account and record.action != MONITOR:
+            break
+        if not record.run_began:
+            continue
+        failures.append(record)
+        lasted = (record.run_ended or state.clock) - record.run_began >= STABLE_S
+        if lasted or record.action in (MIGRATE, GRACEFUL_POWEROFF):
+            break
+        # An earlier MONITOR record may be a shutdown inside the guest.
+        if record.action == MONITOR and record is not guest.history[-1]:
+            break
+    # The oldest failure is the incident itself.
+    return failures[:-1]
+
+
+def may_restart(guest: Guest, state: ClusterState, policy: Policy) -> bool:
+    """Return whether the manager is responsible for a VM: by the settings, or because it stopped the VM itself."""
+    enabled = failover_enabled(guest, policy)
+    if (enabled and not policy.reports) or is_waiting(guest, state):
+        return True
+    return is_managed(guest, state) and (enabled or not failed_restarts(guest, state))

@@ -1,0 +1,67 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate the reports of nodes that respond but may not do their job. No I/O."""
+
+from __future__ import annotations
+
+from ...module_utils.zone.placement import Guest, Node
+from .agent.protocol import CEPH, SHARE
+from .state import ON, ClusterState
+
+# Seconds of errors after which the root disk counts as dead.
+DISK_TIMEOUT_S = 30.0
+# Seconds without storage after which a node has lost it. GlusterFS stalls for 42 s when a server fails.
+STORAGE_TIMEOUT_S = 60.0
+# After an outage for all, nodes reconnect minutes apart, because TCP and NFS back off.
+STORAGE_RECOVERY_S = 300.0
+STORAGE_NAMES = {SHARE: "the shared storage", CEPH: "Ceph"}
+
+
+def lost_storage(node: Node, state: ClusterState) -> list[str]:
+    """Return the kinds of storage that a node has lost while all other nodes have them."""
+    report = state.reports.get(node.name)
+    found = []
+    for kind, seconds in report.storage.items() if report else ():
+        if -seconds >= STORAGE_TIMEOUT_S:
+            others = [one.storage.get(kind, 0.0) for name, one in state.reports.items() if name != node.name]
+            if others and min(others) >= min(-seconds, STORAGE_RECOVERY_S):
+                found.append(kind)
+    return found
+
+
+def has_dead_disk(node: Node, state: ClusterState) -> bool:
+    """Return whether a node's root disk has failed."""
+    report = state.reports.get(node.name)
+    return report is not None and report.disk_failed >= DISK_TIMEOUT_S
+
+
+def describe_fault(node: Node, state: ClusterState) -> str:
+    """Return what is wrong with a node that responds, as a predicate; empty if nothing is."""
+    if has_dead_disk(node, state):
+        return "cannot write to its root disk"
+    return " and ".join(f"has lost {STORAGE_NAMES.get(kind, kind)}" for kind in lost_storage(node, state))
+
+
+def has_disks_on(guest: Guest, kinds: list[str], state: ClusterState) -> bool:
+    """Return whether a running VM cannot work without some kinds of storage."""
+    on_share = guest.has_other_disks and guest.datastore in state.shared
+    return (SHARE in kinds and on_share) or (CEPH in kinds and bool(guest.images))
+
+
+def storage_uptime(guest: Guest, node: Node, state: ClusterState) -> float:
+    """Return for how long a node has had the storage that a VM needs to start; negative if it lacks any."""
+    report = state.reports.get(node.name)
+    needed = (SHARE, CEPH) if guest.images else (SHARE,)
+    return min((report.storage[kind] for kind in needed if report and kind in report.storage), default=float("inf"))
+
+
+def accepts_vms(node: Node, state: ClusterState, uptime: float = 0.0) -> bool:
+    """Return whether VMs may move to a node. OpenNebula shows a node as monitored long after it has failed."""
+    lease, report = state.leases.get(node.name), state.reports.get(node.name)
+    if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON or (lease and lease.revoked):
+        return False
+    if report is None:
+        last = state.last_reports.get(node.name)
+        return not (last and last.shutting_down)
+    return not report.shutting_down and not report.disk_failed and report.storage.get(SHARE, uptime) >= uptime

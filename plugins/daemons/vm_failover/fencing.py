@@ -1,0 +1,200 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide when a node is fenced and how, and when it is released. No I/O.
+
+Progress is stored in host attributes in the zone, so a new leader continues where the last one stopped.
+"""
+
+from __future__ import annotations
+
+from ...module_utils.zone.placement import ACTIVE, Guest, Node
+from .desired import FAILED, failover_enabled, is_managed, is_up, should_run
+from .faults import describe_fault, has_dead_disk, has_disks_on, lost_storage
+from .moves import Planner, count_movable, evacuate, find_blocker
+from .state import (
+    BLOCKLISTED,
+    BLOCKLISTING,
+    BOOT_TIMEOUT_S,
+    ON,
+    START_TIMEOUT_S,
+    Action,
+    ClusterState,
+    Decision,
+    Policy,
+    Step,
+    notify,
+    perform,
+)
+
+
+def _wanted(node: Node, state: ClusterState) -> list[Guest]:
+    return [guest for guest in state.guests_by_node[node.id] if should_run(guest, state)]
+
+
+def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
+    """Return whether an unresponsive node has to be fenced, or fenced again."""
+    late = state.unresponsive[node.name] >= BOOT_TIMEOUT_S
+    if node.name in state.marks and node.name not in state.back:
+        # The node may have run VMs since it was released, so VMs that can move only now need new fencing.
+        if state.marks[node.name] != ON or not late:
+            return False
+        own = state.guests_by_node[node.id]
+        return (
+            count_movable(node, [one for one in own if one.vm_state != ACTIVE or should_run(one, state)], state, policy)
+            > 0
+        )
+    # A node that shut down gracefully is left to reboot, which may include a firmware update.
+    last = state.last_reports.get(node.name)
+    return (
+        late or not (last and last.shutting_down) or any(failover_enabled(one, policy) for one in _wanted(node, state))
+    )
+
+
+def _unfenced(state: ClusterState, policy: Policy) -> list[Node]:
+    """Return the unresponsive nodes that are not fenced, including those that failed again after returning."""
+    return [
+        node
+        for node in state.nodes
+        if node.name in state.unresponsive and node.name not in state.disabled and _needs_fencing(node, state, policy)
+    ]
+
+
+def suspects(state: ClusterState, policy: Policy) -> list[Node]:
+    """Return the unfenced nodes that have been unresponsive for longer than the timeout."""
+    return [node for node in _unfenced(state, policy) if state.unresponsive[node.name] >= policy.silence]
+
+
+def _is_broken(node: Node, state: ClusterState, policy: Policy) -> bool:
+    """Return whether a node that responds has a fault, and fencing it would help its VMs and harm none."""
+    if not describe_fault(node, state) or node.name in state.disabled or state.marks.get(node.name, ON) != ON:
+        return False
+    present = state.reports[node.name].running
+    running = [guest for guest in state.guests_by_node[node.id] if guest.id in present]
+    lost = lost_storage(node, state)
+    stuck = [guest for guest in running if has_disks_on(guest, lost, state)]
+    if not running or len(running) < len(present):
+        return False
+    if has_dead_disk(node, state):
+        return count_movable(node, running, state, policy) == len(running)
+    return stuck == running and count_movable(node, running, state, policy) > 0
+
+
+def handle_failures(state: ClusterState, policy: Policy) -> Decision:
+    """Fence the nodes that have failed, unless the network is in doubt."""
+    unresponsive = _unfenced(state, policy)
+    dead = [node for node in unresponsive if state.unresponsive[node.name] >= policy.silence]
+    broken = [node for node in state.nodes if _is_broken(node, state, policy)]
+    failed = {node.name for node in broken if not state.paused} | set(state.unresponsive)
+    restores = perform(
+        *(
+            Step(Action.RESTORE, node, message=f"{node.name} works again: renewing its watchdog lease")
+            for node in state.nodes
+            if node.name not in failed and node.name in state.leases and state.leases[node.name].revoked
+        )
+    )
+    if not dead and not broken:
+        return restores
+    names = ", ".join(node.name for node in (*unresponsive, *broken))
+    if state.paused:
+        return restores + notify(f"{names} failed, but HA is paused: not fencing")
+    # Count nodes that are not suspected yet, too: a network rarely fails for all in the same second.
+    if len(unresponsive) + len(broken) > policy.at_once:
+        return restores + notify(
+            f"{names} are unresponsive at the same time: assuming a network failure and fencing none"
+        )
+    unconfirmed = [node.name for node in dead if node.name not in state.confirmed]
+    if unconfirmed:
+        return restores + notify(
+            f"{', '.join(unconfirmed)} is unresponsive, but no other front-end confirms it: not fencing"
+        )
+    return sum((_fence(node, state, policy) for node in (*dead, *broken)), restores)
+
+
+def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
+    unresponsive, lease = node.name in state.unresponsive, state.leases.get(node.name)
+    failure = f"{node.name} {'is unresponsive' if unresponsive else describe_fault(node, state)}"
+    own = _wanted(node, state)
+    if policy.reports:
+        count = sum(1 for guest in own if not find_blocker(guest, state, policy))
+        return notify(
+            f"{failure}: it would be fenced and {count} of its {len(own)} VMs restarted elsewhere, "
+            "but vm_failover_mode is report"
+        )
+    if lease and lease.expired and unresponsive:
+        return perform(Step(Action.EXPIRE, node, message=f"{node.name} has been reset by its watchdog"))
+    if node.name in state.bmcs:
+        return perform(Step(Action.FENCE, node, message=f"{failure}: fencing it through its BMC"))
+    # Blocklisting is faster than the watchdog, but stops neither a VM nor its writes outside Ceph.
+    if state.ceph and unresponsive and not (lease and any(guest.has_other_disks for guest in own)):
+        return perform(Step(Action.BLOCKLIST, node, message=f"{failure}: blocklisting it in Ceph"))
+    if lease and not lease.revoked:
+        return perform(Step(Action.REVOKE, node, message=f"{failure}: revoking its watchdog lease"))
+    if lease and not lease.expired:
+        return notify(f"{failure}: waiting for its watchdog")
+    return notify(f"{failure} and cannot be fenced automatically. {manual_fencing_hint(node.name)}")
+
+
+def manual_fencing_hint(name: str) -> str:
+    """Return the instructions for manual fencing."""
+    return (
+        f"Make sure that {name} is off, then run on this front-end: sudo -u oneadmin nebula-vm-failover is-off {name}"
+    )
+
+
+def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
+    """Continue the recovery of a marked node. While HA is paused, only a node that has returned is handled."""
+    mark, unresponsive = state.marks[node.name], node.name in state.unresponsive
+    if unresponsive and state.paused:
+        return Decision()
+    if mark == BLOCKLISTING:
+        again = Action.FENCE if node.name in state.bmcs else Action.BLOCKLIST
+        return perform(Step(again if unresponsive else Action.UNBLOCK, node))
+    if mark == ON:
+        return _finish_recovery(node, state)
+    waiting, wanted = state.waiting.get(node.name, ()), _wanted(node, state)
+    if mark == BLOCKLISTED and not unresponsive:
+        # VMs with disks in Ceph need a restart even if failover is disabled for them. The others can resume.
+        lost = (*waiting, *(guest.id for guest in wanted if guest.images))
+        stay = tuple(guest.id for guest in state.guests_by_node[node.id] if not guest.images)
+        message = f"{node.name} is back: destroying its stale VMs"
+        return perform(Step(Action.CLEAR, node, waiting=lost, stay=stay, message=message))
+    # A node that responds is no longer off, so VMs that have not moved yet restart there.
+    found = evacuate(node, state, policy, planner) if unresponsive else Decision()
+    if unresponsive and (found.steps or _may_move_soon(node, state, policy)):
+        return found
+    if mark == BLOCKLISTED:
+        return found + notify(f"{node.name} is unresponsive and stays blocklisted in Ceph until it returns")
+    waiting += tuple(guest.id for guest in wanted if failover_enabled(guest, policy) and guest.id not in waiting)
+    return found + perform(Step(Action.START, node, waiting=waiting, message=f"{node.name} is no longer fenced"))
+
+
+def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
+    """Return whether more VMs may move soon: one is busy or blocked, or a target node has just missed a ping."""
+    own = state.guests_by_node[node.id]
+    busy = any(
+        (guest.vm_state == ACTIVE and not is_up(guest) and guest.state not in FAILED) or guest.id in state.blocked
+        for guest in own
+    )
+    missed = bool(own) and _unfenced(state, policy) != suspects(state, policy)
+    return (busy or missed) and state.unresponsive[node.name] < START_TIMEOUT_S
+
+
+def _finish_recovery(node: Node, state: ClusterState) -> Decision:
+    """Finish the recovery of a node that is no longer fenced."""
+    if node.name in state.unresponsive:
+        late = state.unresponsive[node.name] >= BOOT_TIMEOUT_S and node.name not in state.back
+        return notify(f"{node.name} is no longer fenced, but has not booted: check its console") if late else Decision()
+    if not node.serves:
+        # FORCE_PROBE would enable a node that an operator has disabled meanwhile.
+        if node.name not in state.disabled - state.offline:
+            return perform(Step(Action.FORCE_PROBE, node))
+    waiting, report = state.waiting.get(node.name, ()), state.reports.get(node.name)
+    left = tuple(
+        guest.id
+        for guest in _wanted(node, state)
+        if guest.id in waiting and not is_managed(guest, state) and not (report and guest.id in report.running)
+    )
+    if not left:
+        return perform(Step(Action.DELETE_MARK, node))
+    return perform(Step(Action.UPDATE_MARK, node, waiting=left)) if set(left) != set(waiting) else Decision()

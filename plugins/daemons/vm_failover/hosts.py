@@ -1,0 +1,71 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The host pool, with the HA state that the zone stores in host attributes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from xml.etree import ElementTree
+
+from ...module_utils.zone.client import Client
+from ...module_utils.zone.model import HostState
+from ...module_utils.zone.placement import Node, parse_nodes
+from .state import FENCE_ATTRIBUTE, OFF, Lease
+
+# The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.
+LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
+REVOKED = "revoked"
+
+
+def format_lease(lease: Lease | None) -> str:
+    """Return the value of LEASE_ATTRIBUTE."""
+    return f"{lease.name} {lease.timeout} {REVOKED if lease.revoked else ''}".strip() if lease else ""
+
+
+@dataclass(frozen=True)
+class HostPool:
+    """One reading of the host pool. The mappings are by node name."""
+
+    document: str
+    nodes: Sequence[Node]
+    states: Mapping[str, HostState]
+    # From FENCE_ATTRIBUTE: the fencing state, the blocklisted addresses and the VMs that wait for the node.
+    marks: Mapping[str, str]
+    blocklisted: Mapping[str, Sequence[str]]
+    waiting: Mapping[str, tuple[int, ...]]
+    leases: Mapping[str, Lease]
+
+    @classmethod
+    def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
+        """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
+        document = oned.call("one.hostpool.info")
+        states, marks, leases = {}, {}, {}
+        for item in ElementTree.fromstring(document).iter("HOST"):
+            name = item.findtext("NAME", "")
+            states[name] = HostState(int(item.findtext("STATE", "")))
+            if words := (item.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}") or "").split():
+                marks[name] = words
+            words = (item.findtext(f"TEMPLATE/{LEASE_ATTRIBUTE}") or "").split()
+            if len(words) > 1 and words[0].isalnum() and words[1].isdigit():
+                leases[name] = Lease(words[0], int(words[1]), REVOKED in words)
+        return cls(
+            document,
+            parse_nodes(document, clusters, monitoring),
+            states,
+            {name: words[0] for name, words in marks.items()},
+            {name: [word for word in words[1:] if not word.isdigit()] for name, words in marks.items()},
+            {name: tuple(int(word) for word in words[1:] if word.isdigit()) for name, words in marks.items()},
+            leases,
+        )
+
+
+def mark(oned: Client, node: Node, value: str, *more: object) -> None:
+    """Store a node's fencing state in the zone, where the next leader finds it."""
+    oned.update_host(node.id, {FENCE_ATTRIBUTE: " ".join([value, *map(str, more)])})
+
+
+def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
+    """Record that a node is off, and keep the rest of its mark."""
+    mark(oned, node, OFF, *pool.blocklisted.get(node.name, ()), *pool.waiting.get(node.name, ()))

@@ -1,0 +1,114 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Choose new nodes for the VMs of fenced nodes, and for VMs that cannot restart where they are. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
+
+from ...module_utils.zone.placement import ACTIVE, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from .desired import (
+    FAILED,
+    FAILOVER_ATTRIBUTE,
+    SHUTDOWN_POWEROFF,
+    failover_enabled,
+    is_managed,
+    is_up,
+    should_run,
+)
+from .faults import accepts_vms, storage_uptime
+from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
+
+
+class Planner:
+    """Place VMs, and reserve their capacity for the rest of one decision."""
+
+    def __init__(self, state: ClusterState) -> None:
+        self._state = state
+        self._nodes: Sequence[Node] = [
+            node if accepts_vms(node, state) else replace(node, serves=False) for node in state.nodes
+        ]
+        self._residents: Sequence[Guest] | None = None
+
+    def place(self, node: Node, guests: Sequence[Guest], avoid: Mapping[int, Collection[int]] | None = None) -> Plan:
+        """Plan the moves of some of a node's VMs."""
+        state = self._state
+        if not guests:
+            return Plan((), {})
+        if self._residents is None:
+            working = {one.id for one in state.nodes if one.name not in state.unresponsive}
+            self._residents = [guest for guest in state.guests if guest.node in working]
+        excluded = {
+            guest.id: {one.id for one in state.nodes if guest.images and storage_uptime(guest, one, state) < 0}
+            | set((avoid or {}).get(guest.id, ()))
+            for guest in guests
+        }
+        residents = [guest for guest in self._residents if guest.id not in excluded]
+        plan = place(node, self._nodes, guests, residents=residents, groups=state.groups, avoid=excluded)
+        self._nodes, self._residents = after(self._nodes, residents, plan)
+        return plan
+
+
+def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted: bool = False) -> str:
+    """Return why a VM cannot restart elsewhere regardless of capacity; empty if it can."""
+    if not failover_enabled(guest, policy):
+        return f"has failover disabled ({FAILOVER_ATTRIBUTE})"
+    if guest.datastore not in state.shared:
+        return "has local disks on that node"
+    if guest.id in state.blocked:
+        return state.blocked[guest.id]
+    if guest.id in state.refused:
+        return f"was rejected by OpenNebula: {state.refused[guest.id]}"
+    if guest.vm_state == ACTIVE and not is_up(guest):
+        return f"is in a state in which OpenNebula cannot move it (onevm show {guest.id})"
+    if guest.vm_state != ACTIVE and guest.system_driver == "ceph":
+        # Without the old node, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
+        return "is off and in a Ceph system datastore, from which only its own node can move it"
+    return "has disks outside Ceph, to which that node may still write" if blocklisted and guest.has_other_disks else ""
+
+
+def _find_finishable(node: Node, own: Sequence[Guest], state: ClusterState) -> list[Step]:
+    """Complete operations that a fenced node never will, so that its VMs reach a state in which they can move."""
+    return [
+        Step(Action.FINISH, node, guest)
+        for guest in own
+        if guest.vm_state == ACTIVE
+        and (guest.state == SHUTDOWN_POWEROFF or (guest.state in FAILED and is_managed(guest, state)))
+    ]
+
+
+def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
+    """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
+    own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
+    steps = _find_finishable(node, own, state)
+    # A VM in another state may be about to run again, as after a snapshot.
+    wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
+    # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.
+    unnoticed = [guest for guest in wanted if guest.state == RUNNING and guest.vm_state == ACTIVE]
+    reasons = {guest: find_blocker(guest, state, policy, blocklisted) for guest in wanted}
+    # Plan for all, so that a VM that OpenNebula notices later keeps the capacity that its priority gives it.
+    plan = planner.place(node, [guest for guest, why in reasons.items() if not why])
+    steps += [
+        Step(Action.MOVE, node, guest, target, message=f"Restarting {guest} on {target.name}")
+        for guest, target in plan.moves
+        if guest.vm_state != ACTIVE or guest.state == UNKNOWN
+    ]
+    if unnoticed:
+        steps.append(Step(Action.FORCE_PROBE, node))
+    if not steps:
+        stopped = [guest for guest in own if guest.vm_state != ACTIVE and guest not in reasons]
+        movable = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]
+        steps = [
+            Step(Action.MOVE_STOPPED, node, guest, target, message=f"Moving the stopped {guest} to {target.name}")
+            for guest, target in planner.place(node, movable).moves
+        ]
+    stays = {guest: why for guest, why in {**reasons, **plan.stays}.items() if why}
+    messages = (f"{guest} cannot fail over from {node.name}: it {why}" for guest, why in stays.items())
+    return perform(*steps) + notify(*messages) + Decision(down=tuple(stays.items()))
+
+
+def count_movable(node: Node, guests: Sequence[Guest], state: ClusterState, policy: Policy) -> int:
+    """Return how many of some VMs would move if their node were fenced."""
+    return len(Planner(state).place(node, [one for one in guests if not find_blocker(one, state, policy)]).moves)

@@ -1,0 +1,204 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The input and output of the HA manager's decisions."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum
+from functools import cached_property
+
+from ...module_utils.zone.placement import Guest, Node, VmGroup
+from .agent.protocol import Report
+
+# The host attribute for the fencing state: powered off, being blocklisted, blocklisted, or released. The state is
+# followed by the blocklisted addresses and the IDs of the VMs that wait for this node.
+FENCE_ATTRIBUTE = "NEBULA_HA_FENCED"
+OFF, BLOCKLISTING, BLOCKLISTED, ON = "off", "shuts-out", "shut-out", "on"
+# Timeout for a VM's start elsewhere. Storage may hold the failed node's locks: NFS for 90 s, GlusterFS for 40 s.
+START_TIMEOUT_S = 180
+# Timeout for a node's boot.
+BOOT_TIMEOUT_S = 900
+# The user ID that stands for the manager's account before that exists. History records without a user have -1.
+NO_ACCOUNT = -2
+
+
+class Action(Enum):
+    """The kinds of steps."""
+
+    # Power the node off, verify that, and mark it OFF.
+    FENCE = "fence"
+    # Revoke the node's watchdog lease, undo that, or mark the node OFF because its watchdog has expired.
+    REVOKE = "revoke"
+    RESTORE = "restore"
+    EXPIRE = "expire"
+    # Blocklist the node in Ceph and mark it BLOCKLISTED.
+    BLOCKLIST = "blocklist"
+    # Remove the node's blocklist entries and mark, before any VM has moved.
+    UNBLOCK = "unblock"
+    # Destroy the node's stale VMs, remove its blocklist entries and mark it ON.
+    CLEAR = "clear"
+    # Force an immediate monitoring probe of the host.
+    FORCE_PROBE = "force probe"
+    # Mark the node ON and power it on.
+    START = "start"
+    # Rewrite the list of VMs that wait for the node.
+    UPDATE_MARK = "update mark"
+    DELETE_MARK = "delete mark"
+    # Power off a VM that is already gone. As the manager, which then owes it a start; or as oneadmin, so it stays off.
+    CLAIM = "claim"
+    RECORD_STOP = "record stop"
+    # Start a powered-off VM on its node.
+    RESUME = "resume"
+    # Assign a VM that should run to another node. OpenNebula starts it there, unless it is powered off.
+    MOVE = "move"
+    # Assign a VM that a user stopped to another node.
+    MOVE_STOPPED = "move stopped"
+    # Repeat an operation that failed or was interrupted, or declare it successful.
+    RETRY = "retry"
+    FINISH = "finish"
+    # Give up a failed start, and claim the VM.
+    RESET = "reset"
+    # Resume a paused VM on a working node.
+    UNPAUSE = "unpause"
+    # Live-migrate a VM to restore a rule of its group.
+    MIGRATE = "migrate"
+
+
+CEPH_ACTIONS = (Action.BLOCKLIST, Action.UNBLOCK, Action.CLEAR)
+
+
+@dataclass(frozen=True)
+class Step:
+    """An action on a node, or on the VM `guest` on that node. CLEAR destroys all VMs not in `stay`."""
+
+    action: Action
+    node: Node
+    guest: Guest | None = None
+    target: Node | None = None
+    waiting: tuple[int, ...] = ()
+    stay: tuple[int, ...] = ()
+    # For the journal.
+    message: str = ""
+
+
+@dataclass(frozen=True)
+class Policy:
+    """The failover settings from the inventory."""
+
+    # Only log what would be done.
+    reports: bool = True
+    # Seconds after which an unresponsive node is suspected.
+    silence: float = 8.0
+    # If more nodes fail at once, a network failure is assumed.
+    at_once: int = 1
+    # Whether VMs without the attribute NEBULA_HA_FAILOVER fail over.
+    default: bool = True
+    # How often a VM that keeps failing is started on one node.
+    restarts: int = 3
+
+
+@dataclass(frozen=True)
+class Lease:
+    """A node's watchdog lease, as the zone records it."""
+
+    name: str
+    timeout: int
+    revoked: bool = False
+    # Whether the lease has been revoked for so long that the node has been reset.
+    expired: bool = False
+
+
+@dataclass(frozen=True)
+class ClusterState:
+    """The cluster state. Nodes are identified by name and VMs by ID."""
+
+    nodes: Sequence[Node]
+    # The VMs that occupy a node, including powered-off and suspended ones.
+    guests: Sequence[Guest]
+    # Nodes that an operator disabled, which are never fenced.
+    disabled: frozenset[str] = frozenset()
+    # Disabled nodes that are offline, as when a leader fails during FORCE_PROBE.
+    offline: frozenset[str] = frozenset()
+    # The fencing state of each marked node.
+    marks: Mapping[str, str] = field(default_factory=dict)
+    waiting: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    # The IDs of shared datastores.
+    shared: frozenset[int] = frozenset()
+    # Seconds for which each unreachable or hung node has been so.
+    unresponsive: Mapping[str, float] = field(default_factory=dict)
+    # Nodes that have responded since they were marked ON.
+    back: frozenset[str] = frozenset()
+    # VMs that have been UNKNOWN for a minute.
+    hung: frozenset[int] = frozenset()
+    # VMs whose move OpenNebula keeps rejecting, with the error.
+    refused: Mapping[int, str] = field(default_factory=dict)
+    # Unresponsive nodes that do not respond to another front-end either.
+    confirmed: frozenset[str] = frozenset()
+    # Nodes with a BMC that has not failed recently, or that cannot be fenced otherwise.
+    bmcs: frozenset[str] = frozenset()
+    # Whether nodes can be blocklisted in Ceph.
+    ceph: bool = False
+    # Unix time.
+    clock: float = 0.0
+    # Why VMs must not restart although they are down, by VM ID: another client may write to their disks.
+    blocked: Mapping[int, str] = field(default_factory=dict)
+    # The current report of each node whose agent responds, and the latest one of every node.
+    reports: Mapping[str, Report] = field(default_factory=dict)
+    last_reports: Mapping[str, Report] = field(default_factory=dict)
+    leases: Mapping[str, Lease] = field(default_factory=dict)
+    groups: Sequence[VmGroup] = ()
+    # The user ID of the manager's account.
+    account: int = NO_ACCOUNT
+    paused: bool = False
+    # Seconds for which each VM has been seen in its current state. A VM that is not listed has been so for long.
+    unchanged: Mapping[int, float] = field(default_factory=dict)
+    # VMs that changed state after their node's report was requested.
+    unverified: frozenset[int] = frozenset()
+    # VMs whose operation began under an earlier leader, and died with it.
+    interrupted: frozenset[int] = frozenset()
+    # VMs that the manager has recently tried to live-migrate.
+    migrated: frozenset[int] = frozenset()
+
+    @cached_property
+    def nodes_by_id(self) -> Mapping[int, Node]:
+        """The nodes by ID."""
+        return {node.id: node for node in self.nodes}
+
+    @cached_property
+    def guests_by_node(self) -> Mapping[int, Sequence[Guest]]:
+        """The VMs of every node, by node ID."""
+        found: dict[int, list[Guest]] = {node.id: [] for node in self.nodes}
+        for guest in self.guests:
+            found.setdefault(guest.node, []).append(guest)
+        return found
+
+    @cached_property
+    def running(self) -> Mapping[int, str]:
+        """The node on which each VM runs, according to the agents."""
+        return {vm: name for name, report in self.reports.items() for vm in report.running}
+
+
+@dataclass(frozen=True)
+class Decision:
+    """Independent steps, messages that need an operator, and why VMs that should run do not."""
+
+    steps: tuple[Step, ...] = ()
+    messages: tuple[str, ...] = ()
+    # Each VM with the predicate of a sentence about it.
+    down: tuple[tuple[Guest, str], ...] = ()
+
+    def __add__(self, other: Decision) -> Decision:
+        return Decision(self.steps + other.steps, self.messages + other.messages, self.down + other.down)
+
+
+def perform(*steps: Step) -> Decision:
+    """Return a decision of steps."""
+    return Decision(steps)
+
+
+def notify(*messages: str) -> Decision:
+    """Return a decision of messages."""
+    return Decision(messages=messages)

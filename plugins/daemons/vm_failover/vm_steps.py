@@ -1,0 +1,139 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Carry out the steps that concern one VM, after checking that its state still is what the decision assumed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+
+from ...module_utils.zone.client import CallError, Client
+from ...module_utils.zone.model import FailureKind
+from ...module_utils.zone.placement import ACTIVE, RUNNING, Guest
+from ..journal import ERROR, log
+from . import locks, ssh, vms
+from .account import Account
+from .agents import Agents
+from .state import Action, Step
+
+# The operation codes of one.vm.recover.
+SUCCESS, RETRY = 1, 2
+# The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
+INTERVALS_S = {
+    Action.CLAIM: 3.0,
+    Action.RECORD_STOP: 10.0,
+    Action.RESUME: 3.0,
+    Action.RETRY: 5.0,
+    Action.RESET: 10.0,
+    Action.UNPAUSE: 60.0,
+    Action.MIGRATE: 600.0,
+}
+# The same for an operation that is still in progress, and for a step that OpenNebula has rejected.
+REPEAT_S = 300.0
+REJECTED_S = 20.0
+# How often OpenNebula may reject a VM's move before the VM is left on its node, and for how long it is.
+MAX_REJECTIONS = 3
+LEFT_S = 600.0
+STATE_TIMEOUT_S = 5.0
+
+
+class VmSteps:
+    """Send commands to VMs."""
+
+    def __init__(self, oned: Client, account: Account, agents: Agents) -> None:
+        self._oned = oned
+        self._account = account
+        self._agents = agents
+        # The earliest time for the next step of each kind on each VM.
+        self._next: dict[tuple[Action, int], float] = {}
+        # The times and messages of OpenNebula's rejections, by VM.
+        self._rejections: dict[int, list[tuple[float, str]]] = {}
+
+    def is_due(self, step: Step, guest: Guest) -> bool:
+        """Return whether enough time has passed since the last such step."""
+        return time.monotonic() >= self._next.get((step.action, guest.id), float("-inf"))
+
+    def migrated(self) -> frozenset[int]:
+        """Return the VMs that were recently live-migrated."""
+        now = time.monotonic()
+        self._next = {key: when for key, when in self._next.items() if when > now}
+        return frozenset(vm for action, vm in self._next if action is Action.MIGRATE)
+
+    def refused(self) -> Mapping[int, str]:
+        """Return the VMs whose move OpenNebula keeps rejecting, with the last error."""
+        now = time.monotonic()
+        self._rejections = {vm: errors for vm, errors in self._rejections.items() if now - errors[-1][0] < LEFT_S}
+        return {vm: errors[-1][1] for vm, errors in self._rejections.items() if len(errors) >= MAX_REJECTIONS}
+
+    def execute(self, step: Step, guest: Guest, fenced: bool, interrupted: bool = False) -> bool:
+        """Carry out a step unless it is outdated. Return whether a command was sent."""
+        current = self._verify(step, guest, fenced)
+        if current is None:
+            return False
+        key, now = (step.action, guest.id), time.monotonic()
+        self._next[key] = now + (REPEAT_S if interrupted else INTERVALS_S.get(step.action, 0.0))
+        try:
+            if step.action is Action.UNPAUSE:
+                _unpause(step, guest)
+            else:
+                with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
+                    self._send(step, current)
+        except CallError as error:
+            if error.failure.kind is FailureKind.CREDENTIALS:
+                self._account.forget_session()
+            if error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED):
+                self._rejections.setdefault(guest.id, []).append((now, error.failure.detail))
+            elif error.refused:
+                self._next[key] = max(self._next[key], now + REJECTED_S)
+            raise
+        return True
+
+    def _verify(self, step: Step, guest: Guest, fenced: bool) -> Guest | None:
+        """Return the VM if the step still applies.
+
+        A VM that is in the same phase before and after a report was in that phase when the agent wrote the report.
+        """
+        if not fenced and step.action in (Action.CLAIM, Action.RECORD_STOP, Action.MOVE, Action.RESET):
+            report = self._agents.query(step.node.name)
+            if report is None or not report.lacks(guest.id):
+                return None
+            is_stop = step.action is Action.RECORD_STOP
+            if step.action in (Action.CLAIM, Action.RECORD_STOP) and (guest.id in report.stopped) != is_stop:
+                return None
+        current = vms.read(self._oned, guest.id)
+        return current if current is not None and vms.phase(current) == vms.phase(guest) else None
+
+    def _send(self, step: Step, guest: Guest) -> None:
+        action, target = step.action, step.target.id if step.target else -1
+        # The history must name the manager only for commands after which the VM should run.
+        owes_start = action in (Action.CLAIM, Action.RESUME, Action.MOVE, Action.RESET)
+        client = self._account.client() if owes_start else self._oned
+        if action in (Action.CLAIM, Action.RECORD_STOP):
+            client.call("one.vm.action", "poweroff-hard", guest.id)
+        elif action is Action.RESUME:
+            client.call("one.vm.action", "resume", guest.id)
+        elif action in (Action.MOVE, Action.MOVE_STOPPED, Action.MIGRATE):
+            # Enforce the capacity, and keep the datastore.
+            client.call("one.vm.migrate", guest.id, target, action is Action.MIGRATE, True, -1, 0)
+        else:
+            client.call("one.vm.recover", guest.id, RETRY if action is Action.RETRY else SUCCESS)
+        if action is Action.RESET and self._becomes_running(guest):
+            # OpenNebula has no direct way from a failed boot to POWEROFF.
+            client.call("one.vm.action", "poweroff-hard", guest.id)
+
+    def _becomes_running(self, guest: Guest) -> bool:
+        deadline = time.monotonic() + STATE_TIMEOUT_S
+        while (current := vms.read(self._oned, guest.id)) and current.state == guest.state:
+            if time.monotonic() >= deadline:
+                break
+            time.sleep(0.1)
+        return current is not None and (current.vm_state, current.state) == (ACTIVE, RUNNING)
+
+
+def _unpause(step: Step, guest: Guest) -> None:
+    if not ssh.succeeds(step.node.name, f"{ssh.VIRSH} resume one-{guest.id}"):
+        log(
+            f"{guest} did not resume: check `onevm show {guest.id}`, then run onevm poweroff --hard and onevm resume",
+            ERROR,
+        )
