@@ -64,7 +64,7 @@ _value:
   description:
     - A dictionary with the keys state, sentence, web, api, reads, flow, gate, address, leader, holder, package, bare
       (front-ends responded, but none has OpenNebula installed), machines (each with its parts), zone, problems (each
-      with code, severity, machine, sentence and next_step) and codes.
+      with code, severity, machine, sentence and next_step), codes and protection (of the VMs; null if unknown).
   type: dict
 """
 

@@ -228,7 +228,8 @@ looks:
     - The result of each probe, by name. C(failure) is set if the probe failed.
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
-      login, failover and bmcs (front-end), libvirt (node), and share, ceph and blocklist (storage).
+      login, failover, bmcs, ha_manager and protection (front-end), libvirt (node),
+      and share, ceph and blocklist (storage).
   returned: always
   type: dict
   sample:

@@ -17,6 +17,7 @@ from typing import Any
 
 from ..zone.problems import ADVICE, Health, Severity, counted, summarize
 from .checks import CHECKS, KINDS
+from .checks.vms import protection
 from .model import Cloud, Host
 from .view import Problem, View, url
 
@@ -84,6 +85,7 @@ class CloudHealth:
     machines: tuple[HostHealth, ...]
     zone: Mapping[str, Any] | None
     problems: tuple[Problem, ...]
+    protection: Mapping[str, Any] | None = None
 
     def codes(self) -> tuple[str, ...]:
         """Return the distinct problem codes in report order."""
@@ -114,6 +116,7 @@ class CloudHealth:
             "answered": self.answered,
             "machines": [host.as_dict() for host in self.machines],
             "zone": self.zone,
+            "protection": self.protection,
             "problems": [problem.as_dict() for problem in self.problems],
             "codes": list(self.codes()),
         }
@@ -162,6 +165,7 @@ def evaluate_cloud(
         machines=tuple(_machine(view, host, problems) for host in machines),
         zone=zone,
         problems=problems,
+        protection=protection(view),
     )
 
 

@@ -14,7 +14,9 @@ from html import escape
 from typing import Any
 
 from .diagram import render_diagram
+from .grouping import group_problems
 from .model import PARTS
+from .report import protection_lines
 
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 WORDS = {"healthy": "healthy", "degraded": "degraded", "no_service": "no service"}
@@ -62,6 +64,7 @@ def cloud_page(verdict: Mapping[str, Any]) -> str:
     body = [
         f'<h1>{name} <span class="state {state}">{WORDS[state]}</span></h1>',
         f"<p>{escape(str(verdict['sentence']))}</p>",
+        *(f"<p>{escape(line)}</p>" for line in protection_lines(verdict)),
         f'<p class="dim">{escape(str(verdict["at"]))}{_package(verdict)}</p>',
         _endpoints(verdict),
         _problems(verdict["problems"]),
@@ -112,7 +115,7 @@ def _problems(problems: Sequence[Mapping[str, Any]]) -> str:
     items = "".join(
         f'<li class="{escape(item["severity"])}"><p>{escape(item["sentence"])}</p>'
         f'<p class="dim">{escape(item["next_step"])} <code>{escape(item["code"])}</code></p></li>'
-        for item in problems
+        for item in group_problems(problems, len(problems))
     )
     return f"<h2>Problems</h2><ul>{items}</ul>"
 

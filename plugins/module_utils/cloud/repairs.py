@@ -10,13 +10,14 @@ from typing import Any
 
 from ..zone.problems import YOU
 from .checks import KINDS
+from .grouping import group_problems
 
 MANUAL = frozenset(code for code, kind in KINDS.items() if kind.repair is YOU)
 
 
 def repair_lines(verdict: Mapping[str, Any]) -> list[str]:
     """List the problems that will be repaired, then the remaining ones with their next steps."""
-    problems: Sequence[Mapping[str, Any]] = verdict["problems"]
+    problems: Sequence[Mapping[str, Any]] = group_problems(verdict["problems"])
     repaired = [problem for problem in problems if problem["code"] not in MANUAL]
     manual = [problem for problem in problems if problem["code"] in MANUAL]
     lines = [str(verdict["sentence"])]

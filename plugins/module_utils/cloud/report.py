@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Sequence
 
+from .grouping import group_problems
 from .model import PARTS
 
 MARKS = {"fatal": "!!", "warning": "!", "advice": "-"}
@@ -24,16 +25,23 @@ def health_lines(verdict: Mapping[str, Any]) -> list[str]:
 def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
     """Format a cloud's health: summary, host and server tables, problems with next steps, and service URLs."""
     lines = [str(verdict["sentence"])]
+    lines += protection_lines(verdict)
     lines += _table([_machine_row(host) for host in verdict["machines"]])
     zone = verdict["zone"] or {}
     lines += _table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
-    lines += _problem_lines(verdict["problems"])
+    lines += _problem_lines(group_problems(verdict["problems"]))
     labels = {"Web": "web", "API": "api", "Reads": "reads", "OneFlow": "flow", "OneGate": "gate"}
     labels |= {"Leader": "leader", "Active LB": "holder"}
     found = [f"{title:<13}{verdict[key]}" for title, key in labels.items() if verdict[key]]
     if verdict["holder"]:
         found[-1] += f", at {verdict['address']}"
     return [*lines, "", *found] if found else lines
+
+
+def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
+    """Return the line on VM protection, unless that is unknown or no VMs run."""
+    protection = verdict.get("protection")
+    return [str(protection["sentence"])] if protection and protection["total"] else []
 
 
 def _machine_row(host: Mapping[str, Any]) -> dict[str, str]:

@@ -24,6 +24,8 @@ class Problem:
     part: str | None
     sentence: str
     next_step: str
+    # The name and ID of the VM, if the problem is that of one VM.
+    vm: str = ""
 
     def as_dict(self) -> dict[str, Any]:
         """Return the problem as a JSON-serializable dict."""
@@ -34,6 +36,7 @@ class Problem:
             "part": self.part,
             "sentence": self.sentence,
             "next_step": self.next_step,
+            **({"vm": self.vm} if self.vm else {}),
         }
 
 

@@ -35,7 +35,7 @@ health_format: table
 # Report file on the controller, ending in .html (self-contained page), .svg (diagram) or .json. If empty, none is written.
 health_report: ""
 
-# The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports and shared storage).
+# The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports, shared storage and VM failover mode).
 health_cloud:
   name: "{{ 'one_zone_name' | nebula.ha.setting }}"
   floating_address: "{{ 'one_floating_address' | nebula.ha.setting }}"
@@ -49,6 +49,7 @@ health_cloud:
   sunstone_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
   memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
   share: "{{ 'one_datastore_source' | nebula.ha.setting }}"
+  vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
 
 # Hosts that are being removed and are not evaluated.
 health_leaving: "{{ 'one_leaving' | nebula.ha.setting }}"

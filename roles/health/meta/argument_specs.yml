@@ -61,7 +61,7 @@ argument_specs:
         type: str
         default: ''
       health_cloud:
-        description: The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports and shared storage).
+        description: The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports, shared storage and VM failover mode).
         type: dict
         default: !unsafe
           name: "{{ 'one_zone_name' | nebula.ha.setting }}"
@@ -76,6 +76,7 @@ argument_specs:
           sunstone_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
           memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
           share: "{{ 'one_datastore_source' | nebula.ha.setting }}"
+          vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
       health_leaving:
         description: Hosts that are being removed and are not evaluated.
         type: list

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from ..probes import Probes
-from . import balancer, bmc, cache, ceph, certificate, frontend, host, node, storage, web, zone
+from . import balancer, bmc, cache, ceph, certificate, frontend, host, node, storage, vms, web, zone
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
@@ -29,6 +29,7 @@ CHECKS = (
     node.CHECKS,
     bmc.CHECKS,
     frontend.CHECKS,
+    vms.CHECKS,
 )
 
 # The catalog of all cloud and zone problems, by code.

@@ -39,7 +39,7 @@ def test_each_part_has_its_questions(run: Run, monkeypatch: pytest.MonkeyPatch, 
     )
     assert set(result["looks"]) >= {
         *("addresses", "haproxy", "certificate", "units", "cache", "web", "consoles", "web_cache", "web_zone"),
-        *("web_interface", "package", "hosts", "names", "services", "login", "share", "libvirt"),
+        *("web_interface", "package", "hosts", "names", "services", "login", "share", "libvirt", "ha_manager"),
     }
     assert result["looks"]["names"]["lost"] == ["name.invalid"]
     refused = [name for name, look in result["looks"].items() if look["failure"] == "connection refused"]

@@ -1,0 +1,106 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The command `status`. It reads the zone and the nodes itself, so it needs no running manager and is never stale."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, replace
+
+from ...module_utils.zone.client import Client
+from ...module_utils.zone.protection import DOWN, PROTECTED, abridge, summarize_protection
+from .account import Account
+from .agent.protocol import Report
+from .agents import SSH_PORT, Agents, Reply, knock
+from .config import Config
+from .desired import is_up
+from .monitor import Observation
+from .observer import Observer
+from .ping import find_reachable
+from .protection import Protection, Setup, evaluate
+from .state import ClusterState
+
+
+def show(config: Config, oned: Client, as_json: bool) -> int:
+    """Print the protection of the VMs. The exit status is 0 whatever it is."""
+    state = read_state(config, oned)
+    setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
+    found = evaluate(state, config.policy, setup)
+    mode = "report" if config.policy.reports else "act"
+    if as_json:
+        print(json.dumps(as_dict(found, mode, state.paused)))
+    else:
+        print("\n".join(format_lines(found, mode, state.paused)))
+    return 0
+
+
+def read_state(config: Config, oned: Client) -> ClusterState:
+    """Return the current state. Without timers, every VM and node counts as having been in its state for long."""
+    agents = Agents(config)
+    state = Observer(config, oned, Account(oned)).read(observe(config, agents))
+    # A VM may have booted or arrived since its node reported, so it is missing only if a later report lacks it too.
+    expected = ((guest.id, state.nodes_by_id[guest.node].name) for guest in state.guests if is_up(guest))
+    doubted = {name for vm, name in expected if name in state.reports and vm not in state.reports[name].running}
+    reports = dict(state.reports)
+    for name, report in agents.query_all(doubted).items():
+        reports[name] = replace(report, running=report.running | reports[name].running)
+    return replace(state, reports=reports, last_reports=reports, unchanged={}, unverified=frozenset())
+
+
+def observe(config: Config, agents: Agents) -> Observation:
+    """Query and ping all nodes at once."""
+    with ThreadPoolExecutor(2 * len(config.addresses) + 1) as pool:
+        pings = pool.submit(find_reachable, config.addresses)
+        answers = zip(config.addresses, pool.map(agents.query, config.addresses))
+        reports: Mapping[str, Report] = {name: report for name, report in answers if report}
+        knocks = {
+            name: [pool.submit(knock, address, port) for port in (config.agent_port, SSH_PORT)]
+            for name, address in config.addresses.items()
+            if name not in reports
+        }
+    replies = {name: {one.result() for one in both} for name, both in knocks.items()}
+    dead = {name for name, seen in replies.items() if seen == {Reply.UNREACHABLE} and name not in pings.result()}
+    hung = {
+        name for name, seen in replies.items() if Reply.SILENT in seen and seen <= {Reply.SILENT, Reply.UNREACHABLE}
+    }
+    return Observation(dict.fromkeys(dead | hung, config.policy.silence), frozenset(hung), reports, reports)
+
+
+def as_dict(found: Protection, mode: str, paused: bool) -> dict[str, object]:
+    """Return the output of `status --json`, which the health report reads."""
+    return {
+        "sentence": summarize_protection(found.vms),
+        "mode": mode,
+        "paused": paused,
+        "vms": [asdict(vm) for vm in found.vms],
+        "conflicts": [
+            {"group": one.group, "vms": [guest.id for guest in one.guests], "message": one.message}
+            for one in found.conflicts
+        ],
+        "node_problems": [asdict(one) for one in found.nodes],
+    }
+
+
+def format_lines(found: Protection, mode: str, paused: bool) -> list[str]:
+    """Return the summary, a row for each reason why VMs are down or unprotected, and the other problems."""
+    lines = [summarize_protection(found.vms), f"Mode: {mode}{', paused' if paused else ''}"]
+    groups: dict[tuple[str, str, str], list[str]] = {}
+    for vm in sorted(found.vms, key=lambda vm: vm.state != DOWN):
+        if vm.state != PROTECTED:
+            groups.setdefault((vm.state, vm.reason, vm.remedy), []).append(str(vm))
+    if groups:
+        lines += ["", _format_row(("STATE", "COUNT", "VMS, REASON AND REMEDY"))]
+    for (state, reason, remedy), names in groups.items():
+        rows = (state, str(len(names)), abridge(names)), ("", "", f"{'It' if len(names) == 1 else 'Each'} {reason}.")
+        lines += [_format_row(row) for row in (*rows, ("", "", remedy))]
+    problems = [*(one.message for one in found.nodes), *(one.message for one in found.conflicts)]
+    lines += ["", *(f"{message}." for message in problems)] if problems else []
+    # Users choose the names, which must not control the terminal.
+    return ["".join(char if char.isprintable() else "?" for char in line) for line in lines]
+
+
+def _format_row(cells: Sequence[str]) -> str:
+    return f"{cells[0]:<11}  {cells[1]:>5}  {cells[2]}"
