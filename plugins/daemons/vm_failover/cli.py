@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import pwd
 import sys
 import threading
 import traceback
@@ -16,12 +17,33 @@ from .config import AUTH, CONFIG, Config
 
 # The exit status for an invalid command line, and for `reaches` without an answer.
 USAGE = 2
+SHUTDOWN_TIMEOUT_S = 180
+
+
+def _seconds(text: str) -> int:
+    if not text.isdecimal():
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number of seconds")
+    return int(text)
 
 
 def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     """Parse the command line."""
     parser = argparse.ArgumentParser("nebula-vm-failover", description="Keep VMs running. Run this as oneadmin.")
     commands = parser.add_subparsers(dest="command", metavar="COMMAND", help="without one, run the HA manager")
+    status = commands.add_parser("status", help="show which VMs are protected, and which are down")
+    status.add_argument("--json", action="store_true", help="print JSON")
+    pause = commands.add_parser("pause", help="stop fencing and restarting in the whole cloud, and disarm watchdogs")
+    resume = commands.add_parser("resume", help="end a pause or a shutdown")
+    shutdown = commands.add_parser("shutdown", help="power off all VMs until the cloud has booted again")
+    shutdown.add_argument(
+        "--timeout",
+        type=_seconds,
+        default=SHUTDOWN_TIMEOUT_S,
+        metavar="SECONDS",
+        help="power off the remaining VMs hard after this time (default: %(default)s)",
+    )
+    for command in (pause, resume, shutdown):
+        command.add_argument("--dry-run", action="store_true", help="only show what would change")
     commands.add_parser("is-off", help="confirm that a node is powered off").add_argument("node")
     reaches = commands.add_parser("reaches", help="check a node for the leader (internal)")
     reaches.add_argument("address")
@@ -66,6 +88,16 @@ def main(arguments: list[str]) -> int:
     return _run_on_frontend(options, config)
 
 
+def _become_owner(path: str) -> None:
+    """Switch from root, as which UPS daemons run their hooks, to oneadmin, who has the SSH keys and owns `path`."""
+    owner = os.stat(path).st_uid
+    if os.geteuid() == 0 and owner != 0:
+        user = pwd.getpwuid(owner)
+        os.initgroups(user.pw_name, user.pw_gid)
+        os.setgid(user.pw_gid)
+        os.setuid(owner)
+
+
 def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
     from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
     from . import commands
@@ -75,7 +107,18 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
     try:
         if options.command is None:
             HaManager(config, lambda: read_session(auth)).run()
-        return commands.is_off(config, Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S), options.node)
+        oned = Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S)
+        if options.command == "is-off":
+            return commands.is_off(config, oned, options.node)
+        _become_owner(auth)
+        if options.command == "status":
+            from . import status
+
+            return status.show(config, oned, options.json)
+        if options.command == "shutdown":
+            return commands.shut_down(config, oned, options.timeout, options.dry_run)
+        change = commands.pause_ha if options.command == "pause" else commands.resume_ha
+        return change(config, oned, options.dry_run)
     except (CredentialsError, CallError) as error:
         log(str(error), ERROR)
         return 1

@@ -5,19 +5,23 @@
 
 from __future__ import annotations
 
-import os
+import subprocess
 import time
-from pathlib import Path
+from collections.abc import Collection, Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
 from ...module_utils.zone.client import MERGE, Client
 from ...module_utils.zone.model import template_text
+from . import ssh
 
-# The value is the reason, followed by the Unix time.
+# The value is the reason and the Unix time. A shutdown adds NAME=BOOT for each front-end.
 PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"
-# An operator's pause lasts until it is lifted. That of a shutdown ends when a front-end that has booted since leads.
+# An operator's pause lasts until it is lifted. That of a shutdown ends when most front-ends have booted again.
 OPERATOR, SHUTDOWN = "operator", "shutdown"
 ZONE = 0
+# Identifies one boot of one host. Containers may share a boot ID, so the start time of init is included.
+BOOT_COMMAND = "{ uname -n; cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat; } | sha256sum | cut -c-12"
 
 
 def read_pause(oned: Client) -> str:
@@ -26,19 +30,43 @@ def read_pause(oned: Client) -> str:
     return (document.findtext(f"TEMPLATE/{PAUSE_ATTRIBUTE}") or "").strip()
 
 
-def set_pause(oned: Client, reason: str) -> None:
-    """Pause HA, or resume it if there is no reason."""
-    value = f"{reason} {time.time():.0f}" if reason else ""
-    oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: value}), MERGE)
+def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None) -> None:
+    """Pause HA, or resume it if there is no reason. `boots` has each front-end's current boot, or an empty string."""
+    words = [reason, f"{time.time():.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
+    oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: " ".join(words) if reason else ""}), MERGE)
 
 
-def boot_time() -> float:
-    """Return the Unix time at which this host's init process started."""
-    ticks = int(Path("/proc/1/stat").read_text(errors="replace").rpartition(")")[2].split()[19])
-    return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
+def is_shutdown(pause: str) -> bool:
+    """Return whether a pause is that of a shutdown."""
+    return pause.partition(" ")[0] == SHUTDOWN
+
+
+def read_own_boot() -> str:
+    """Identify this host's current boot."""
+    return subprocess.run(["/bin/sh", "-c", BOOT_COMMAND], capture_output=True, text=True, check=False).stdout.strip()
+
+
+def read_boots(frontends: Collection[str]) -> dict[str, str]:
+    """Identify the current boot of each front-end over SSH. It is empty for those that do not respond."""
+    with ThreadPoolExecutor(max(len(frontends), 1)) as pool:
+        results = list(pool.map(lambda name: ssh.run(f"oneadmin@{name}", BOOT_COMMAND), frontends))
+    # A login script may print before the result.
+    boots = ("".join(done.stdout.split()[-1:]) if done and not done.returncode else "" for done in results)
+    return dict(zip(frontends, boots))
+
+
+def has_returned(before: Mapping[str, str], now: Iterable[str]) -> bool:
+    """Return whether a quorum of the front-ends has booted again, which means that the zone was down."""
+    return bool(before) and 2 * len(set(now) - {"", *before.values()}) > len(before)
 
 
 def has_ended(pause: str) -> bool:
-    """Return whether a pause is that of a shutdown from which this host has returned."""
-    reason, _space, since = pause.partition(" ")
-    return reason == SHUTDOWN and since.isdigit() and boot_time() > int(since)
+    """Return whether a pause is that of a shutdown from which the cloud has returned.
+
+    One front-end that reboots during the shutdown does not end it, and one that stays up does not prolong it. No clock
+    is compared, because clocks are often wrong after a power loss.
+    """
+    if not is_shutdown(pause):
+        return False
+    before = {name: boot for name, equals, boot in (word.partition("=") for word in pause.split()) if equals}
+    return has_returned(before, [read_own_boot(), *read_boots(before).values()])
