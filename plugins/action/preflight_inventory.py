@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible.errors import AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.preflight import bmc
+from ansible_collections.nebula.ha.plugins.module_utils.preflight import bmc, watchdog
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import (
     OLD_PASSWORDS,
     SECRETS,
@@ -60,6 +61,13 @@ class ActionModule(ActionBase):
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
         faults += bmc.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
+        members = dict.fromkeys((*groups.get("frontends", ()), *nodes))
+        watchdogs = {
+            name: self._read_watchdog(variables["hostvars"][name], hosts[name])
+            for name in members
+            if name in hosts and name not in groups.get("leaving", ())
+        }
+        faults += watchdog.check_watchdog(watchdogs)
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
@@ -75,7 +83,7 @@ class ActionModule(ActionBase):
         result.update(
             changed=False,
             faults=[fault.as_dict() for fault in faults],
-            advice=[] if faults else collect_inventory_warnings(groups, hosts),
+            advice=[] if faults else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)],
         )
         if faults:
             result.update(failed=True, msg=report(faults, "in the inventory"))
@@ -87,6 +95,18 @@ class ActionModule(ActionBase):
             return self._templar.template(variables["hostvars"][node].get(bmc.VARIABLE))
         except AnsibleError:
             return Unrenderable("")
+
+    def _read_watchdog(self, own: Mapping[str, Any], settings: Mapping[str, Any]) -> watchdog.Settings:
+        """Read a host's settings for watchdog fencing. Other checks and the role report invalid values."""
+        try:
+            shared = own.get("vm_failover_shared_storage", bool(settings.get("one_datastore_source")))
+            return watchdog.Settings(
+                boolean(own.get(watchdog.VARIABLE, False), strict=False),
+                boolean(shared, strict=False),
+                str(own.get("vm_failover_mode", "report")),
+            )
+        except (AnsibleError, TypeError):
+            return watchdog.Settings()
 
     def _names(self, hosts: Iterable[str], variables: dict[str, Any]) -> list[str]:
         """List the variables that are set for the hosts, excluding facts that Ansible injects as variables."""

@@ -69,6 +69,10 @@ def test_the_settings_are_json() -> None:
         "vm_failover_silence_s": "8",
         "vm_failover_at_once": "1",
         "vm_failover_default": "no",
+        "vm_failover_restarts": "3",
+        "vm_failover_shared_storage": "yes",
+        "inventory_hostname": "fe1",
+        "__vm_failover_watchdog": True,
         "__vm_failover_leads": "/run/leads",
         "__vm_failover_command": "/bin/it",
         "__vm_failover_boards": {"node1": {}, "node2": {"agent": "fence_ipmilan", "password": 'a"b'}},
@@ -82,6 +86,8 @@ def test_the_settings_are_json() -> None:
     assert (written["witnesses"], written["policy"]["default"]) == ([], False)
     assert written["virtual_ips"] == ["192.0.2.10"]
     assert written["policy"]["reports"] is False
+    assert (written["name"], written["share"], written["watchdog"]) == ("fe1", "/var/lib/one/datastores", True)
+    assert written["policy"]["restarts"] == 3
 
 
 def test_nobody_is_a_witness_of_its_own() -> None:
