@@ -11,3 +11,6 @@ one_timezone: Etc/UTC
 # one_datastore_source: 192.0.2.60:/export/one
 # or none, in which case each image is stored on one front-end and is lost with it:
 # one_images_without_share: true
+
+# Restart VMs after a crash or a power loss, and those of a failed node once it is fenced (docs/vm-ha.md).
+vm_failover_mode: act

@@ -56,8 +56,10 @@ one_floating_address: 192.0.2.10
 # one_ceph_user: one
 
 # --- VM high availability (docs/vm-ha.md) ---
-# Set up fencing, then change this to act to restart the VMs of a failed node.
-# vm_failover_mode: report
+# act restarts VMs after a crash or a power loss, and those of a failed node once it is fenced. report only logs.
+vm_failover_mode: act
+# Fence nodes that have no BMC with a watchdog. Needs shared storage.
+# vm_failover_watchdog: false
 
 # --- Rebalancing (7.4, with shared storage) ---
 # Live-migrate VMs to spread them evenly (balance) or to use few nodes (pack).

@@ -7,3 +7,6 @@ one_subnet: 192.168.20.0/24
 # The study's NFS server runs on the cache host. Set it up first: the collection configures only clients.
 one_datastore_source: 192.168.20.213:/mnt/opennebula
 one_datastore_fstype: nfs
+
+# Restart VMs after a crash or a power loss, and those of a failed node once it is fenced (docs/vm-ha.md).
+vm_failover_mode: act
