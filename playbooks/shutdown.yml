@@ -1,0 +1,14 @@
+---
+# Powers off all VMs and then all hosts of the cloud, after asking for confirmation (-e shutdown_confirm=true skips that). The VMs
+# return with the power.
+#
+# Hosts are selected by a regular expression, because an inventory may omit some groups.
+- name: Shut the cloud down
+  hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role shutdown
+      ansible.builtin.import_role:
+        name: nebula.ha.shutdown
+        rolespec_validate: false

@@ -1,0 +1,15 @@
+---
+argument_specs:
+  main:
+    short_description: Shut the whole cloud down gracefully
+    description:
+      - Runs on all hosts of the cloud in one play. Needs the role vm_failover.
+    options:
+      shutdown_confirm:
+        description: Whether to skip the confirmation prompt.
+        type: bool
+        default: false
+      shutdown_timeout_s:
+        description: Seconds for all VMs to shut down, after which the rest are powered off hard.
+        type: int
+        default: 180
