@@ -71,6 +71,3 @@ bugfixes:
   - vm_failover - restart locked VMs, retry while storage locks are held, and do not let one VM or node block the others.
   - vm_failover - treat nearly simultaneous node failures as a network failure, skip unresponsive or blocklisted targets, and keep disabled
     nodes disabled.
-known_issues:
-  - vm_failover - VMs with placement requirements, which FireEdge adds by default, are not moved. VMs are not restarted after a QEMU crash
-    or a site-wide power failure, or from a hung node that answers pings. See ``docs/vm-ha.md``.
