@@ -17,12 +17,12 @@ from .state import ClusterState, Policy
 # The VM attribute that enables or disables failover.
 FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
-MIGRATE, RESUME, GRACEFUL_POWEROFF, MONITOR = 1, 11, 19, 44
+MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, MONITOR = 1, 2, 11, 19, 44
 # LCM states of the manager's operations. OpenNebula repeats none of them after a leader change.
-BOOT, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 18, 19, 20, 36
+BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 4, 18, 19, 20, 36
 MOVING = (43, 45, 60)
 MOVE_FAILED = (44, 46, 61)
-IN_PROGRESS = (BOOT, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, *MOVING)
+IN_PROGRESS = (BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, *MOVING)
 FAILED = (BOOT_FAILURE, *MOVE_FAILED)
 # A VM that ran for this long has recovered, so its earlier failures no longer count.
 STABLE_S = 600
@@ -52,9 +52,9 @@ def is_waiting(guest: Guest, state: ClusterState) -> bool:
 def should_run(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM was started and nobody has stopped it. In doubt, a VM that is off stays off."""
     report = state.last_reports.get(state.nodes_by_id[guest.node].name)
-    stopped = report is not None and guest.id in report.stopped and guest.id not in state.unverified
+    stopped = report is not None and guest.id in report.stopped
     if is_up(guest):
-        return not stopped
+        return not stopped or guest.id in state.unverified
     if is_managed(guest, state):
         return True
     if guest.vm_state != POWEROFF or not guest.history or stopped:
@@ -64,6 +64,21 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         # Earlier releases resumed such VMs as oneadmin.
         return action in (MONITOR, RESUME)
     return action == MONITOR and report is not None and guest.id in report.failed
+
+
+def find_copy(guest: Guest, state: ClusterState) -> str:
+    """Return where a VM runs or may run besides its own node, as a predicate; empty if nowhere."""
+    own = state.nodes_by_id[guest.node].name
+    if state.running.get(guest.id, own) != own:
+        return f"has a copy that runs on {state.running[guest.id]}"
+    # OpenNebula reverts a live migration whose result it has not received, although the VM may have arrived.
+    if len(guest.history) > 2:
+        source, attempt, last = guest.history[-3:]
+        target = state.nodes_by_id.get(attempt.node)
+        reverted = source.action == LIVE_MIGRATE and source.node == last.node and not attempt.run_began
+        if reverted and target is not None and target.name in state.unaccounted:
+            return f"may be running on {target.name}, the target of a failed migration"
+    return ""
 
 
 def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord]:

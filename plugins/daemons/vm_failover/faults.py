@@ -58,8 +58,8 @@ def storage_uptime(guest: Guest, node: Node, state: ClusterState) -> float:
 
 def accepts_vms(node: Node, state: ClusterState, uptime: float = 0.0) -> bool:
     """Return whether VMs may move to a node. OpenNebula shows a node as monitored long after it has failed."""
-    lease, report = state.leases.get(node.name), state.reports.get(node.name)
-    if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON or (lease and lease.revoked):
+    report = state.reports.get(node.name)
+    if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON or state.is_revoked(node):
         return False
     if report is None:
         last = state.last_reports.get(node.name)

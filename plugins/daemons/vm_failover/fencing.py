@@ -8,10 +8,10 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 
 from __future__ import annotations
 
-from ...module_utils.zone.placement import ACTIVE, Guest, Node
-from .desired import FAILED, failover_enabled, is_managed, is_up, should_run
+from ...module_utils.zone.placement import ACTIVE, MOVES, Guest, Node
+from .desired import FAILED, failover_enabled, find_copy, is_managed, is_up, should_run
 from .faults import describe_fault, has_dead_disk, has_disks_on, lost_storage
-from .moves import Planner, count_movable, evacuate, find_blocker
+from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
     BLOCKLISTED,
     BLOCKLISTING,
@@ -40,10 +40,8 @@ def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
         if state.marks[node.name] != ON or not late:
             return False
         own = state.guests_by_node[node.id]
-        return (
-            count_movable(node, [one for one in own if one.vm_state != ACTIVE or should_run(one, state)], state, policy)
-            > 0
-        )
+        left = [guest for guest in own if guest.vm_state != ACTIVE or should_run(guest, state)]
+        return any(is_stuck(guest, state) for guest in own) or count_movable(node, left, state, policy) > 0
     # A node that shut down gracefully is left to reboot, which may include a firmware update.
     last = state.last_reports.get(node.name)
     return (
@@ -90,7 +88,7 @@ def handle_failures(state: ClusterState, policy: Policy) -> Decision:
         *(
             Step(Action.RESTORE, node, message=f"{node.name} works again: renewing its watchdog lease")
             for node in state.nodes
-            if node.name not in failed and node.name in state.leases and state.leases[node.name].revoked
+            if node.name not in failed and state.is_revoked(node)
         )
     )
     if not dead and not broken:
@@ -173,11 +171,15 @@ def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether more VMs may move soon: one is busy or blocked, or a target node has just missed a ping."""
     own = state.guests_by_node[node.id]
     busy = any(
-        (guest.vm_state == ACTIVE and not is_up(guest) and guest.state not in FAILED) or guest.id in state.blocked
+        (guest.vm_state == ACTIVE and not is_up(guest) and guest.state not in FAILED)
+        or guest.id in state.blocked
+        or find_copy(guest, state)
         for guest in own
     )
+    # A migrating VM is listed on its target, and returns to its source when the migration fails.
+    returning = any(guest.before == node.id and guest.state in MOVES for guest in state.guests)
     missed = bool(own) and _unfenced(state, policy) != suspects(state, policy)
-    return (busy or missed) and state.unresponsive[node.name] < START_TIMEOUT_S
+    return (busy or returning or missed) and state.unresponsive[node.name] < START_TIMEOUT_S
 
 
 def _finish_recovery(node: Node, state: ClusterState) -> Decision:

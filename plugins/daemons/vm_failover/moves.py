@@ -12,8 +12,11 @@ from ...module_utils.zone.placement import ACTIVE, RUNNING, UNKNOWN, Guest, Node
 from .desired import (
     FAILED,
     FAILOVER_ATTRIBUTE,
+    IN_PROGRESS,
+    MIGRATING,
     SHUTDOWN_POWEROFF,
     failover_enabled,
+    find_copy,
     is_managed,
     is_up,
     should_run,
@@ -59,6 +62,8 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
         return "has local disks on that node"
     if guest.id in state.blocked:
         return state.blocked[guest.id]
+    if copy := find_copy(guest, state):
+        return copy
     if guest.id in state.refused:
         return f"was rejected by OpenNebula: {state.refused[guest.id]}"
     if guest.vm_state == ACTIVE and not is_up(guest):
@@ -69,20 +74,19 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
     return "has disks outside Ceph, to which that node may still write" if blocklisted and guest.has_other_disks else ""
 
 
-def _find_finishable(node: Node, own: Sequence[Guest], state: ClusterState) -> list[Step]:
-    """Complete operations that a fenced node never will, so that its VMs reach a state in which they can move."""
-    return [
-        Step(Action.FINISH, node, guest)
-        for guest in own
-        if guest.vm_state == ACTIVE
-        and (guest.state == SHUTDOWN_POWEROFF or (guest.state in FAILED and is_managed(guest, state)))
-    ]
+def is_stuck(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM is in an operation that a fenced node never completes, and that keeps it from moving."""
+    if guest.vm_state != ACTIVE or guest.state == MIGRATING:
+        return False
+    if guest.state in FAILED:
+        return is_managed(guest, state)
+    return guest.state == SHUTDOWN_POWEROFF or (guest.state in IN_PROGRESS and guest.id in state.interrupted)
 
 
 def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
     own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
-    steps = _find_finishable(node, own, state)
+    steps = [Step(Action.FINISH, node, guest) for guest in own if is_stuck(guest, state)]
     # A VM in another state may be about to run again, as after a snapshot.
     wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
     # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.

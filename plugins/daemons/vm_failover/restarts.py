@@ -14,10 +14,12 @@ from .desired import (
     BOOT_FAILURE,
     FAILED,
     IN_PROGRESS,
+    MIGRATING,
     MOVE_FAILED,
     MOVING,
     failed_restarts,
     failover_enabled,
+    find_copy,
     is_managed,
     is_up,
     is_waiting,
@@ -81,12 +83,11 @@ class _Reconciler:
             )
         if state.paused:
             return "is not restarted, because HA is paused"
-        if guest.id in state.running:
-            return f"is missing on {node.name}, but a copy runs on {state.running[guest.id]}"
-        if is_up(guest) and guest.id not in state.reports[node.name].failed and not is_waiting(guest, state):
-            silent = [one.name for one in state.nodes if one.name not in {*state.reports, *state.marks}]
-            if silent:
-                return f"is missing on {node.name}, and may be running on {', '.join(silent)}"
+        if copy := find_copy(guest, state):
+            return f"is missing on {node.name}, but {copy}"
+        explained = guest.id in state.reports[node.name].failed or is_waiting(guest, state)
+        if is_up(guest) and not explained and state.unaccounted:
+            return f"is missing on {node.name}, and may be running on {', '.join(state.unaccounted)}"
         return ""
 
     def _restart(self, guest: Guest, node: Node) -> None:
@@ -118,6 +119,9 @@ class _Reconciler:
             self.leaving[guest] = exhausted, f"waits for {node.name}, which {fault}"
         elif storage_uptime(guest, node, state) < 0:
             self._wait_for_storage(guest, node)
+        elif state.is_revoked(node):
+            # The expiry of the lease would be taken as proof that the VM no longer runs.
+            self.down.append((guest, f"waits for the watchdog lease of {node.name}"))
         elif failures and state.clock < max(failures[0].run_began, failures[0].run_ended) + delay:
             self.down.append((guest, f"failed again, and is restarted after {delay} s"))
         else:
@@ -140,7 +144,9 @@ class _Reconciler:
         # The manager moves stopped VMs as oneadmin, and earlier releases moved all VMs so.
         evacuated = before is not None and before is not node and before.name in state.marks
         wanted = is_managed(guest, state)
-        if not (wanted or (evacuated and guest.state in (*FAILED, *MOVING))) or state.paused:
+        if not (wanted or (evacuated and guest.state in (*FAILED, *MOVING))):
+            return
+        if state.paused or state.is_revoked(node):
             return
         uptime = storage_uptime(guest, node, state)
         if guest.state in IN_PROGRESS:
@@ -159,8 +165,28 @@ class _Reconciler:
             self.steps.append(Step(Action.RESET, node, guest, message=f"{guest} did not start on {node.name}"))
             self.down.append((guest, "is being restarted"))
         else:
+            if guest.state in MOVE_FAILED and state.unchanged.get(guest.id, 0.0) >= BACKOFF_S[-1]:
+                self.steps.append(Step(Action.RETRY, node, guest, message=f"{guest} failed to move: retrying"))
             verb = "move" if guest.state in MOVE_FAILED else "start"
             self.down.append((guest, f"did not {verb}. Fix the cause, and run: onevm recover --retry {guest.id}"))
+
+    def settle_migration(self, guest: Guest, target: Node) -> None:
+        """End a live migration that died with an earlier leader, because a migrating VM cannot be restarted."""
+        state = self.state
+        source = state.nodes_by_id.get(guest.before)
+        if source is None or state.paused or guest.id in state.unverified or not may_restart(guest, state, self.policy):
+            return
+        old, new = state.reports.get(source.name), state.reports.get(target.name)
+        left = old is not None and old.lacks(guest.id)
+        if new is not None and guest.id in new.running:
+            action = Action.FINISH if left or state.is_fenced(source) else None
+        elif old is not None and left and guest.id not in old.failed | old.stopped:
+            action = Action.FINISH
+        else:
+            # A migration that fails again returns the VM to its source.
+            action = Action.RETRY if state.is_fenced(target) or (new is not None and new.lacks(guest.id)) else None
+        if action:
+            self.steps.append(Step(action, target, guest, message=f"Ending the interrupted migration of {guest}"))
 
     def relocate(self) -> None:
         """Move the VMs that cannot start on their node."""
@@ -215,6 +241,9 @@ def reconcile(state: ClusterState, policy: Policy, planner: Planner) -> Decision
     found = _Reconciler(state, policy, planner)
     for node in state.nodes:
         own: Sequence[Guest] = state.guests_by_node[node.id]
+        for guest in own:
+            if guest.state == MIGRATING and guest.id in state.interrupted:
+                found.settle_migration(guest, node)
         if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON:
             found.pending += [guest for guest in own if should_run(guest, state)]
             continue
@@ -223,7 +252,7 @@ def reconcile(state: ClusterState, policy: Policy, planner: Planner) -> Decision
             runs = report is not None and guest.id in report.running
             if guest.id in state.hung and guest.state == UNKNOWN and (runs or report is None):
                 found.unpause(guest, node)
-            elif not runs:
+            elif not runs and guest.state != MIGRATING:
                 found.examine(guest, node)
     found.relocate()
     found.start()

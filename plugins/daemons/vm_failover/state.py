@@ -180,6 +180,20 @@ class ClusterState:
         """The node on which each VM runs, according to the agents."""
         return {vm: name for name, report in self.reports.items() for vm in report.running}
 
+    @cached_property
+    def unaccounted(self) -> Sequence[str]:
+        """The nodes that may run any VM: no agent reports for them, and they have not been fenced."""
+        fenced = {name for name, mark in self.marks.items() if mark != BLOCKLISTING}
+        return [node.name for node in self.nodes if node.name not in self.reports and node.name not in fenced]
+
+    def is_fenced(self, node: Node) -> bool:
+        """Return whether a node is certainly off, or cannot write to Ceph."""
+        return node.name in self.unresponsive and self.marks.get(node.name) in (OFF, BLOCKLISTED)
+
+    def is_revoked(self, node: Node) -> bool:
+        """Return whether a node's watchdog lease is revoked."""
+        return node.name in self.leases and self.leases[node.name].revoked
+
 
 @dataclass(frozen=True)
 class Decision:
