@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One run of the model: random faults and commands, then calm, with the invariants checked at every tick."""
+
+from __future__ import annotations
+
+from collections import Counter
+from random import Random
+
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, Policy
+
+from .cloud import BUSY, MIGRATE, MONITORED, OFF, RUNNING, TICK_S, UP, USER, Cloud, Host, Vm
+from .leader import BOOT_S, WATCHDOG_S, Leader
+
+POLICY = Policy(reports=False)
+FENCING = (("bmc",), ("ceph",), ("watchdog",), ("bmc", "ceph"), ("bmc", "watchdog"))
+# A link cuts a host off from all front-ends, and a route from the leader only.
+HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "agent")
+EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "crash", "shutdown", "poweroff"] * 2)
+EVENTS += ("resume", "resume", "resume", "migrate", "migrate")
+FAULT_TICKS = 90
+# Long enough for a node that never boots to be fenced again.
+CALM_S = 2400
+
+
+class Run:
+    """The cloud, its leader and the faults of one seed."""
+
+    def __init__(self, seed: int) -> None:
+        self.random = random = Random(seed)
+        self.fencing = FENCING[seed % len(FENCING)]
+        self.cloud = Cloud(random, random.choice((3, 3, 4)), 6, random.choice((2, 3, 6)))
+        self.leader = Leader(self.cloud, self.fencing)
+        # When the next leader takes over, and when the pause ends.
+        self.elected = self.resumed = 0
+        self.actions: Counter[Action] = Counter()
+        self._down: dict[int, str] = {}
+
+    def play(self) -> None:
+        """Inject faults, end them except perhaps one power loss, and wait for the VMs."""
+        cloud, random = self.cloud, self.random
+        # A few kinds of events per run meet each other more often than all kinds would.
+        events, rate = random.sample(EVENTS, random.randint(4, 14)), random.choice((0.1, 0.25, 0.5))
+        for _tick in range(random.randint(10, FAULT_TICKS)):
+            while random.random() < rate:
+                self._inject(random.choice(events))
+            self._tick("leader" in events)
+        dead = random.choice([None, *cloud.hosts.values()])
+        for host in cloud.hosts.values():
+            host.faults.clear()
+            if host is dead:
+                cloud.note(f"{host.name} dies for good")
+                host.faults["power"] = 2 * cloud.now
+            if host is dead or host.disk_failed:
+                host.power_off()
+            host.power_on(cloud.now + BOOT_S)
+        self.resumed, deadline, calm = 0, cloud.now + CALM_S, 0
+        while calm < 15:
+            for vm in cloud.vms:
+                if vm.state in BUSY and vm.due is None and vm.last.user == USER and cloud.now >= self.elected:
+                    # Users recover their own commands that died with a leader.
+                    cloud.retry(vm)
+            self._tick(False)
+            missing = [vm for vm in cloud.vms if self._is_missing(vm, dead)]
+            calm = 0 if missing else calm + 1
+            assert not missing or cloud.now < deadline, f"stays down ({self._down.get(missing[0].id)}): {missing[0]}"
+
+    def _is_missing(self, vm: Vm, dead: Host | None) -> bool:
+        cloud = self.cloud
+        if not vm.protected or vm.stopped or vm.may_stay_off or cloud.writers(vm):
+            return False
+        if vm.boots >= POLICY.restarts and "times in a row" in self._down.get(vm.id, ""):
+            return False
+        return cloud.host(vm) is not dead or any(cloud.free(one) > 0 for one in cloud.hosts.values() if one is not dead)
+
+    def _change_leader(self, seconds: int) -> None:
+        self.cloud.note("the leader dies")
+        self.cloud.kill_drivers()
+        self.leader, self.elected = Leader(self.cloud, self.fencing), self.cloud.now + seconds
+
+    def _inject(self, event: str) -> None:
+        cloud, random, now = self.cloud, self.random, self.cloud.now
+        host, vm = random.choice(list(cloud.hosts.values())), random.choice(cloud.vms)
+        end = now + random.choice((4, 12, 40, 120, 400))
+        cloud.note(f"{event} ({host.name}, vm{vm.id}, until {end})")
+        if event in HOST_FAULTS:
+            host.faults[event] = end
+            if event == "power":
+                host.power_off()
+        elif event == "disk" and host.powered:
+            host.disk_failed = host.disk_failed or now
+        elif event == "reboot" and host.reachable:
+            host.reboots_at = now + random.choice((4, 12, 40))
+        elif event in ("site", "nas"):
+            for one in cloud.hosts.values():
+                one.faults["nas"] = end + random.choice((0, 60, 200))
+                if event == "site":
+                    one.faults["power"] = end + random.choice((0, 0, 40))
+                    one.power_off()
+            if event == "site":
+                self._change_leader(end - now + random.choice((20, 60)))
+        elif event == "leader":
+            self._change_leader(random.choice((0, 8, 40)))
+        elif event == "pause":
+            self.resumed = end
+        else:
+            self._affect_vm(event, vm, host)
+
+    def _affect_vm(self, event: str, vm: Vm, target: Host) -> None:
+        cloud, writers = self.cloud, self.cloud.writers(vm)
+        if event == "crash" and writers:
+            writers[0].end(vm.id, "failed")
+        elif event == "shutdown" and writers and not writers[0].reboots_at:
+            writers[0].end(vm.id, "stopped")
+            vm.stopped, vm.stopped_on = True, writers[0]
+            # Until oned has seen a start succeed, the manager takes the guest's shutdown for an earlier one.
+            vm.may_start |= vm.state not in (*UP, MIGRATE)
+        elif cloud.now < self.elected:
+            return
+        elif event == "poweroff" and cloud.poweroff(vm, USER, self.random.random() < 0.5):
+            vm.want(stopped=True)
+        elif event == "resume" and vm.state == OFF and not writers:
+            vm.want(stopped=False)
+            cloud.resume(vm, USER)
+        elif event == "migrate" and vm.state == RUNNING and not target.error:
+            cloud.migrate(vm, target, USER, live=True)
+
+    def _advance(self, host: Host) -> None:
+        """Let a host's faults end, its watchdog fire, and its reboot proceed."""
+        now = self.cloud.now
+        had_power = "power" not in host.faults
+        host.faults = {fault: end for fault, end in host.faults.items() if end > now}
+        if host.reboots_at:
+            for vm in sorted(host.domains)[:1]:
+                host.end(vm, "stopped")
+        starved = "watchdog" in self.fencing and host.armed and (host.revoked or "hang" in host.faults)
+        host.resets_at = (host.resets_at or now + self.random.randint(8, WATCHDOG_S)) if starved else 0
+        if 0 < host.reboots_at <= now or 0 < host.resets_at <= now:
+            self.cloud.note(f"{host.name} resets")
+            host.power_off()
+            host.power_on(now + self.random.choice((12, BOOT_S)))
+        if not had_power:
+            host.power_on(now + BOOT_S)
+        up = host.powered and now >= host.booted
+        host.reachable = up and host.faults.keys().isdisjoint(("link", "route", "hang"))
+        host.armed |= host.reachable and not host.revoked and now >= self.elected
+        has_storage = up and host.faults.keys().isdisjoint(("storage", "nas"))
+        if has_storage != host.has_storage or not up:
+            host.has_storage, host.storage_changed = has_storage, now
+
+    def _tick(self, leader_may_die: bool) -> None:
+        cloud = self.cloud
+        cloud.now += TICK_S
+        for host in cloud.hosts.values():
+            self._advance(host)
+        if cloud.now >= self.elected:
+            self.leader.collect_reports()
+            cloud.run_drivers()
+            for host in cloud.hosts.values():
+                if self.random.random() < 0.12:
+                    cloud.probe(host)
+            for vm in cloud.vms:
+                self._excuse(vm)
+            self._manage(leader_may_die)
+        for vm in cloud.vms:
+            copies = [host for host in cloud.hosts.values() if vm.id in host.domains]
+            assert len(cloud.writers(vm) if "ceph" in self.fencing else copies) < 2, f"vm{vm.id} runs twice"
+
+    def _excuse(self, vm: Vm) -> None:
+        """Exempt a VM whose fate only an unreachable node knows: neither the zone nor the leader has recorded it."""
+        host = vm.stopped_on or self.cloud.host(vm)
+        if host.name in self.leader.reports:
+            return
+        report = self.leader.last_reports.get(host.name, Report())
+        if vm.stopped_on and vm.state in (*UP, MIGRATE) and vm.id not in report.stopped and not host.reachable:
+            vm.may_start = True
+        crashed = vm.state == OFF and vm.last.action == MONITORED and vm.id not in report.failed
+        restarted = vm.state in UP and vm.id in report.stopped
+        vm.may_stay_off |= not vm.stopped and not host.reachable and (crashed or restarted)
+
+    def _manage(self, leader_may_die: bool) -> None:
+        cloud, leader = self.cloud, self.leader
+        state = leader.observe(paused=cloud.now < self.resumed)
+        decision = decide(state, POLICY)
+        self._down = {guest.id: why for guest, why in decision.down}
+        for step in decision.steps:
+            host = cloud.hosts[step.node.id]
+            cloud.note(f"{step.action.name} {step.guest or ''} {host.name} {step.target.name if step.target else ''}")
+            self.actions[step.action] += 1
+            if step.action in (Action.FENCE, Action.BLOCKLIST, Action.REVOKE):
+                silent = not host.reachable and ("route" not in host.faults or host.mark)
+                assert silent or host.disk_failed or "storage" in host.faults, f"the healthy {host.name} is fenced"
+            if step.action in (Action.FENCE, Action.BLOCKLIST, Action.REVOKE, Action.RESUME, Action.MOVE):
+                assert not state.paused, f"{step.action.name} while HA is paused"
+            dies = leader_may_die and self.random.random() < 0.08
+            leader.execute(step, state, completes=not dies)
+            if dies:
+                self._change_leader(self.random.choice((0, 8)))
+                return

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes that respond but fail, watchdog fencing, and the VMs that a fenced node leaves behind."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import (
+    BOOT,
+    BOOT_FAILURE,
+    BOOT_POWEROFF,
+    SHUTDOWN_POWEROFF,
+)
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import (
+    BOOT_TIMEOUT_S,
+    OFF,
+    ON,
+    Action,
+    ClusterState,
+    Lease,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import UNKNOWN
+
+from .states import (
+    ACTS,
+    GIB,
+    MANAGER,
+    NODES,
+    POWEROFF_HARD,
+    RESUME,
+    USER,
+    cloud,
+    messages,
+    off,
+    only,
+    record,
+    report,
+    silence,
+    steps,
+    vm,
+)
+
+FENCE, RELEASE = [(Action.FENCE, "node1")], [(Action.START, "node1")]
+DEAD = silence(cloud(vm(), node1=report(running=[1])))
+
+
+def leased(state: ClusterState, revoked: bool = False, expired: bool = False) -> ClusterState:
+    return replace(state, bmcs=frozenset(), leases={"node1": Lease("a", 10, revoked, expired)})
+
+
+def test_node_with_a_dead_root_disk_is_fenced_if_all_its_vms_can_move() -> None:
+    assert steps(cloud(vm(), node1=report(running=[1], disk_failed=30.0))) == FENCE
+    assert steps(cloud(vm(), node1=report(running=[1], disk_failed=29.0))) == []
+    assert steps(cloud(vm(), vm(2, datastore=100), node1=report(running=[1, 2], disk_failed=30.0))) == []
+
+
+@pytest.mark.parametrize(
+    ("own", "others", "fenced"),
+    [
+        pytest.param(-60.0, (1000.0, 1000.0), True, id="alone"),
+        pytest.param(-59.0, (1000.0, 1000.0), False, id="briefly"),
+        pytest.param(-9000.0, (-9000.0, -9000.0), False, id="all"),
+        pytest.param(-9000.0, (-9000.0, 1000.0), False, id="two"),
+        pytest.param(-9000.0, (299.0, 400.0), False, id="recovers late"),
+        pytest.param(-9000.0, (300.0, 400.0), True, id="never recovers"),
+    ],
+)
+def test_node_is_fenced_only_for_storage_that_it_alone_lost(
+    own: float, others: tuple[float, float], fenced: bool
+) -> None:
+    state = cloud(vm(), node1=report(own, running=[1]), node2=report(others[0]), node3=report(others[1]))
+    assert steps(state) == (FENCE if fenced else [])
+
+
+def test_lost_storage_fences_no_node_with_an_unaffected_vm() -> None:
+    assert steps(cloud(vm(), vm(2, datastore=100), node1=report(-100.0, running=[1, 2]))) == []
+
+
+def test_crashed_vm_leaves_a_faulty_node_without_fencing() -> None:
+    for faulty in (report(-100.0), report(disk_failed=30.0)):
+        assert steps(cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=faulty)) == [(Action.MOVE, "vm1")]
+
+
+def test_node_without_an_agent_is_not_fenced() -> None:
+    assert messages(cloud(vm(), node1=None)) == ""
+
+
+def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
+    stopping = report(failed=[1], shutting_down=True)
+    assert steps(silence(cloud(node1=stopping))) == []
+    assert steps(silence(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S)) == FENCE
+    assert steps(silence(cloud(vm(), node1=stopping))) == FENCE
+
+
+def test_watchdog_fences_by_revocation_and_expiry() -> None:
+    assert steps(leased(DEAD)) == [(Action.REVOKE, "node1")]
+    assert "waiting for its watchdog" in messages(leased(DEAD, revoked=True))
+    assert steps(leased(DEAD, revoked=True, expired=True)) == [(Action.EXPIRE, "node1")]
+
+
+def test_bmc_goes_before_the_watchdog_and_ceph_only_for_vms_in_ceph() -> None:
+    assert steps(replace(leased(DEAD), bmcs=DEAD.bmcs)) == FENCE
+    state = replace(leased(DEAD), ceph=True)
+    assert steps(state) == [(Action.REVOKE, "node1")]
+    assert steps(replace(state, guests=[vm(has_other_disks=False)])) == [(Action.BLOCKLIST, "node1")]
+
+
+def test_expired_lease_proves_nothing_about_a_node_that_responds() -> None:
+    broken = cloud(vm(), node1=report(running=[1], disk_failed=90.0))
+    assert "cannot be fenced automatically" in messages(leased(broken, revoked=True, expired=True))
+
+
+def test_lease_is_restored_before_a_vm_starts_on_its_node() -> None:
+    state = cloud(off(1, record(POWEROFF_HARD, MANAGER)))
+    assert steps(leased(state, revoked=True, expired=True)) == [(Action.RESTORE, "node1")]
+    assert steps(leased(state)) == [(Action.RESUME, "vm1")]
+
+
+def test_pause_stops_fencing_and_failover() -> None:
+    assert "HA is paused" in messages(replace(DEAD, paused=True))
+    assert steps(replace(silence(cloud(vm(state=UNKNOWN)), OFF), paused=True)) == []
+
+
+def test_stopped_vms_leave_a_fenced_node_last_and_stay_off() -> None:
+    stopped = off(1, record(POWEROFF_HARD, USER))
+    assert steps(silence(cloud(stopped, off(2, record(POWEROFF_HARD, MANAGER))), OFF)) == [(Action.MOVE, "vm2")]
+    assert steps(silence(cloud(stopped), OFF)) == [(Action.MOVE_STOPPED, "vm1")]
+    assert steps(silence(cloud(replace(stopped, system_driver="ceph")), OFF)) == RELEASE
+
+
+def test_vm_that_its_guest_shut_down_does_not_fail_over() -> None:
+    step = only(decide(silence(cloud(vm(state=UNKNOWN), node1=report(stopped=[1])), OFF), ACTS))
+    assert (step.action, step.waiting) == (Action.START, ())
+
+
+def test_priority_decides_who_gets_scarce_capacity() -> None:
+    state = silence(cloud(vm(1, state=UNKNOWN), vm(2, state=UNKNOWN, priority=1)), OFF)
+    state = replace(state, nodes=[NODES[0], replace(NODES[1], memory=GIB)])
+    assert steps(state) == [(Action.MOVE, "vm2")]
+
+
+@pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
+def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
+    state = replace(cloud(vm(1, record(RESUME, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
+    assert steps(silence(state, OFF)) == [(Action.FINISH, "vm1")]
+    assert steps(silence(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
