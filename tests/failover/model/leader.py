@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import FA
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Lease, Step
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import ACTIVE, POWEROFF, Guest, Node
 
-from .cloud import MANAGER, OFF, ONEADMIN, Cloud, Host, Vm
+from .cloud import BOOT, BOOT_FAILURE, BOOT_POWEROFF, MANAGER, OFF, ONEADMIN, Cloud, Host, Vm
 
 # A node resets within WATCHDOG_S of its last renewal, and the leader waits for EXPIRY_S.
 WATCHDOG_S, EXPIRY_S = 40, 48
@@ -144,6 +144,8 @@ class Leader:
                 self._next_retry[vm.id] = cloud.now + (300 if vm.id in state.interrupted else 5)
                 cloud.retry(vm)
         else:
+            # A start that never reached libvirt leaves the agent with the guest's earlier shutdown.
+            vm.may_stay_off |= vm.state in (BOOT, BOOT_POWEROFF, BOOT_FAILURE) and host.outcomes.get(vm.id) == "stopped"
             cloud.succeed(vm)
             if action is Action.RESET and completes:
                 cloud.poweroff(vm, MANAGER)

@@ -94,7 +94,9 @@ class Run:
             host.reboots_at = now + random.choice((4, 12, 40))
         elif event in ("site", "nas"):
             for one in cloud.hosts.values():
-                one.faults["nas"] = end + random.choice((0, 60, 200))
+                # A client that has backed off is late by at most the length of the outage.
+                late = random.choice((0, 60, 200))
+                one.faults["nas"] = end + (late if event == "site" else min(late, end - now))
                 if event == "site":
                     one.faults["power"] = end + random.choice((0, 0, 40))
                     one.power_off()
