@@ -146,3 +146,10 @@ def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
     state = replace(cloud(vm(1, record(RESUME, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
     assert steps(silence(state, OFF)) == [(Action.FINISH, "vm1")]
     assert steps(silence(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
+
+
+@pytest.mark.parametrize(("uptime", "seen", "fenced"), [(60.0, False, False), (60.0, True, True), (400.0, False, True)])
+def test_a_node_that_is_late_after_a_site_power_failure_gets_time_to_boot(uptime, seen, fenced):
+    booted = report(clock=uptime)
+    state = silence(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
+    assert steps(state) == ([(Action.FENCE, "node1")] if fenced else [])

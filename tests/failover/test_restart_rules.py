@@ -176,3 +176,9 @@ def test_upgrade_restarts_the_vms_in_a_mark_of_the_previous_release() -> None:
     assert [(step.action, step.guest) for step in found.steps[1:]] == list(
         zip((Action.CLAIM, Action.RESUME, Action.RESUME), guests, strict=True)
     )
+
+
+def test_a_vm_that_opted_out_returns_from_two_shutdowns_in_a_row():
+    """Both ended with a hard poweroff, so the history looks like that of two crashes."""
+    history = record(POWEROFF_HARD, MANAGER, ago=400), record(POWEROFF_HARD, MANAGER, ran=120, ago=100)
+    assert steps(cloud(off(1, *history, user_template={FAILOVER_ATTRIBUTE: "NO"}))) == [(Action.RESUME, "vm1")]

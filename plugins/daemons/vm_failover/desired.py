@@ -105,4 +105,7 @@ def may_restart(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     enabled = failover_enabled(guest, policy)
     if (enabled and not policy.reports) or is_waiting(guest, state):
         return True
-    return is_managed(guest, state) and (enabled or not failed_restarts(guest, state))
+    if not is_managed(guest, state):
+        return False
+    # A VM that has opted out gets one start after each shutdown of the cloud, unless it opted out during a crash loop.
+    return enabled or (guest.history[-1].action != RESUME and len(failed_restarts(guest, state)) < policy.restarts)

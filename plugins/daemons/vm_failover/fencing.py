@@ -28,6 +28,10 @@ from .state import (
 )
 
 
+# After a site-wide power failure, some nodes take this much longer to boot than others.
+BOOT_SPREAD_S = 300.0
+
+
 def _wanted(node: Node, state: ClusterState) -> list[Guest]:
     return [guest for guest in state.guests_by_node[node.id] if should_run(guest, state)]
 
@@ -78,6 +82,12 @@ def _is_broken(node: Node, state: ClusterState, policy: Policy) -> bool:
     return stuck == running and count_movable(node, running, state, policy) > 0
 
 
+def _may_be_booting(node: Node, state: ClusterState) -> bool:
+    """Return whether the leader has never heard from a node, and all nodes that respond have just booted."""
+    uptimes = [report.clock for report in state.reports.values()]
+    return node.name not in state.last_reports and 0 < max(uptimes, default=0) < BOOT_SPREAD_S
+
+
 def handle_failures(state: ClusterState, policy: Policy) -> Decision:
     """Fence the nodes that have failed, unless the network is in doubt."""
     unresponsive = _unfenced(state, policy)
@@ -101,6 +111,8 @@ def handle_failures(state: ClusterState, policy: Policy) -> Decision:
         return restores + notify(
             f"{names} are unresponsive at the same time: assuming a network failure and fencing none"
         )
+    if booting := [node.name for node in dead if _may_be_booting(node, state)]:
+        return restores + notify(f"{', '.join(booting)} may still be booting like the other nodes: not fencing yet")
     unconfirmed = [node.name for node in dead if node.name not in state.confirmed]
     if unconfirmed:
         return restores + notify(
