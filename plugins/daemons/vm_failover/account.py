@@ -29,7 +29,7 @@ class Account:
 
     def refresh(self) -> None:
         """Look up the user's ID."""
-        users = ElementTree.fromstring(self._oned.call("one.userpool.info")).iter("USER")
+        users = ElementTree.fromstring(self._oned.call("one.userpool.info")).findall("USER")
         own = (one for one in users if one.findtext("NAME") == NAME and one.findtext("GID") == str(ONEADMIN_GROUP))
         self.id = next((int(one.findtext("ID", "")) for one in own), NO_ACCOUNT)
 

@@ -42,7 +42,7 @@ class HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
         document = oned.call("one.hostpool.info")
         states, marks, leases = {}, {}, {}
-        for item in ElementTree.fromstring(document).iter("HOST"):
+        for item in ElementTree.fromstring(document).findall("HOST"):
             name = item.findtext("NAME", "")
             states[name] = HostState(int(item.findtext("STATE", "")))
             if words := (item.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}") or "").split():

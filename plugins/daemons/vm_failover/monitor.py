@@ -21,6 +21,10 @@ INTERVAL_S = 1.0
 # An agent's last sign of life stands in for a ping for this long, and its report is current for this long.
 CONTACT_S = 2.5
 REPORT_S = 5.0
+# A node is pinged once its agent has been quiet for this long.
+QUIET_S = 1.5
+# sshd's greeting stands in for a ping for this long. Frequent connections would fill its log and earn penalties.
+GREETING_S = 8.0
 # A node is hung once its agent and sshd have both accepted connections and not responded for this long. That exceeds
 # the time after which systemd would have restarted a hung agent.
 HANG_S = 15.0
@@ -41,9 +45,14 @@ class Link:
 
     sample: Sample | None = None
     contact: float = float("-inf")
+    greeted: float = float("-inf")
     # Since when the node has been silent although it accepts connections, and since when no agent has been listening.
     silent: float | None = None
     absent: float | None = None
+
+    def shows_life(self, now: float) -> bool:
+        """Return whether the agent or sshd has responded recently."""
+        return now - self.contact <= CONTACT_S or now - self.greeted <= GREETING_S
 
 
 @dataclass(frozen=True)
@@ -67,6 +76,7 @@ class Monitor:
         self._agents = agents
         self._active = threading.Event()
         self._since: dict[str, float] = {}
+        self._unpinged: frozenset[str] = frozenset()
         self.links = {name: Link() for name in config.addresses}
 
     def start(self, order: Callable[[str, Sample | None], Order]) -> None:
@@ -94,11 +104,11 @@ class Monitor:
         """Ping the nodes, and combine that with what their agents have shown."""
         self._active.set()
         now = time.monotonic()
-        quiet = {name: self._config.addresses[name] for name, link in self.links.items() if now - link.contact > 1.5}
-        pinged = find_reachable(quiet) if quiet else frozenset()
         links = dict(self.links)
+        quiet = {name: self._config.addresses[name] for name, link in links.items() if now - link.contact > QUIET_S}
+        self._unpinged = frozenset(quiet) - find_reachable(quiet)
         hung = frozenset(name for name, link in links.items() if link.silent and now - link.silent >= HANG_S)
-        missing = hung | {name for name in quiet if name not in pinged and now - links[name].contact > CONTACT_S}
+        missing = hung | {name for name in self._unpinged if not links[name].shows_life(now)}
         if suspected and set(self._since) - missing:
             # Nodes return from a network failure one by one, so restart the others' timeouts.
             self._since = {}
@@ -124,12 +134,12 @@ class Monitor:
 
     def converse(self, name: str, order: Callable[[str, Sample | None], Order]) -> None:
         """Exchange messages with an agent until the connection fails, and record how it failed."""
-        link, accepted = self.links[name], False
+        link, accepted, sample = self.links[name], False, None
         try:
             with self._agents.connect(name) as connection:
                 accepted, link.contact = True, time.monotonic()
                 channel = self._agents.open_channel(name, connection)
-                link.silent, sample = None, None
+                link.silent = None
                 while self._active.is_set() and link is self.links[name]:
                     requested = time.monotonic()
                     channel.send(order(name, sample))
@@ -138,18 +148,29 @@ class Monitor:
                     time.sleep(INTERVAL_S)
         except ProtocolError:
             link.silent, link.absent = None, link.absent or time.monotonic()
-            self._agents.fetch_key(name)
+            # An agent that has just reported is stopping, and has not changed its key.
+            if sample is None:
+                self._agents.fetch_key(name)
         except ConnectionError:
             link.silent, link.absent = None, link.absent or time.monotonic()
+            # A refusal may come from a firewall, so only sshd can show that a node with filtered pings is alive.
+            if name in self._unpinged and time.monotonic() - link.greeted > GREETING_S / 2:
+                self._knock_at_sshd(name, link)
         except socket.timeout:
             if accepted or link.silent:
                 self._check_sshd(name, link)
         except OSError:
             link.silent = None
 
+    def _knock_at_sshd(self, name: str, link: Link) -> Reply:
+        reply = knock(self._config.addresses[name], SSH_PORT)
+        if reply is Reply.GREETS:
+            link.greeted = time.monotonic()
+        return reply
+
     def _check_sshd(self, name: str, link: Link) -> None:
         """Tell a hung node from a hung agent. A hung node stops accepting connections once its backlog is full."""
-        began, reply = time.monotonic(), knock(self._config.addresses[name], SSH_PORT)
+        began, reply = time.monotonic(), self._knock_at_sshd(name, link)
         if reply is Reply.SILENT or (reply is Reply.UNREACHABLE and link.silent):
             link.silent = link.silent or began
         else:

@@ -50,6 +50,11 @@ class NodeSteps:
         # Nodes that responded after they were marked ON.
         self.back: frozenset[str] = frozenset()
 
+    def reset(self) -> None:
+        """Forget the nodes' progress, which another leader may have overtaken."""
+        self.back, self._bmc_failures, self._ceph_errors = frozenset(), {}, {}
+        self.cut_off(())
+
     def update(self, pool: HostPool, unresponsive: Collection[str], faulty: Collection[str]) -> None:
         """Take note of the current state, and drop the errors that no longer matter."""
         self._pool, self._unresponsive = pool, unresponsive

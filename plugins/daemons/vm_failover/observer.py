@@ -19,7 +19,7 @@ from .hosts import HostPool
 from .monitor import Observation
 from .pause import read_pause
 from .state import ClusterState
-from .vms import ALL, ALL_OWNERS, VmCache
+from .vms import ALL, ALL_OWNERS, Entry, VmCache
 
 # The interval between readings of all VMs. It grows with the cloud, so that they take at most 1 % of the time.
 FULL_POLL_S = 60.0
@@ -44,7 +44,9 @@ class Observer:
         self._groups: tuple[VmGroup, ...] = ()
         self._previous = ClusterState((), ())
         self._watched: set[int] = set()
-        self._users = {-1, 0}
+        self._users: set[int] = set()
+        # When the latest report of each node was requested.
+        self._requested: dict[str, float] = {}
         self.pool = HostPool("", (), {}, {}, {}, {}, {})
         self.pause = ""
 
@@ -67,6 +69,7 @@ class Observer:
         if not full:
             self._vms.update(self._watched | self._find_changed(seen))
         self.pause = pause
+        self._requested.update(seen.requested)
         self._identify_account()
         self._watched = self._find_unsettled(self._build(seen))
         self._vms.complete(self._watched)
@@ -96,7 +99,7 @@ class Observer:
             changed |= (before.running ^ now.running) | (before.failed ^ now.failed) & cached
             changed |= node.vms ^ (known.vms if known else cached)
             if node.name in seen.unresponsive or node.name in self.pool.marks:
-                changed |= cached
+                changed |= cached | node.vms
         return changed
 
     def _find_unsettled(self, state: ClusterState) -> set[int]:
@@ -111,6 +114,11 @@ class Observer:
             if unsettled:
                 found.add(guest.id)
         return found
+
+    def _is_newer(self, entry: Entry, node: str, seen: Observation) -> bool:
+        """Return whether a VM has changed since its node's report. For an old report, only a new start counts."""
+        changed = entry.since if node in seen.requested else entry.started
+        return self._requested.get(node, changed) < changed
 
     def _build(self, seen: Observation) -> ClusterState:
         pool, now = self.pool, time.monotonic()
@@ -137,9 +145,7 @@ class Observer:
             account=self._account.id,
             paused=bool(self.pause),
             unchanged=unchanged,
-            unverified=frozenset(
-                vm for vm, one in entries.items() if seen.requested.get(names[one.guest.node], now) < one.since
-            ),
+            unverified=frozenset(vm for vm, one in entries.items() if self._is_newer(one, names[one.guest.node], seen)),
             interrupted=frozenset(
                 vm
                 for vm, one in entries.items()

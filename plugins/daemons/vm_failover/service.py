@@ -95,7 +95,7 @@ class HaManager:
         if term != self._term:
             self._term = term
             self._begin_term()
-            self._nodes.cut_off(())
+            self._nodes.reset()
             self._publish([])
         if not term:
             return
@@ -128,6 +128,8 @@ class HaManager:
         return self._last_read == now
 
     def _reconcile(self, seen: Observation) -> None:
+        now = time.monotonic()
+        self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
         locks.restore_all(self._oned, self._observer.pool.document)
         if pause.has_ended(self._observer.pause):
@@ -218,7 +220,6 @@ class HaManager:
     def _log_once(self, message: str) -> None:
         now = time.monotonic()
         if message and now - self._logged.get(message, -REPEAT_S) >= REPEAT_S:
-            self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
             log(message, WARNING)
         self._logged[message] = now
 

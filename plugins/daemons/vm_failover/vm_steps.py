@@ -11,10 +11,11 @@ from collections.abc import Mapping
 from ...module_utils.zone.client import CallError, Client
 from ...module_utils.zone.model import FailureKind
 from ...module_utils.zone.placement import ACTIVE, RUNNING, Guest
-from ..journal import ERROR, log
+from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account
 from .agents import Agents
+from .desired import IN_PROGRESS
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
@@ -32,6 +33,7 @@ INTERVALS_S = {
 # The same for an operation that is still in progress, and for a step that OpenNebula has rejected.
 REPEAT_S = 300.0
 REJECTED_S = 20.0
+LOGIN_RETRY_S = 3.0
 # How often OpenNebula may reject a VM's move before the VM is left on its node, and for how long it is.
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
@@ -46,19 +48,19 @@ class VmSteps:
         self._account = account
         self._agents = agents
         # The earliest time for the next step of each kind on each VM.
-        self._next: dict[tuple[Action, int], float] = {}
+        self._next: dict[tuple[Action, int, bool], float] = {}
         # The times and messages of OpenNebula's rejections, by VM.
         self._rejections: dict[int, list[tuple[float, str]]] = {}
 
     def is_due(self, step: Step, guest: Guest) -> bool:
         """Return whether enough time has passed since the last such step."""
-        return time.monotonic() >= self._next.get((step.action, guest.id), float("-inf"))
+        return time.monotonic() >= self._next.get(_key(step, guest), float("-inf"))
 
     def migrated(self) -> frozenset[int]:
         """Return the VMs that were recently live-migrated."""
         now = time.monotonic()
         self._next = {key: when for key, when in self._next.items() if when > now}
-        return frozenset(vm for action, vm in self._next if action is Action.MIGRATE)
+        return frozenset(vm for action, vm, _in_progress in self._next if action is Action.MIGRATE)
 
     def refused(self) -> Mapping[int, str]:
         """Return the VMs whose move OpenNebula keeps rejecting, with the last error."""
@@ -71,7 +73,7 @@ class VmSteps:
         current = self._verify(step, guest, fenced)
         if current is None:
             return False
-        key, now = (step.action, guest.id), time.monotonic()
+        key, now = _key(step, guest), time.monotonic()
         self._next[key] = now + (REPEAT_S if interrupted else INTERVALS_S.get(step.action, 0.0))
         try:
             if step.action is Action.UNPAUSE:
@@ -82,10 +84,13 @@ class VmSteps:
         except CallError as error:
             if error.failure.kind is FailureKind.CREDENTIALS:
                 self._account.forget_session()
-            if error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED):
+                self._next[key] = now + LOGIN_RETRY_S
+            elif error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED):
                 self._rejections.setdefault(guest.id, []).append((now, error.failure.detail))
             elif error.refused:
                 self._next[key] = max(self._next[key], now + REJECTED_S)
+            elif not error.unknown:
+                del self._next[key]
             raise
         return True
 
@@ -106,9 +111,7 @@ class VmSteps:
 
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
-        # The history must name the manager only for commands after which the VM should run.
-        owes_start = action in (Action.CLAIM, Action.RESUME, Action.MOVE, Action.RESET)
-        client = self._account.client() if owes_start else self._oned
+        client = self._choose_client(action, guest)
         if action in (Action.CLAIM, Action.RECORD_STOP):
             client.call("one.vm.action", "poweroff-hard", guest.id)
         elif action is Action.RESUME:
@@ -122,6 +125,19 @@ class VmSteps:
             # OpenNebula has no direct way from a failed boot to POWEROFF.
             client.call("one.vm.action", "poweroff-hard", guest.id)
 
+    def _choose_client(self, action: Action, guest: Guest) -> Client:
+        """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""
+        if action not in (Action.CLAIM, Action.RESUME, Action.MOVE, Action.RESET):
+            return self._oned
+        try:
+            return self._account.client()
+        except CallError as error:
+            if not error.refused or action is not Action.MOVE or guest.vm_state != ACTIVE:
+                raise
+            # OpenNebula starts such a VM by itself, so its failover need not depend on the account.
+            log(f"Moving {guest} as oneadmin, because the manager's account is unusable: {error}", WARNING)
+            return self._oned
+
     def _becomes_running(self, guest: Guest) -> bool:
         deadline = time.monotonic() + STATE_TIMEOUT_S
         while (current := vms.read(self._oned, guest.id)) and current.state == guest.state:
@@ -129,6 +145,11 @@ class VmSteps:
                 break
             time.sleep(0.1)
         return current is not None and (current.vm_state, current.state) == (ACTIVE, RUNNING)
+
+
+def _key(step: Step, guest: Guest) -> tuple[Action, int, bool]:
+    """Identify equal steps. The retry of an interrupted operation must not delay the retry of a failed one."""
+    return step.action, guest.id, guest.state in IN_PROGRESS
 
 
 def _unpause(step: Step, guest: Guest) -> None:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
-from ...module_utils.zone.client import CallError, Client
+from ...module_utils.zone.client import CallError, Client, Errno
 from ...module_utils.zone.placement import Guest, parse_guests
 
 ALL_OWNERS, ALL = -2, -1
@@ -22,7 +22,7 @@ def read(oned: Client, number: int) -> Guest | None:
     try:
         return next(iter(parse_guests(oned.call("one.vm.info", number, False), stopped=True)), None)
     except CallError as error:
-        if not error.refused:
+        if error.failure.errno != Errno.NO_EXISTS:
             raise
         return None
 
@@ -38,12 +38,18 @@ def phase(guest: Guest) -> tuple[object, ...]:
     return guest.node, guest.vm_state, guest.state, *last
 
 
+def _run(guest: Guest) -> tuple[int, ...]:
+    """Return a value that changes whenever a VM is started or moved."""
+    return guest.node, *(record.seq for record in guest.history[-1:])
+
+
 @dataclass(frozen=True)
 class Entry:
-    """A VM, and the monotonic time at which it was first seen in its phase."""
+    """A VM, and the monotonic times at which it was first seen in its phase and with its last history record."""
 
     guest: Guest
     since: float
+    started: float
     # Whether the VM has its whole history, and whether it has been in its phase since the cache was filled.
     complete: bool
     inherited: bool
@@ -83,7 +89,9 @@ class VmCache:
     def _enter(self, guest: Guest, complete: bool) -> Entry:
         known = self.entries.get(guest.id)
         if known is None or phase(known.guest) != phase(guest):
-            return Entry(guest, time.monotonic(), complete, not self._filled)
+            now = time.monotonic()
+            started = known.started if known and _run(known.guest) == _run(guest) else now
+            return Entry(guest, now, started, complete, not self._filled)
         if known.complete and not complete:
             guest = replace(guest, history=known.guest.history, before=known.guest.before)
         return replace(known, guest=guest, complete=complete or known.complete)

@@ -9,6 +9,7 @@ import errno
 import os
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from ..ceph import Ceph
@@ -48,11 +49,10 @@ def share_works(share: Path, node: str) -> bool:
 def ceph_works(ceph: Ceph) -> bool:
     """Return whether a monitor is reachable. Without a known monitor, nothing suggests a lost network."""
     monitors = ceph.monitors()
-    return (
-        not monitors
-        or bool(find_reachable({address: address for address in monitors}))
-        or any(accepts(address, port) for address, ports in monitors.items() for port in ports)
-    )
+    with suppress(OSError):  # net.ipv4.ping_group_range may exclude the agent
+        if find_reachable({address: address for address in monitors}):
+            return True
+    return not monitors or any(accepts(address, port) for address, ports in monitors.items() for port in ports)
 
 
 class StorageCheck:

@@ -17,7 +17,7 @@ from pathlib import Path
 from ...journal import WARNING, log
 from .files import write_durably
 from .protocol import Report
-from .qemu_log import Outcome, Record, conclude, last_end
+from .qemu_log import Outcome, Record, conclude, previous_end
 
 # A domain has a status file and a PID file until libvirt has logged its end.
 STATUS_DIRECTORY = Path("/run/libvirt/qemu")
@@ -27,6 +27,8 @@ LIBVIRT_PID = Path("/run/libvirtd.pid")
 LOG_TAIL = 65536
 # The number of VMs to remember. Those that changed longest ago are dropped.
 MAX_RECORDS = 2000
+# The position of the number of threads in /proc/PID/stat, after the name.
+_THREADS = 17
 _FILE = re.compile(r"one-(\d+)\.(?:xml|pid|log)")
 
 
@@ -89,7 +91,7 @@ class Domains:
         version, report = self._versions[1], self._report
         present = frozenset(list_vms(STATUS_DIRECTORY))
         settled = report.settled and version == _modified(STATUS_DIRECTORY) and present <= report.running
-        return replace(report, running=report.running | present, settled=settled)
+        return replace(report, running=report.running | present, settled=settled, shutting_down=self.shutting_down)
 
     def is_stored(self) -> bool:
         """Return whether the record on disk is current, or could not be written."""
@@ -111,7 +113,6 @@ class Domains:
                 running=frozenset(running),
                 stopped=self._having(Outcome.STOPPED),
                 failed=self._having(Outcome.FAILED),
-                shutting_down=self.shutting_down,
             )
         self._versions = self._versions[1], version
         self._store()
@@ -122,7 +123,7 @@ class Domains:
     def _scan(self, running: set[int]) -> None:
         logs = {vm: _modified(path) for vm, path in list_vms(LOG_DIRECTORY).items()}
         toggled = running ^ self._having(Outcome.RUNNING)
-        changed = toggled | {vm for vm, time in logs.items() if self._logs.get(vm) != time and vm not in running}
+        changed = toggled | {vm for vm, time in logs.items() if self._logs.get(vm) != time}
         records = dict(self._records)
         for vm in sorted(changed, key=lambda vm: logs.get(vm, 0)):
             # At startup, a log without a record predates the agent or belongs to a record that was dropped.
@@ -136,13 +137,14 @@ class Domains:
     def _examine(self, vm: int, known: Record, runs: bool, earlier: bool) -> Record:
         text = _read(LOG_DIRECTORY / f"one-{vm}.log")
         if runs:
-            return Record(Outcome.RUNNING, last_end(text))
+            return Record(Outcome.RUNNING, previous_end(text) or known.stamp)
         found = conclude(known, text, _read(LIBVIRT_PID).strip())
         if earlier and found.outcome is Outcome.FAILED:
             # An update of the collection must not start a VM that was off.
             return replace(found, outcome=Outcome.UNKNOWN)
         if known.outcome is Outcome.RUNNING and found.outcome is not Outcome.UNKNOWN:
-            self.shutting_down = self.shutting_down or self._is_stopping()
+            if not self.shutting_down and self._is_stopping():
+                self.shutting_down = True
             # libvirt-guests presses each VM's power button when the host shuts down.
             return replace(found, outcome=Outcome.FAILED) if self.shutting_down else found
         return found
@@ -162,4 +164,6 @@ def _is_qemu(pid: str) -> bool:
         name, _, rest = Path("/proc", pid.strip(), "stat").read_text(errors="replace").rpartition(") ")
     except OSError:
         return False
-    return "(qemu" in name and not rest.startswith("Z")
+    # The main thread is a zombie while another thread is still blocked in a write.
+    fields = rest.split()
+    return "(qemu" in name and (fields[0] != "Z" or int(fields[_THREADS]) > 1)

@@ -82,6 +82,8 @@ def decode(kind: type[Message], body: bytes) -> Message:
     """Parse a message. Unknown fields are ignored, because hosts are updated one by one."""
     try:
         values = json.loads(body)
+        if not isinstance(values, dict):
+            raise TypeError("not an object")
         defaults = kind()
         known: dict[str, Any] = {
             item.name: type(getattr(defaults, item.name))(values[item.name])
@@ -119,6 +121,8 @@ class Channel:
         return decode(kind, body)
 
     def _sign(self, body: bytes) -> bytes:
+        if not self._key:
+            raise ProtocolError("no key")
         self._previous = hmac.digest(self._key, self._previous + body, "sha256").hex().encode()
         return self._previous
 

@@ -13,7 +13,8 @@ import re
 from dataclasses import dataclass
 from enum import Enum
 
-_EVENT = re.compile(r"^(\d{4}-\S+ \S+): (?:starting up |shutting down, reason=(\w+))", re.MULTILINE)
+# After a power loss, an event may continue an incomplete line.
+_EVENT = re.compile(r"(\d{4}-\d\d-\d\d [\d:.]+\+0000): (?:starting up |shutting down, reason=(\w+))")
 _SIGNAL = re.compile(r"terminating on signal \d+(?: from pid (\d+) \((.*)\))?")
 _LIBVIRT = ("libvirtd", "virtqemud")
 
@@ -40,9 +41,15 @@ class Record:
     stamp: str = ""
 
 
-def last_end(log: str) -> str:
-    """Return the time stamp of the last end in a log."""
-    return next((event[1] for event in reversed(list(_EVENT.finditer(log))) if event[2]), "")
+def previous_end(log: str) -> str:
+    """Return the time stamp of the end before the last start. libvirt logs an end while it still lists the domain."""
+    found = end = ""
+    for event in _EVENT.finditer(log):
+        if event[2]:
+            end = event[1]
+        else:
+            found = end
+    return found
 
 
 def conclude(known: Record, log: str, libvirt_pid: str = "") -> Record:

@@ -37,13 +37,15 @@ MAX_CONNECTIONS = 32
 # The kernel goes on accepting this many connections for a hung node, which tells the leader that it is not merely off.
 BACKLOG = 4096
 RELEASE_TIMEOUT_S = 30.0
+# How long the host's shutdown waits for the leader's next request.
+ANNOUNCE_TIMEOUT_S = 2.0
 # MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT: lock pages once they are used.
 LOCK_MEMORY = 7
 
 
 def read_key(path: Path) -> bytes:
     """Return the agent's key, and create it at the first start."""
-    if not path.exists():
+    if not path.exists() or not path.stat().st_size:
         write_durably(path, secrets.token_hex(32).encode())
     return path.read_bytes()
 
@@ -83,6 +85,7 @@ class Agent:
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
         self._systemd = Systemd()
+        self._shutdown_reported = False
 
     def report(self) -> Report:
         """Describe the node now."""
@@ -103,8 +106,10 @@ class Agent:
         repeat(TpmCopier().update, 1.0)
         repeat(self._accept, 0.0)
         self._systemd.notify("READY=1")
-        while not stop.wait(TICK_S):
+        # Event.wait holds a lock that the signal handler needs, in the same thread.
+        while not stop.is_set():
             self._tick()
+            time.sleep(TICK_S)
         self._stop()
 
     def _tick(self) -> None:
@@ -120,7 +125,12 @@ class Agent:
 
     def _stop(self) -> None:
         """Record the last VMs, and stop the watchdog once no leader can rely on it."""
-        if system_is_stopping() and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
+        stopping = system_is_stopping()
+        if stopping:
+            # The leader lets a node reboot if it knows of the shutdown, even if no VM has ended.
+            self._domains.shutting_down = True
+            self._wait(lambda: self._shutdown_reported, ANNOUNCE_TIMEOUT_S)
+        if stopping and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
             # The lease stays on record for the next boot.
             self._wait(self._domains.is_stored, RELEASE_TIMEOUT_S)
             self._watchdog.stop_device()
@@ -150,7 +160,9 @@ class Agent:
                 channel = Channel(connection, self._key, is_agent=True)
                 while True:
                     self._watchdog.obey(channel.receive(Order))
-                    channel.send(self.report())
+                    report = self.report()
+                    channel.send(report)
+                    self._shutdown_reported = report.shutting_down
         finally:
             self._slots.release()
 
