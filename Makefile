@@ -63,7 +63,7 @@ test-all: test-tools ## every test and scenario; skips steps that have passed on
 	@python tools/test.py --resume contract daemons standin $(QUICK) slow
 
 .PHONY: bench
-bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests or ceph for nodes that die, ROUNDS=suite for make test, ROUNDS=site for site.yml
+bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests or ceph for nodes that die, ROUNDS=scale for the HA manager's load, ROUNDS=suite for make test, ROUNDS=site for site.yml
 	@python tools/bench.py $(ROUNDS)
 
 .PHONY: docs

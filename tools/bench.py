@@ -5,6 +5,7 @@
     python tools/bench.py planned       planned restarts, PLANNED_TRIALS of each: ten where it says nothing
     python tools/bench.py guests        nodes that die with virtual machines on them; one that was interrupted goes on
     python tools/bench.py ceph          the same with disks in Ceph, and without management boards
+    python tools/bench.py scale         the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py suite         make test, beside that of the commit from which it was shortened
     python tools/bench.py site          runs of site.yml, beside those of the commit from which they were shortened
 
@@ -184,6 +185,13 @@ def guests(scenario: str) -> bool:
     return held
 
 
+def scale() -> int:
+    """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
+    script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m tests.failover.scale'
+    command = ["unshare", "--map-root-user", "--net", "sh", "-c", script, sys.executable]
+    return subprocess.run(command, cwd=ROOT, check=False).returncode
+
+
 def drill() -> bool:
     """The leader's faults, many times; whether every bar held."""
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
@@ -252,6 +260,8 @@ def main(arguments: Sequence[str]) -> int:
     """Measure and tell."""
     if list(arguments) == ["suite"]:
         return 0 if suite() else 1
+    if list(arguments) == ["scale"]:
+        return scale()
     if list(arguments) == ["planned"]:
         return 0 if planned() else 1
     if list(arguments) in (["guests"], ["ceph"]):
