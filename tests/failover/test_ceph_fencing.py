@@ -5,20 +5,18 @@ from __future__ import annotations
 
 import json
 import random
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 from ansible_collections.nebula.ha.plugins.module_utils.zone.blocklist import Blocklist, client_ip
 
-from tests.failover import test_service
-from tests.failover.test_service import POWEROFF, RUNNING, UNKNOWN
-from tests.unit.plugins.modules.oned import SESSION
+from tests.failover import simulated_site
+from tests.failover.simulated_site import POWEROFF, RUNNING, UNKNOWN
 
-site = test_service.site
+site = simulated_site.site
 DISK, ISO, VIP = "one/one-4-7-0", "one/one-5", "192.0.2.10"
 NODE0 = {"192.0.2.1", "10.1.0.1"}
 UNTIL = "2036-12-22T11:45:33.311485+0000"
@@ -67,7 +65,7 @@ def rack(site, monkeypatch):
     )
 
     def probe(host, _monitors):
-        return addresses.parse(json.dumps(found.links[host])) if host in found.links.keys() - site.silent else None
+        return addresses.parse(json.dumps(found.links[host])) if host in found.links.keys() - site.unreachable else None
 
     monkeypatch.setattr(Ceph, "_run", found.run)
     monkeypatch.setattr(addresses, "probe", probe)
@@ -76,23 +74,23 @@ def rack(site, monkeypatch):
 
 def fail_node0(site, bmc=False):
     """Poll the hosts, then fail node0 and restart the service, which must remember the addresses."""
-    old = site.service._config
-    config = replace(old, bmcs=old.bmcs if bmc else {}, ceph=Ceph("", "", ""), virtual_ips=(VIP,))
-    site.service._book.refresh(config.addresses, config.ceph)
-    site.silent, site.cloud.dead, site.service = {"node0"}, {0}, HaManager(config, SESSION)
+    ceph = Ceph("", "", "")
+    site.manager._nodes.book.refresh(site.config.addresses, ceph)
+    site.restart(bmcs=site.config.bmcs if bmc else {}, ceph=ceph, virtual_ips=(VIP,))
+    site.fail_node0()
 
 
 def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, rack, monkeypatch):
     fail_node0(site)
-    site.turns()
+    site.poll()
     assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
     assert site.cloud.marks == {0: "shut-out 192.0.2.1 10.1.0.1"}
-    site.silent, site.cloud.dead = set(), set()
+    site.reconnect()
     monkeypatch.setattr(ssh, "SSH", ("false",))
-    site.turns(2)
+    site.poll(2)
     assert (rack.blocklist, "libvirt" in site.waits) == (NODE0, True)
     monkeypatch.setattr(ssh, "SSH", ("true",))
-    site.turns()
+    site.poll()
     assert (rack.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
@@ -112,7 +110,7 @@ def test_addresses_that_another_host_has_or_can_take_are_spared(site, rack):
     ]
     fail_node0(site)
     rack.links["node1"].append(link("eth4", "203.0.113.1/24"))
-    site.turns(4)
+    site.poll(4)
     assert rack.blocklist == {*NODE0, "2001:db8::1"}
 
 
@@ -125,7 +123,7 @@ def test_the_source_address_towards_ceph_is_always_fixed(storage):
 def test_an_interrupted_attempt_of_an_earlier_release_is_corrected(site, rack):
     site.cloud.marks, rack.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
     fail_node0(site)
-    site.turns(2)
+    site.poll(2)
     assert rack.blocklist == NODE0
 
 
@@ -135,34 +133,35 @@ def test_an_unexplained_writer_blocks_only_its_vm(site, rack, bmc, kind, client)
     getattr(rack, kind)[DISK] = [client]
     site.cloud.guests[8] = (RUNNING, 0)
     fail_node0(site, bmc)
-    site.turns(8)
+    site.poll(8)
     assert site.cloud.guests == {7: (UNKNOWN, 0), 8: (RUNNING, 1)}
     assert rack.blocklist == (set() if bmc else NODE0)
     assert all(part in site.waits for part in ("vm7", DISK, f"ceph osd blocklist add {client}"))
     rack.blocklist.add(client)
-    site.turns(3)
+    site.poll(3)
     assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
 
 
 def test_an_unexplained_writer_also_blocks_the_restart_on_the_returned_node(site, rack):
     rack.watchers[DISK] = ["10.9.9.9:0/9"]
     fail_node0(site)
-    site.turns(6)
-    site.silent, site.cloud.dead, site.cloud.guests[7] = set(), set(), (POWEROFF, 0)
+    site.poll(6)
+    site.reconnect()
+    site.cloud.power_off(7)
     site.cloud.marks[0] += " 7"
-    site.turns(6)
+    site.poll(6)
     site.cloud.calls.clear()
-    site.turns(4)
+    site.poll(4)
     assert (site.cloud.changes, site.cloud.guests[7], DISK in site.waits) == ([], (POWEROFF, 0), True)
     rack.watchers.clear()
-    site.turns(3)
+    site.poll(3)
     assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
 
 
 def test_a_stale_lock_of_a_running_host_blocks_nothing(site, rack):
     rack.locks[DISK] = ["10.1.0.2:0/9"]
     fail_node0(site)
-    site.turns(6)
+    site.poll(6)
     assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
 
 
@@ -170,7 +169,7 @@ def test_a_stale_lock_of_a_running_host_blocks_nothing(site, rack):
 def test_unreadable_writers_block_unless_the_node_is_powered_off(site, rack, bmc, state):
     rack.rbd_fails = True
     fail_node0(site, bmc)
-    site.turns(6)
+    site.poll(6)
     assert (site.cloud.guests[7], "not permitted" in site.waits) == (state, not bmc)
 
 

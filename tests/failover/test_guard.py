@@ -15,8 +15,8 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard as node_guard
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import main
 
 from tests.programs import DAEMONS
 
