@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 from ...module_utils.zone.client import CallError, Client, endpoint_url
 from ...module_utils.zone.model import RaftStatus, ServerState
 from ..journal import WARNING, log
-from .agent.lease import StorageLease, reset_within
+from .agent.lease import StorageLease, reset_after_feeding, reset_within
 from .agent.protocol import Order
 from .config import Config
 from .hosts import LEASE_ATTRIBUTE, HostPool, format_lease
@@ -28,6 +28,9 @@ from .pause import read_pause
 from .state import Lease
 
 INTERVAL_S = 2.0
+# The interval while a node's reset is awaited, and in a cloud without watchdogs.
+FENCING_INTERVAL_S = 0.5
+IDLE_INTERVAL_S = 15.0
 PEER_TIMEOUT_S = 1.0
 REVOKE_TIMEOUT_S = 1.0
 # A node on which no agent has listened for this long is not trusted to have a running watchdog.
@@ -53,10 +56,12 @@ class Leases:
         self._oned = oned
         self._monitor = monitor
         self._lock = threading.Lock()
+        self._requested = threading.Event()
         self._storage = ThreadPoolExecutor(4)
         self._grant: Grant | None = None
-        # The term in which the leases were read from the zone, and the hosts' IDs.
+        # The term in which the leases were read from the zone, the time of that, and the hosts' IDs.
         self._term: int | None = None
+        self._since = 0.0
         self._ids: dict[str, int] = {}
         self._leases: dict[str, Lease] = {}
         # The manager's requests: True to revoke a node's lease, False to restore it.
@@ -73,15 +78,25 @@ class Leases:
             self._requests[node] = revoke
             if not revoke:
                 self._withheld.pop(node, None)
+        self._requested.set()
 
     def current(self) -> dict[str, Lease]:
         """Return the leases by node."""
         with self._lock:
-            now = time.monotonic()
-            return {
-                node: replace(lease, expired=now - self._withheld.get(node, now) >= reset_within(lease.timeout))
-                for node, lease in self._leases.items()
-            }
+            return {node: replace(one, expired=self._has_expired(node, one)) for node, one in self._leases.items()}
+
+    def _has_expired(self, node: str, lease: Lease) -> bool:
+        """Return whether a node was reset by a time at which no later leader can have renewed its lease."""
+        grant = self._grant
+        if grant is None or node not in self._withheld:
+            return False
+        sample = self._monitor.links[node].sample
+        if sample and not sample.report.lease:
+            return False
+        # A node without VMs outlives its lease, and may have been given a VM for as long as it responded.
+        if sample and grant.confirmed - sample.received < reset_after_feeding(lease.timeout):
+            return False
+        return grant.confirmed - self._withheld[node] >= reset_within(lease.timeout)
 
     def order(self, node: str, sample: Sample | None) -> Order:
         """Return the next request to an agent. `sample` is its last report, which relates its clock to this host's."""
@@ -97,19 +112,32 @@ class Leases:
         """Update forever."""
         last_error = ""
         while True:
+            self._requested.clear()
             try:
                 self.update()
                 last_error = ""
             except CallError as error:
-                # A write may have been applied, so read the zone again.
-                self._reset()
                 if str(error) != last_error:
                     log(f"Cannot renew the watchdog leases: {error}", WARNING)
                 last_error = str(error)
-            time.sleep(INTERVAL_S / 4 if any(self._requests.values()) else INTERVAL_S)
+            self._requested.wait(self._interval())
+
+    def _interval(self) -> float:
+        leases = self.current()
+        if any(node in self._withheld and not lease.expired for node, lease in leases.items()):
+            return FENCING_INTERVAL_S
+        return INTERVAL_S if self._config.watchdog or leases else IDLE_INTERVAL_S
 
     def update(self) -> None:
         """Confirm the leadership, bring the zone's record up to date, and publish a new grant."""
+        try:
+            self._update()
+        except CallError:
+            # A write may have been applied, so read the zone again.
+            self._reset()
+            raise
+
+    def _update(self) -> None:
         began = time.monotonic()
         term = self._confirm_term() if self._config.leads.exists() else None
         if term != self._term:
@@ -117,13 +145,13 @@ class Leases:
         if term is None:
             return
         if self._term is None:
-            pool = HostPool.read(self._oned)
+            pool, self._since = HostPool.read(self._oned), began
             with self._lock:
                 self._term, self._ids, self._leases = term, {one.name: one.id for one in pool.nodes}, dict(pool.leases)
         elif set(self._monitor.links) - set(self._ids):
             self._ids = {node.name: node.id for node in HostPool.read(self._oned).nodes}
         seen = {node: self._update_node(node) for node in self._monitor.links if node in self._ids}
-        self._grant = Grant(began, dict(self._leases), seen, not read_pause(self._oned))
+        self._grant = Grant(began, dict(self._leases), seen, self._config.watchdog and not read_pause(self._oned))
 
     def _reset(self) -> None:
         with self._lock:
@@ -154,26 +182,25 @@ class Leases:
             request = self._requests.pop(node, None)
         if link.sample and time.monotonic() - link.sample.received < INTERVAL_S and not request:
             self.errors.pop(node, None)
+        seen = 0.0
         if lease and lease.revoked:
             if request is False:
                 self._record(node, replace(lease, revoked=False))
-            else:
-                with self._lock:
-                    if node not in self._requests:
-                        self._withheld.setdefault(node, time.monotonic())
-        elif lease and request:
-            if self._revoke_on_storage(node, lease):
-                self._record(node, replace(lease, revoked=True))
-                with self._lock:
-                    self._withheld[node] = time.monotonic()
         elif link.absent and time.monotonic() - link.absent >= ABSENT_S:
             self._record(node, None)
-        elif link.sample:
-            report = link.sample.report
+        # An older report may predate what another leader has recorded.
+        elif (sample := link.sample) and sample.requested >= self._since:
+            report = sample.report
             if not report.lease or report.watchdog_timeout:
                 self._record(node, Lease(report.lease, report.watchdog_timeout) if report.lease else None)
-                return report.clock
-        return 0.0
+                seen = report.clock
+        lease = self._leases.get(node)
+        # A new leader repeats a recorded revocation, because only the storage proves that the lease is still current.
+        if lease and (request or lease.revoked) and node not in self._withheld and self._revoke_on_storage(node, lease):
+            self._record(node, replace(lease, revoked=True))
+            with self._lock:
+                self._withheld[node] = time.monotonic()
+        return seen
 
     def _revoke_on_storage(self, node: str, lease: Lease) -> bool:
         """Revoke a lease without waiting long for storage that hangs. Return whether that has succeeded."""

@@ -74,8 +74,8 @@ class HaManager:
     def run(self) -> None:
         """Poll forever."""
         self._monitor.start(self._leases.order)
-        if self._config.watchdog:
-            threading.Thread(target=self._leases.run, daemon=True).start()
+        # Leases that remain after the watchdog was switched off have to be released, too.
+        threading.Thread(target=self._leases.run, daemon=True).start()
         if self._config.ceph:
             threading.Thread(target=self._nodes.book.poll_forever, args=(self._config.ceph,), daemon=True).start()
         while True:

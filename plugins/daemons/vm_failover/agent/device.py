@@ -5,13 +5,19 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
 import struct
 from pathlib import Path
 
 DEVICES = Path("/sys/class/watchdog")
+WDIOC_GETSUPPORT = 0x80285700
 WDIOC_SETTIMEOUT = 0xC0045706
+# struct watchdog_info: options, firmware version and identity.
+INFO = struct.Struct("II32s")
+# Without this option, any close stops the timer, even that of a killed process.
+WDIOF_MAGICCLOSE = 0x0100
 SOFTDOG = "Software Watchdog"
 # Writing this before closing the device stops the timer.
 MAGIC_CLOSE = b"V"
@@ -31,6 +37,9 @@ class Device:
         self.name = name
         self._descriptor = os.open(f"/dev/{name}", os.O_WRONLY)
         try:
+            options = INFO.unpack(fcntl.ioctl(self._descriptor, WDIOC_GETSUPPORT, bytes(INFO.size)))[0]
+            if not options & WDIOF_MAGICCLOSE:
+                raise OSError(errno.ENOTSUP, "would stop if the agent were killed")
             # The driver may round the timeout.
             result = fcntl.ioctl(self._descriptor, WDIOC_SETTIMEOUT, struct.pack("i", timeout))
         except OSError:
@@ -50,6 +59,11 @@ class Device:
             except OSError as error:
                 errors.append(f"{device.name}: {error.strerror}")
         raise OSError("; ".join(errors) or "the kernel offers no watchdog device that can be stopped")
+
+    @staticmethod
+    def is_running(name: str) -> bool:
+        """Return whether a watchdog's timer runs, without feeding it."""
+        return _attribute(DEVICES / name, "state") == "active"
 
     def feed(self) -> None:
         """Restart the timer."""

@@ -3,12 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node's watchdog lease on the shared storage. docs/watchdog.md has the safety argument.
 
-Every operation is a mkdir or rmdir, which no client can serve from its cache. The storage server therefore decides
-whether a renewal or release came before the revocation.
+A client may answer a lookup from its cache, but a mkdir or rmdir succeeds only on the server. Every operation ends with
+one, so the server decides whether a renewal or release came before the revocation.
 """
 
 from __future__ import annotations
 
+import secrets
 import shutil
 from contextlib import suppress
 from dataclasses import dataclass
@@ -23,12 +24,17 @@ WATCHDOG_S = 10
 MARGIN_S = 2.0
 
 
-def reset_within(watchdog_timeout: int) -> float:
-    """Return the seconds after the last renewal by which a node has been reset.
+def reset_after_feeding(watchdog_timeout: int) -> float:
+    """Return the seconds after the agent's last feeding by which a node has been reset.
 
     The timeout counts twice, because the kernel feeds the watchdog once more if the agent is killed.
     """
-    return LEASE_S + 2 * watchdog_timeout + MARGIN_S
+    return 2 * watchdog_timeout + MARGIN_S
+
+
+def reset_within(watchdog_timeout: int) -> float:
+    """Return the seconds after the last renewal by which a node has been reset."""
+    return LEASE_S + reset_after_feeding(watchdog_timeout)
 
 
 @dataclass(frozen=True)
@@ -48,7 +54,8 @@ class StorageLease:
         return self._top / "valid"
 
     def create(self) -> None:
-        """Create the lease, on the node."""
+        """Create the lease, on the node. DIRECTORY exists only where the storage is mounted."""
+        self._top.parent.mkdir(mode=0o700, exist_ok=True)
         self._valid.mkdir(mode=0o700, parents=True)
 
     def renew(self) -> None:
@@ -61,17 +68,27 @@ class StorageLease:
         """Make the lease irrevocable, on the node, so that no leader relies on the watchdog."""
         (self._valid / "released").mkdir(exist_ok=True)
 
-    def revoke(self) -> None:
-        """Revoke the lease, on the leader. Raise OSError unless it can never be renewed or released again."""
+    def is_released(self) -> bool:
+        """Return whether this node has released the lease."""
+        return (self._valid / "released").exists()
+
+    def invalidate(self) -> None:
+        """Prevent further renewals of the lease, if it exists. Raise OSError if it is released."""
         with suppress(FileNotFoundError):
             (self._valid / "renewal").rmdir()
         with suppress(FileNotFoundError):
             self._valid.rmdir()
-        # Without this directory, the storage is not mounted here.
-        self._top.stat()
+
+    def revoke(self) -> None:
+        """Revoke the lease, on the leader. Raise OSError unless it can never be renewed or released again."""
+        self.invalidate()
+        # This fails if the storage is not mounted here, or if the node has moved on to another lease.
+        proof = self._top / secrets.token_hex(8)
+        proof.mkdir()
+        proof.rmdir()
 
     def remove_others(self) -> None:
         """Remove the node's earlier leases. Each is renamed first, or it would look revoked for a moment."""
         for other in list(self._top.parent.iterdir()):
             if other != self._top:
-                shutil.rmtree(other.rename(other.with_suffix(".old")))
+                shutil.rmtree(other.rename(other.with_suffix(".old")), ignore_errors=True)

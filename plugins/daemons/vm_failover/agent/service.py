@@ -14,6 +14,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -102,6 +103,8 @@ class Agent:
         repeat(self._watchdog.store, TICK_S)
         repeat(TpmCopier().update, 1.0)
         repeat(self._accept, 0.0)
+        # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
+        self._tick()
         self._systemd.notify("READY=1")
         while not stop.wait(TICK_S):
             self._tick()
@@ -120,7 +123,10 @@ class Agent:
 
     def _stop(self) -> None:
         """Record the last VMs, and stop the watchdog once no leader can rely on it."""
-        if system_is_stopping() and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
+        # systemd may take as long to respond as the watchdog to expire.
+        stopping = ThreadPoolExecutor(1).submit(system_is_stopping)
+        self._wait(stopping.done, RELEASE_TIMEOUT_S)
+        if stopping.result() and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
             # The lease stays on record for the next boot.
             self._wait(self._domains.is_stored, RELEASE_TIMEOUT_S)
             self._watchdog.stop_device()

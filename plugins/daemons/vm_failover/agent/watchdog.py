@@ -10,7 +10,6 @@ import json
 import secrets
 import threading
 import time
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -29,26 +28,24 @@ class Watchdog:
     feeding.
     """
 
-    def __init__(
-        self,
-        path: Path,
-        lease: StorageLease,
-        enabled: bool,
-        open_device: Callable[[int, str], Device] = Device.open,
-    ) -> None:
+    def __init__(self, path: Path, lease: StorageLease, enabled: bool, devices: type[Device] = Device) -> None:
         self._path = path
         self._storage = lease
         self._enabled = enabled
-        self._open_device = open_device
+        self._devices = devices
         self._lock = threading.Lock()
         self._file_lock = threading.Lock()
         self._device: Device | None = None
         self._device_name = self._error = ""
         # The lease that a leader may rely on, and its successor after a revocation, until the zone records that.
         self._active = self._offered = ""
-        with suppress(OSError, ValueError):
+        with suppress(OSError, ValueError, TypeError):
             self._active, self._device_name = json.loads(path.read_text(encoding="utf-8"))
-        self._stored = self._active
+        self._stored = self._active, self._device_name
+        # Whether a killed agent without a lease may have left the device running.
+        self._orphaned = bool(self._device_name) and not self._active
+        # The lease whose predecessors have been removed from the storage.
+        self._sole = ""
         # Whether the leader wants the watchdog armed, and when the release of the lease began.
         self._wanted = bool(self._active)
         self._releasing: float | None = None
@@ -77,9 +74,10 @@ class Watchdog:
             if not 0 < order.confirmed <= time.monotonic():
                 return
             self._renewed = max(self._renewed, order.confirmed)
-            self._wanted = order.arm
+            # A lease that this agent does not know must leave the zone first: revoking it would not stop the feeding.
+            self._wanted = order.arm and bool(self._active or not order.lease)
             if self._releasing is not None:
-                if not order.lease and order.seen > self._releasing:
+                if not order.lease and self._releasing < order.seen <= time.monotonic():
                     self._released()
             elif self._offered and order.lease == self._offered:
                 self._active, self._offered = self._offered, ""
@@ -90,11 +88,17 @@ class Watchdog:
             wanted = self._enabled and self._wanted
             if self._active and (self._error or not wanted) and self._releasing is None:
                 self._releasing = time.monotonic()
+            if self._orphaned and self._devices.is_running(self._device_name):
+                self._feed_device()
+            self._orphaned = False
             if not self._active and not wanted:
                 self.stop_device()
                 self._error = ""
             elif not self._active or not has_vms or time.monotonic() - self._renewed < LEASE_S:
                 self._expired = False
+                self._feed_device()
+            elif self._device is None and not self._devices.is_running(self._device_name):
+                # The lease has outlasted a reboot, and a VM has started before the agent.
                 self._feed_device()
             elif self._device is not None and not self._expired:
                 self._expired = True
@@ -108,37 +112,45 @@ class Watchdog:
 
     def renew(self) -> None:
         """Create, renew or release the lease on the storage. Blocks while the storage hangs."""
-        active, began = self._active, time.monotonic()
+        with self._lock:
+            active, offered, began = self._active, self._offered, time.monotonic()
         lease = replace(self._storage, name=active)
         try:
             if not active:
                 if self._device is not None and self._enabled and self._wanted:
                     self._acquire()
-            elif self._releasing is not None:
+            elif offered:
+                # The active lease is revoked, and the zone may record its successor by now.
+                return
+            elif self._releasing is not None or lease.is_released():
                 lease.release()
                 with self._lock:
                     if self._active == active:
                         self._released()
             else:
+                if self._sole != active:
+                    # An outdated record in the zone must not name a lease that can still be revoked.
+                    lease.remove_others()
+                    self._sole = active
                 lease.renew()
                 with self._lock:
                     self._renewed = max(self._renewed, began)
         except OSError as error:
-            if active and not self._offered and error.errno in (errno.ENOENT, errno.ESTALE):
-                self._offer(active)
+            if active and error.errno in (errno.ENOENT, errno.ESTALE):
+                self._offer(lease)
 
     def store(self) -> None:
-        """Record a replaced or released lease, so that the next agent continues with the current one."""
+        """Record the lease and the device, so that the next agent continues with them."""
         with self._file_lock:
             active = self._active
-            if active != self._stored:
+            if (active, self._device_name) != self._stored:
                 self._write(active)
 
     def _feed_device(self) -> None:
         # Opening the device feeds it, so a restarted agent opens it only once it may.
         if self._device is None:
             try:
-                self._device = self._open_device(WATCHDOG_S, self._device_name)
+                self._device = self._devices.open(WATCHDOG_S, self._device_name)
             except OSError as error:
                 self._error = str(error)
                 return
@@ -152,6 +164,7 @@ class Watchdog:
 
     def _acquire(self) -> None:
         began, lease = time.monotonic(), self._create()
+        lease.remove_others()
         with self._file_lock:
             self._write(lease.name)
             with self._lock:
@@ -159,14 +172,15 @@ class Watchdog:
                     return
                 self._active, self._renewed = lease.name, max(self._renewed, began)
         log(f"The watchdog {self._device_name} is armed.", NOTICE)
-        lease.remove_others()
 
-    def _offer(self, revoked: str) -> None:
+    def _offer(self, revoked: StorageLease) -> None:
         """Prepare a successor for a revoked lease. Renewing it before the leader agrees would undo the revocation."""
         with suppress(OSError):
             lease = self._create()
+            # The lease may only have seemed revoked, while the storage was not mounted.
+            revoked.invalidate()
             with self._lock:
-                if self._active == revoked:
+                if self._active == revoked.name:
                     self._offered = lease.name
 
     def _released(self) -> None:
@@ -174,5 +188,6 @@ class Watchdog:
         log("The watchdog is disarmed.", NOTICE)
 
     def _write(self, lease: str) -> None:
-        write_durably(self._path, json.dumps([lease, self._device_name]).encode())
-        self._stored = lease
+        state = lease, self._device_name
+        write_durably(self._path, json.dumps(state).encode())
+        self._stored = state
