@@ -5,6 +5,7 @@
     python tools/bench.py planned       planned restarts, PLANNED_TRIALS of each: ten where it says nothing
     python tools/bench.py guests        nodes that die with virtual machines on them; one that was interrupted goes on
     python tools/bench.py ceph          the same with disks in Ceph, and without management boards
+    python tools/bench.py watchdog      a node without a BMC is cut off, and its watchdog fences it
     python tools/bench.py suite         make test, beside that of the commit from which it was shortened
     python tools/bench.py site          runs of site.yml, beside those of the commit from which they were shortened
 
@@ -170,8 +171,8 @@ def planned() -> bool:
 def guests(scenario: str) -> bool:
     """Virtual machines whose node is struck: how long a client waits for the next answer."""
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
-    wanted = os.environ.get("GUESTS_TRIALS", faults)
-    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1"}, anew=False)
+    wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
+    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1", "KERNEL_WATCHDOG": "1"}, anew=False)
     rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
@@ -256,6 +257,8 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if planned() else 1
     if list(arguments) in (["guests"], ["ceph"]):
         return 0 if guests(arguments[0]) else 1
+    if list(arguments) == ["watchdog"]:
+        return 0 if guests("kernel") else 1
     if list(arguments) == ["site"]:
         site()
         return 0

@@ -1,12 +1,47 @@
 """The hosts of the default scenario, and one node with its own kernel."""
 
+import json
 from pathlib import Path
 
 import pytest
 
 from lab.hosts.inventory import read_lab
+from lab.hosts.machines import create
+from tests.drift.play import run
+from tests.guests.cloud import Site
+from tests.kernel import guest, scenario
+
+ADDITION = Path(__file__).with_name("node.yml")
 
 
 @pytest.fixture(scope="session")
 def lab(inventory):
-    return read_lab(inventory, Path(__file__).with_name("node.yml"))
+    return read_lab(inventory, ADDITION)
+
+
+@pytest.fixture(scope="session")
+def play(lab, inventory, tmp_path_factory):
+    """Run a playbook on the cloud with the new node."""
+    create(lab, inventory, [lab.host(scenario.NODE)])
+    guest.provide(lab)
+    variables = tmp_path_factory.mktemp("kernel") / "variables.json"
+    failover = scenario.WATCHDOG_VARIABLES if scenario.WATCHDOG else {}
+    variables.write_text(json.dumps({**guest.resources(lab), **failover, "one_ntp_servers": [str(lab.gateway)]}))
+
+    def play(name, *options):
+        given = (f"--inventory={ADDITION}", "-e", f"@{variables}", *options)
+        return run(f"playbooks/{name}.yml", inventory, *given, seconds=1800).must_succeed()
+
+    return play
+
+
+@pytest.fixture(scope="session")
+def site(play, lab, cloud, session, endpoints, machines):
+    if not scenario.DEPLOYED:
+        play("site")
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
+
+
+@pytest.fixture(scope="session")
+def node(site):
+    return site.machines[scenario.NODE]

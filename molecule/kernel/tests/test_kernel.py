@@ -1,43 +1,9 @@
 """site.yml on a node as Debian's installer leaves it: the branches that containers skip."""
 
-import json
-from pathlib import Path
-
 import pytest
 
-from lab.hosts.machines import create
-from tests.drift.play import run
-from tests.guests.cloud import Site
 from tests.kernel import checks, guest
-
-NODE = "node4"
-ADDITION = Path(__file__).parents[1] / "node.yml"
-
-
-@pytest.fixture(scope="module")
-def play(lab, inventory, tmp_path_factory):
-    """Run a playbook on the cloud with the new node."""
-    create(lab, inventory, [lab.host(NODE)])
-    guest.provide(lab)
-    variables = tmp_path_factory.mktemp("kernel") / "variables.json"
-    variables.write_text(json.dumps({**guest.resources(lab), "one_ntp_servers": [str(lab.gateway)]}))
-
-    def play(name, *options):
-        given = (f"--inventory={ADDITION}", "-e", f"@{variables}", *options)
-        return run(f"playbooks/{name}.yml", inventory, *given, seconds=1800).must_succeed()
-
-    return play
-
-
-@pytest.fixture(scope="module")
-def site(play, lab, cloud, session, endpoints, machines):
-    play("site")
-    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
-
-
-@pytest.fixture(scope="module")
-def node(site):
-    return site.machines[NODE]
+from tests.kernel.scenario import NODE
 
 
 @pytest.fixture(scope="module")

@@ -1,0 +1,13 @@
+"""The settings of the scenario `kernel`."""
+
+import os
+
+NODE = "node4"
+WATCHDOG = bool(os.environ.get("KERNEL_WATCHDOG"))
+# Skips site.yml, for a lab that an earlier run has deployed.
+DEPLOYED = bool(os.environ.get("KERNEL_DEPLOYED"))
+# The other nodes are containers, which must not use this machine's watchdog.
+WATCHDOG_VARIABLES = {
+    "vm_failover_mode": "act",
+    "vm_failover_watchdog": f"{{{{ inventory_hostname == '{NODE}' or inventory_hostname not in groups['nodes'] }}}}",
+}
