@@ -268,6 +268,9 @@ def test_healthy_node_is_never_reset(world, seed):
     dice = random.Random(seed)
     world.shuffle = dice.shuffle
 
+    def restart_manager():
+        world.leader.restart()
+
     def change_leader():
         running = world.managers
         world.set_managers(False)
@@ -281,7 +284,7 @@ def test_healthy_node_is_never_reset(world, seed):
         lambda: start_agent(world),
         lambda: start_agent(world),
         lambda: setattr(world, "paused", dice.random() < 0.3),
-        lambda: world.leader.restart(),
+        restart_manager,
         world.stop_agent,
     )
     for _outage in range(3):
