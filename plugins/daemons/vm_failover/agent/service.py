@@ -14,6 +14,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -105,6 +106,8 @@ class Agent:
         repeat(self._watchdog.store, TICK_S)
         repeat(TpmCopier().update, 1.0)
         repeat(self._accept, 0.0)
+        # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
+        self._tick()
         self._systemd.notify("READY=1")
         # Event.wait holds a lock that the signal handler needs, in the same thread.
         while not stop.is_set():
@@ -125,12 +128,14 @@ class Agent:
 
     def _stop(self) -> None:
         """Record the last VMs, and stop the watchdog once no leader can rely on it."""
-        stopping = system_is_stopping()
-        if stopping:
+        # systemd may take as long to respond as the watchdog to expire.
+        stopping = ThreadPoolExecutor(1).submit(system_is_stopping)
+        self._wait(stopping.done, RELEASE_TIMEOUT_S)
+        if stopping.result():
             # The leader lets a node reboot if it knows of the shutdown, even if no VM has ended.
             self._domains.shutting_down = True
             self._wait(lambda: self._shutdown_reported, ANNOUNCE_TIMEOUT_S)
-        if stopping and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
+        if stopping.result() and self._wait(lambda: not self._domains.describe().running, 2 * TICK_S):
             # The lease stays on record for the next boot.
             self._wait(self._domains.is_stored, RELEASE_TIMEOUT_S)
             self._watchdog.stop_device()
