@@ -111,8 +111,12 @@ class Monitor:
         missing = hung | {name for name in self._unpinged if not links[name].shows_life(now)}
         if suspected and set(self._since) - missing:
             # Nodes return from a network failure one by one, so restart the others' timeouts.
-            self._since = {}
-        self._since = {name: self._since.get(name, now) for name in missing}
+            self._since = dict.fromkeys(missing, now)
+        # A node that has just gone missing has been unresponsive since its agent's next report was due.
+        due = {
+            name: links[name].contact + INTERVAL_S for name in missing - hung if now - links[name].contact < REPORT_S
+        }
+        self._since = {name: self._since.get(name, due.get(name, now)) for name in missing}
         samples = {name: link.sample for name, link in links.items() if link.sample}
         current = {name: one for name, one in samples.items() if name not in missing and now - one.requested < REPORT_S}
         return Observation(

@@ -39,6 +39,7 @@ PRIORITY_WAIT_S = 120.0
 # For this long after its storage came up, a node's VMs also wait for those on nodes that are not ready yet.
 COLD_START_S = 60.0
 NO_STORAGE = "{} has not mounted the shared storage: its VMs restart when it has"
+RESTARTING = "is being restarted"
 
 
 @dataclass
@@ -133,7 +134,7 @@ class _Reconciler:
         self.pending.append(guest)
 
     def _note_start(self, guest: Guest) -> None:
-        self.down.append((guest, "is being restarted"))
+        self.down.append((guest, RESTARTING))
         if not failed_restarts(guest, self.state):
             self.starting.append(guest)
 
@@ -163,7 +164,7 @@ class _Reconciler:
             self.down.append((guest, f"fails to start on {node.name}, where its disks may still be locked"))
         elif guest.state == BOOT_FAILURE and node.name in state.reports:
             self.steps.append(Step(Action.RESET, node, guest, message=f"{guest} did not start on {node.name}"))
-            self.down.append((guest, "is being restarted"))
+            self.down.append((guest, RESTARTING))
         else:
             if guest.state in MOVE_FAILED and state.unchanged.get(guest.id, 0.0) >= BACKOFF_S[-1]:
                 self.steps.append(Step(Action.RETRY, node, guest, message=f"{guest} failed to move: retrying"))
@@ -197,7 +198,7 @@ class _Reconciler:
             for guest, target in plan.moves:
                 self.steps.append(Step(Action.MOVE, node, guest, target, message=f"Moving {guest} to {target.name}"))
             moved = {guest.id for guest, _target in plan.moves}
-            self.down += [(one, "is being restarted" if one.id in moved else self.leaving[one][1]) for one in own]
+            self.down += [(one, RESTARTING if one.id in moved else self.leaving[one][1]) for one in own]
 
     def start(self) -> None:
         """Start the VMs that are ready, unless they wait for a VM of a higher priority."""
@@ -215,7 +216,7 @@ class _Reconciler:
                 self.down.append((guest, "waits for VMs of a higher priority"))
             else:
                 self.steps.append(Step(Action.RESUME, node, guest, message=f"Restarting {guest} on {node.name}"))
-                self.down.append((guest, "is being restarted"))
+                self.down.append((guest, RESTARTING))
 
     def unpause(self, guest: Guest, node: Node) -> None:
         """Resume a VM that libvirt has paused, as after full storage."""

@@ -25,6 +25,7 @@ from .leases import Leases
 from .monitor import Monitor, Observation
 from .node_steps import NodeSteps
 from .observer import Observer
+from .restarts import RESTARTING
 from .rules import decide
 from .state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
 from .vm_steps import VmSteps
@@ -147,8 +148,10 @@ class HaManager:
         )
         messages = [*lease_errors, *found.messages]
         self._publish([*self._nodes.errors(), *messages])
-        acting = {step.guest.id for step in found.steps if step.guest}
-        for message in (*messages, *(f"{guest} {why}" for guest, why in found.down if guest.id not in acting)):
+        # Steps and the messages about an unresponsive node explain the other VMs that are down.
+        failed = {node.id for node in state.nodes if node.name in state.unresponsive}
+        down = (f"{guest} {why}" for guest, why in found.down if why != RESTARTING and guest.node not in failed)
+        for message in (*messages, *down):
             self._log_once(message)
         self._execute(found.steps, state)
 
