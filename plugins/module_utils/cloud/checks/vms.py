@@ -204,6 +204,8 @@ def _get_status(view: View) -> Mapping[str, Any] | None:
 def _list_vms(view: View, status: Mapping[str, Any]) -> list[VmStatus]:
     known = {item.name for item in fields(VmStatus)}
     vms = [VmStatus(**{key: value for key, value in vm.items() if key in known}) for vm in status["vms"]]
+    # On the controller, the result has Ansible's own list type, which asdict cannot copy.
+    vms = [replace(vm, fencing=[*vm.fencing]) for vm in vms]
     # A front-end that cannot query any BMC cannot fence with them either.
     failed = {str(problem.machine) for problem in bmc.bmcs(view) if problem.part == "nodes"}
     if any(host.failed("bmcs") for host in view.of("frontends")):

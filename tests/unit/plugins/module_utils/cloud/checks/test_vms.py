@@ -7,6 +7,8 @@ import json
 from dataclasses import asdict, replace
 
 import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar, trust_as_template
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import vms
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.page import cloud_page
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.report import cloud_lines
@@ -60,6 +62,17 @@ def report(change, scene=None):
 def test_codes_and_severities(change, codes, healthy):
     found = report(change)
     assert (found["codes"], found["healthy"]) == (codes, healthy)
+
+
+def test_the_status_is_evaluated_inside_a_template():
+    """A filter gets Ansible's lazy containers instead of lists and dicts."""
+    result = {"mode": "act", "paused": False, "conflicts": [], "node_problems": [], "vms": [asdict(WEB)]}
+
+    def evaluate(lazy):
+        return report(all_of(RUNS, says("fe1", "protection", status=lazy)))["protection"]["vms"]
+
+    templar = Templar(DataLoader(), {"result": result, "evaluate": evaluate})
+    assert templar.template(trust_as_template("{{ evaluate(result) }}")) == [asdict(WEB)]
 
 
 def test_an_empty_cloud_is_quiet():
