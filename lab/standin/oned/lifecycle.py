@@ -55,7 +55,8 @@ def commanded(guest: Guest, action: str, user: int, now: int) -> Guest | None:
     if action == "terminate-hard" and state == HOLD:
         return replace(guest, state=DONE)
     if action == "resume" and state == POWEROFF:
-        guest, state, code = _again(guest, guest.stays[-1], now), BOOT_POWEROFF, RESUMED
+        # oned switches to the VM's owner for the quota check, and records that user.
+        guest, state, code, user = _again(guest, guest.stays[-1], now), BOOT_POWEROFF, RESUMED, guest.owner.uid
     elif action == "poweroff" and up:
         state, code = SHUTDOWN_POWEROFF, POWERED_OFF
     elif action == "poweroff-hard" and (up or state == SHUTDOWN_POWEROFF):

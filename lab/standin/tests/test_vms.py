@@ -72,7 +72,7 @@ def log_in(oned):
     return f"manager:{oned.call('one.user.login', 'manager', '', 60, -1)[1]}"
 
 
-def test_history_names_who_stopped_and_started_a_vm(oned, tmp_path):
+def test_history_names_who_stopped_a_vm_but_the_owner_for_a_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
     oned.call("one.vm.action", "poweroff", 0, session=session)
@@ -80,10 +80,10 @@ def test_history_names_who_stopped_and_started_a_vm(oned, tmp_path):
     assert "destroy" not in (tmp_path / "calls").read_text()
     (tmp_path / "domain").touch()
     oned.call("one.vm.action", "resume", 0, session=session)
-    assert history(oned, POWEROFF)[1:] == [(0, 11, 2)]
+    assert history(oned, POWEROFF)[1:] == [(0, 11, 0)]
     (tmp_path / "domain").unlink()
     oned.call("one.vm.migrate", 0, 1, False, True, -1, session=session)
-    assert history(oned, POWEROFF)[1:] == [(0, 11, 2), (1, 1, 2)]
+    assert history(oned, POWEROFF)[1:] == [(0, 11, 0), (1, 1, 2)]
     oned.call("one.vm.action", "resume", 0)
     assert history(oned, RUNNING)[2:] == [(1, 1, 2), (1, 0, -1)]
     (tmp_path / "unreachable").touch()
