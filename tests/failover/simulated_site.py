@@ -202,7 +202,8 @@ class Cloud(Pools):
         user, (state, node) = self._accept(action, number), self.guests[number]
         if action == "resume":
             assert state == POWEROFF
-            self.begin(number, self.resumes_to, node, RESUME, user)
+            # oned records a resume under the VM's owner.
+            self.begin(number, self.resumes_to, node, RESUME, ADA)
         else:
             assert action == "poweroff-hard" and state in (RUNNING, UNKNOWN)
             self.power_off(number, POWEROFF_HARD, user)

@@ -27,9 +27,9 @@ from .states import (
     ACTS,
     GIB,
     MANAGER,
+    MIGRATE,
     NODES,
     POWEROFF_HARD,
-    RESUME,
     USER,
     cloud,
     messages,
@@ -143,7 +143,7 @@ def test_priority_decides_who_gets_scarce_capacity() -> None:
 
 @pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
 def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
-    state = replace(cloud(vm(1, record(RESUME, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
+    state = replace(cloud(vm(1, record(MIGRATE, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
     assert steps(silence(state, OFF)) == [(Action.FINISH, "vm1")]
     assert steps(silence(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
 

@@ -39,6 +39,8 @@ from .states import (
 )
 
 CLAIMED = record(POWEROFF_HARD, MANAGER)
+# oned records a resume under the VM's owner.
+RESUMED = record(RESUME, USER, ran=2, ago=100)
 CRASHED = cloud(vm(), node1=report(failed=[1]))
 
 
@@ -111,10 +113,29 @@ def test_stable_run_or_user_stop_resets_the_count() -> None:
 
 
 def test_interrupted_start_is_retried_only_if_it_is_the_managers() -> None:
-    for user, expected in ((MANAGER, [(Action.RETRY, "vm1")]), (USER, [])):
-        state = cloud(vm(1, CLAIMED, record(RESUME, user, ran=20), state=BOOT_POWEROFF))
+    retry = [(Action.RETRY, "vm1")]
+    for before, expected in ((CLAIMED, retry), (record(MONITOR), retry), (record(POWEROFF_HARD, USER), [])):
+        state = replace(CRASHED, guests=[vm(1, before, RESUMED, state=BOOT_POWEROFF)])
         assert steps(state) == []
         assert steps(replace(state, interrupted=frozenset({1}))) == expected
+
+
+@pytest.mark.parametrize("crash", [CLAIMED, record(MONITOR)])
+def test_failed_resumes_count_although_they_name_the_owner(crash: HistoryRecord) -> None:
+    assert steps(replace(CRASHED, guests=[off(1, crash, RESUMED)])) == [(Action.RESUME, "vm1")]
+    assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
+
+
+def test_failed_resume_of_a_waiting_vm_does_not_keep_the_mark() -> None:
+    state = replace(CRASHED, guests=[off(1, record(MONITOR), RESUMED)], marks={"node1": ON}, waiting={"node1": (1,)})
+    assert steps(state) == [(Action.DELETE_MARK, "node1"), (Action.RESUME, "vm1")]
+
+
+def test_failed_resume_starts_nothing_after_a_stop_or_an_update_or_in_report_mode() -> None:
+    assert why_down(replace(CRASHED, guests=[off(1, record(POWEROFF_HARD, USER), RESUMED)])) == ""
+    assert why_down(cloud(off(1, record(MONITOR), RESUMED))) == ""
+    for guest in (off(1, record(MONITOR), RESUMED), vm(1, record(MONITOR), RESUMED, state=BOOT_POWEROFF)):
+        assert steps(replace(CRASHED, guests=[guest], interrupted=frozenset({1})), Policy()) == []
 
 
 def test_failed_move_is_still_retried_after_the_timeout() -> None:
@@ -135,7 +156,7 @@ def test_higher_priority_starts_first_but_cannot_block_forever() -> None:
     low, high = off(1, CLAIMED), off(2, CLAIMED, priority=5)
     state = replace(cloud(low, high), unchanged={1: 1.0})
     assert steps(state) == [(Action.RESUME, "vm2")]
-    booting = replace(state, guests=[low, vm(2, record(RESUME, MANAGER), state=BOOT_POWEROFF, priority=5)])
+    booting = replace(state, guests=[low, vm(2, CLAIMED, RESUMED, state=BOOT_POWEROFF, priority=5)])
     assert "waits for VMs of a higher priority" in why_down(booting)
     assert steps(replace(booting, unchanged={1: 120.0})) == [(Action.RESUME, "vm1")]
 

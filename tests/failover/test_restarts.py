@@ -111,11 +111,26 @@ def test_a_new_leader_resumes_a_claimed_vm(site):
     assert (site.cloud.commands, site.cloud.calls.count("user.allocate")) == ([CLAIM, START], 1)
 
 
+@pytest.mark.parametrize("noticed", [False, True])
+def test_a_failed_resume_is_repeated_also_by_a_new_leader(site, noticed):
+    site.cloud.gone[7], site.cloud.resumes_to = "failed", POWEROFF
+    if noticed:
+        site.cloud.power_off(7)
+    site.until(lambda: START in site.cloud.commands)
+    site.cloud.resumes_to = RUNNING
+    site.restart()
+    site.poll(3)
+    assert (site.cloud.commands.count(START), site.cloud.guests[7]) == (2, (RUNNING, 0))
+
+
 def interrupt(site, state, user=MANAGER):
     """Begin an operation that never ends, and check that only a new term makes the manager repeat it."""
-    site.cloud.has_account, site.cloud.gone[7] = True, "failed"
-    site.poll(1)
-    site.cloud.begin(7, state, 0, RESUME, user)
+    site.cloud.has_account = True
+    site.poll(2)
+    site.cloud.power_off(7, POWEROFF_HARD, user)
+    site.cloud.guests[7] = state, 0
+    if state == BOOT_POWEROFF:
+        site.cloud.begin(7, state, 0, RESUME, ADA)
     site.poll(5)
     site.config.leads.write_text("2")
     site.poll(10, interval=1)

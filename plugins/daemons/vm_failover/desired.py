@@ -4,7 +4,8 @@
 """Derive from a VM's history and its node's report whether the VM should run. No I/O.
 
 The manager sends commands as its own OpenNebula user. The last history record therefore shows whether a person or the
-manager powered a VM off, and a new leader needs no other memory.
+manager powered a VM off, and a new leader needs no other memory. A resume is the exception: 6.10 and 7.4 record it
+under the VM's owner, whoever sent it. Its record remains only while the VM boots, or if the boot has failed.
 """
 
 from __future__ import annotations
@@ -39,9 +40,19 @@ def is_up(guest: Guest) -> bool:
     return guest.vm_state == ACTIVE and guest.state in (RUNNING, UNKNOWN)
 
 
+def is_resumed(guest: Guest) -> bool:
+    """Return whether a VM's last command is a resume that is in progress or has failed."""
+    return bool(guest.history) and guest.history[-1].action == RESUME
+
+
+def _last_command(guest: Guest) -> HistoryRecord:
+    """Return the last record that is not a resume, or an empty one."""
+    return next((record for record in reversed(guest.history) if record.action != RESUME), HistoryRecord(-1, -1))
+
+
 def is_managed(guest: Guest, state: ClusterState) -> bool:
-    """Return whether the manager sent the last command that changed a VM's state."""
-    return bool(guest.history) and guest.history[-1].user == state.account
+    """Return whether the manager sent the last command that changed a VM's state, apart from resumes."""
+    return _last_command(guest).user == state.account
 
 
 def is_waiting(guest: Guest, state: ClusterState) -> bool:
@@ -57,13 +68,11 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return not stopped or guest.id in state.unverified
     if is_managed(guest, state):
         return True
-    if guest.vm_state != POWEROFF or not guest.history or stopped:
+    if (guest.vm_state != POWEROFF and guest.state != BOOT_POWEROFF) or not guest.history or stopped:
         return False
-    action = guest.history[-1].action
     if is_waiting(guest, state):
-        # Earlier releases resumed such VMs as oneadmin.
-        return action in (MONITOR, RESUME)
-    return action == MONITOR and report is not None and guest.id in report.failed
+        return guest.history[-1].action in (MONITOR, RESUME)
+    return _last_command(guest).action == MONITOR and report is not None and guest.id in report.failed
 
 
 def find_copy(guest: Guest, state: ClusterState) -> str:
@@ -85,9 +94,9 @@ def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord
     """Return the manager's starts of a VM that failed or did not last since the VM went down, the latest first."""
     failures = []
     for record in reversed(guest.history):
-        if record.user != state.account and record.action != MONITOR:
+        if record.user != state.account and record.action not in (MONITOR, RESUME):
             break
-        if not record.run_began:
+        if not record.run_began or (record is guest.history[-1] and guest.state == BOOT_POWEROFF):
             continue
         failures.append(record)
         lasted = (record.run_ended or state.clock) - record.run_began >= STABLE_S
@@ -108,4 +117,4 @@ def may_restart(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     if not is_managed(guest, state):
         return False
     # A VM that has opted out gets one start after each shutdown of the cloud, unless it opted out during a crash loop.
-    return enabled or (guest.history[-1].action != RESUME and len(failed_restarts(guest, state)) < policy.restarts)
+    return enabled or (not is_resumed(guest) and len(failed_restarts(guest, state)) < policy.restarts)

@@ -9,7 +9,7 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 from __future__ import annotations
 
 from ...module_utils.zone.placement import ACTIVE, MOVES, Guest, Node
-from .desired import FAILED, failover_enabled, find_copy, is_managed, is_up, should_run
+from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
 from .faults import describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
@@ -208,6 +208,8 @@ def _finish_recovery(node: Node, state: ClusterState) -> Decision:
         guest.id
         for guest in _wanted(node, state)
         if guest.id in waiting and not is_managed(guest, state) and not (report and guest.id in report.running)
+        # The agent's report keeps such a VM due, and a mark that lingers would delay the node's next fencing.
+        if not (is_resumed(guest) and report and guest.id in report.failed)
     )
     if not left:
         return perform(Step(Action.DELETE_MARK, node))

@@ -143,7 +143,7 @@ class _Reconciler:
         before = state.nodes_by_id.get(guest.before)
         # The manager moves stopped VMs as oneadmin, and earlier releases moved all VMs so.
         evacuated = before is not None and before is not node and before.name in state.marks
-        wanted = is_managed(guest, state)
+        wanted = is_managed(guest, state) or (should_run(guest, state) and may_restart(guest, state, self.policy))
         if not (wanted or (evacuated and guest.state in (*FAILED, *MOVING))):
             return
         if state.paused or state.is_revoked(node):

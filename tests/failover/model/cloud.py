@@ -88,6 +88,11 @@ class Vm:
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
+    resumed_by: int = NOBODY
+
+    @property
+    def sender(self) -> int:
+        return self.resumed_by if self.last.action == RESUMED else self.last.user
 
     @property
     def last(self) -> HistoryRecord:
@@ -143,7 +148,9 @@ class Cloud:
 
     def resume(self, vm: Vm, user: int) -> None:
         if vm.state == OFF:
-            self._add_record(vm, vm.last.node, action=RESUMED, user=user, run_began=self.now)
+            # oned records a resume under the VM's owner.
+            self._add_record(vm, vm.last.node, action=RESUMED, user=USER, run_began=self.now)
+            vm.resumed_by = user
             vm.boots += 1
             self._enter(vm, BOOT_POWEROFF)
 
@@ -196,7 +203,7 @@ class Cloud:
             self._enter(vm, RUNNING)
         else:
             # A user's resume that fails leaves the VM off, as it was.
-            vm.may_stay_off |= vm.last.user == USER
+            vm.may_stay_off |= vm.sender == USER
             if vm.state in (BOOT, BOOT_POWEROFF):
                 vm.record(run_ended=self.now)
             self._enter(vm, FAILURES.get(vm.state, OFF))

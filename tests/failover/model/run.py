@@ -58,7 +58,7 @@ class Run:
         self.resumed, deadline, calm = 0, cloud.now + CALM_S, 0
         while calm < 15:
             for vm in cloud.vms:
-                if vm.state in BUSY and vm.due is None and vm.last.user == USER and cloud.now >= self.elected:
+                if vm.state in BUSY and vm.due is None and vm.sender == USER and cloud.now >= self.elected:
                     # Users recover their own commands that died with a leader.
                     cloud.retry(vm)
             self._tick(False)
