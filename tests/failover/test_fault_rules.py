@@ -94,6 +94,12 @@ def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
     assert steps(silence(cloud(vm(), node1=stopping))) == FENCE
 
 
+def test_rebooting_node_is_not_fenced_for_vms_that_are_tied_to_it() -> None:
+    stopping = report(failed=[1], shutting_down=True)
+    for guest in (vm(datastore=100), vm(bound="uses a PCI device of the node")):
+        assert steps(silence(cloud(guest, node1=stopping))) == []
+
+
 def test_watchdog_fences_by_revocation_and_expiry() -> None:
     assert steps(leased(DEAD)) == [(Action.REVOKE, "node1")]
     assert "waiting for its watchdog" in messages(leased(DEAD, revoked=True))

@@ -48,9 +48,8 @@ def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
         return any(is_stuck(guest, state) for guest in own) or count_movable(node, left, state, policy) > 0
     # A node that shut down gracefully is left to reboot, which may include a firmware update.
     last = state.last_reports.get(node.name)
-    return (
-        late or not (last and last.shutting_down) or any(failover_enabled(one, policy) for one in _wanted(node, state))
-    )
+    portable = (one for one in _wanted(node, state) if one.datastore in state.shared and not one.bound)
+    return late or not (last and last.shutting_down) or any(failover_enabled(one, policy) for one in portable)
 
 
 def _unfenced(state: ClusterState, policy: Policy) -> list[Node]:
