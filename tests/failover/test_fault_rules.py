@@ -83,6 +83,11 @@ def test_crashed_vm_leaves_a_faulty_node_without_fencing() -> None:
         assert steps(cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=faulty)) == [(Action.MOVE, "vm1")]
 
 
+def test_powered_off_vm_that_should_run_moves_only_to_a_node_with_an_agent() -> None:
+    state = cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=report(shutting_down=True), node2=None)
+    assert only(decide(state, ACTS)).target == only(decide(silence(state, OFF), ACTS)).target == NODES[2]
+
+
 def test_node_without_an_agent_is_not_fenced() -> None:
     assert messages(cloud(vm(), node1=None)) == ""
 

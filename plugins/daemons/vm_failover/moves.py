@@ -43,8 +43,11 @@ class Planner:
         if self._residents is None:
             working = {one.id for one in state.nodes if one.name not in state.unresponsive}
             self._residents = [guest for guest in state.guests if guest.node in working]
+        # A powered-off VM is resumed only where an agent reports, which rules out hosts outside the inventory.
+        agentless = {one.id for one in state.nodes if one.name not in state.last_reports}
         excluded = {
             guest.id: {one.id for one in state.nodes if guest.images and storage_uptime(guest, one, state) < 0}
+            | (agentless if guest.vm_state != ACTIVE and should_run(guest, state) else set())
             | set((avoid or {}).get(guest.id, ()))
             for guest in guests
         }
