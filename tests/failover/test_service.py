@@ -164,6 +164,16 @@ def test_another_frontend_must_confirm_a_failure(site, monkeypatch, witness, con
     assert site.manager._confirmed("node0") is confirmed
 
 
+def test_a_frontend_that_may_not_ping_confirms_nothing(site, monkeypatch):
+    def refuse(_addresses):
+        raise PermissionError("net.ipv4.ping_group_range")
+
+    monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))
+    monkeypatch.setattr("threading.excepthook", None)
+    monkeypatch.setattr(simulated_site.monitor, "find_reachable", refuse)
+    assert main(["reaches", "192.0.2.1"]) == 2
+
+
 def test_is_off_marks_a_node_unless_it_responds(site, monkeypatch, capsys):
     (site.directory / "auth").write_text(SESSION)
     monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))

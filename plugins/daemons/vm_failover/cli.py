@@ -79,7 +79,12 @@ def main(arguments: list[str]) -> int:
     if options.command == "reaches":
         from .monitor import responds
 
-        return 0 if responds(options.address, config.agent_port, bool(options.hung)) else 1
+        try:
+            return 0 if responds(options.address, config.agent_port, bool(options.hung)) else 1
+        except OSError as error:
+            # Python's exit status for an exception is 1, which would confirm the node's failure.
+            print(f"Cannot check {options.address}: {error}", file=sys.stderr)
+            return USAGE
     if options.command == "agent":
         from .agent import service
 
