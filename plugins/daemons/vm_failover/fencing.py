@@ -27,7 +27,6 @@ from .state import (
     perform,
 )
 
-
 # After a site-wide power failure, some nodes take this much longer to boot than others.
 BOOT_SPREAD_S = 300.0
 
