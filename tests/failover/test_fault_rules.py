@@ -27,9 +27,9 @@ from .states import (
     ACTS,
     GIB,
     MANAGER,
+    MIGRATE,
     NODES,
     POWEROFF_HARD,
-    RESUME,
     USER,
     cloud,
     messages,
@@ -83,6 +83,11 @@ def test_crashed_vm_leaves_a_faulty_node_without_fencing() -> None:
         assert steps(cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=faulty)) == [(Action.MOVE, "vm1")]
 
 
+def test_powered_off_vm_that_should_run_moves_only_to_a_node_with_an_agent() -> None:
+    state = cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=report(shutting_down=True), node2=None)
+    assert only(decide(state, ACTS)).target == only(decide(silence(state, OFF), ACTS)).target == NODES[2]
+
+
 def test_node_without_an_agent_is_not_fenced() -> None:
     assert messages(cloud(vm(), node1=None)) == ""
 
@@ -92,6 +97,12 @@ def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
     assert steps(silence(cloud(node1=stopping))) == []
     assert steps(silence(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S)) == FENCE
     assert steps(silence(cloud(vm(), node1=stopping))) == FENCE
+
+
+def test_rebooting_node_is_not_fenced_for_vms_that_are_tied_to_it() -> None:
+    stopping = report(failed=[1], shutting_down=True)
+    for guest in (vm(datastore=100), vm(bound="uses a PCI device of the node")):
+        assert steps(silence(cloud(guest, node1=stopping))) == []
 
 
 def test_watchdog_fences_by_revocation_and_expiry() -> None:
@@ -143,7 +154,7 @@ def test_priority_decides_who_gets_scarce_capacity() -> None:
 
 @pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
 def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
-    state = replace(cloud(vm(1, record(RESUME, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
+    state = replace(cloud(vm(1, record(MIGRATE, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
     assert steps(silence(state, OFF)) == [(Action.FINISH, "vm1")]
     assert steps(silence(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
 

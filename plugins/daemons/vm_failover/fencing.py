@@ -9,7 +9,7 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 from __future__ import annotations
 
 from ...module_utils.zone.placement import ACTIVE, MOVES, Guest, Node
-from .desired import FAILED, failover_enabled, find_copy, is_managed, is_up, should_run
+from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
 from .faults import describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
@@ -26,7 +26,6 @@ from .state import (
     notify,
     perform,
 )
-
 
 # After a site-wide power failure, some nodes take this much longer to boot than others.
 BOOT_SPREAD_S = 300.0
@@ -48,9 +47,8 @@ def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
         return any(is_stuck(guest, state) for guest in own) or count_movable(node, left, state, policy) > 0
     # A node that shut down gracefully is left to reboot, which may include a firmware update.
     last = state.last_reports.get(node.name)
-    return (
-        late or not (last and last.shutting_down) or any(failover_enabled(one, policy) for one in _wanted(node, state))
-    )
+    portable = (one for one in _wanted(node, state) if one.datastore in state.shared and not one.bound)
+    return late or not (last and last.shutting_down) or any(failover_enabled(one, policy) for one in portable)
 
 
 def _unfenced(state: ClusterState, policy: Policy) -> list[Node]:
@@ -208,6 +206,8 @@ def _finish_recovery(node: Node, state: ClusterState) -> Decision:
         guest.id
         for guest in _wanted(node, state)
         if guest.id in waiting and not is_managed(guest, state) and not (report and guest.id in report.running)
+        # The agent's report keeps such a VM due, and a mark that lingers would delay the node's next fencing.
+        if not (is_resumed(guest) and report and guest.id in report.failed)
     )
     if not left:
         return perform(Step(Action.DELETE_MARK, node))
