@@ -164,3 +164,8 @@ def test_a_node_that_is_late_after_a_site_power_failure_gets_time_to_boot(uptime
     booted = report(clock=uptime)
     state = silence(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
     assert steps(state) == ([(Action.FENCE, "node1")] if fenced else [])
+
+
+def test_a_broken_node_is_not_fenced_if_that_would_cost_the_quorum():
+    state = replace(cloud(vm(), node1=report(running=[1], disk_failed=30.0)), indispensable=frozenset({"node1"}))
+    assert "quorum: not fencing" in messages(state)

@@ -4,13 +4,15 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import service, vms
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, service, vms
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import CallError, Client
+from ansible_collections.nebula.ha.plugins.module_utils.zone.model import RaftStatus, ServerState
 
 from tests.failover import simulated_site
 from tests.failover.simulated_site import (
@@ -188,3 +190,25 @@ def test_an_idle_manager_reads_little(site):
     assert calls["hostpool.info"] == calls["zone.info"] == 60 / service.IDLE_S
     assert (calls["vmpool.infoextended"], calls["vm.info"], site.cloud.changes) == (1, 0, [])
     assert calls.total() <= 16
+
+
+def test_a_rejected_start_is_published_until_the_vm_runs(site):
+    """As when the owner's quota is used up."""
+    site.cloud.power_off(7)
+    site.cloud.gone[7], site.cloud.rejecting = "failed", {7}
+    site.poll(4)
+    assert "vm7 (7) cannot be restarted: Not possible" in site.waits
+    site.cloud.rejecting = set()
+    site.poll(4)
+    assert site.waits == ""
+
+
+@pytest.mark.parametrize(("followers", "needed"), [({"fe2", "fe3"}, set()), ({"fe2"}, {"fe1", "fe2"})])
+def test_the_front_ends_that_the_quorum_depends_on(site, monkeypatch, followers, needed):
+    def raft_status(client):
+        follows = any(f"//{name}:" in client.endpoint for name in followers)
+        return RaftStatus(0, ServerState.FOLLOWER if follows else ServerState.CANDIDATE, 1, 0, 0, 0, 0, 0)
+
+    monkeypatch.setattr(Client, "raft_status", raft_status)
+    config = replace(site.config, name="fe1", frontends={"fe2": "fe2", "fe3": "fe3"})
+    assert leader.find_indispensable(config, Client(site.cloud.url, site.session, 1)) == needed

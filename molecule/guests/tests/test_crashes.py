@@ -7,6 +7,7 @@ import pytest
 from tests.guests import bench, qemu, trial
 from tests.guests.cloud import POWEROFF
 from tests.guests.scenario import IDLE, QUIET_S, RESTARTS, faults, shut_down_inside, slow
+from tests.zone.ask import wait_for
 
 DELAYS_S = (0, 10, 30, 60, 60, 60)
 # OpenNebula misses a domain after 30 s, but only after 210 s if the node's probes have to be restarted first.
@@ -56,3 +57,17 @@ def test_vms_that_were_stopped_on_purpose_stay_off(site):
     site.reaches(inside, POWEROFF, timeout=NOTICED_S)
     qemu.stays_off(site, [inside, graceful, hard], QUIET_S)
     assert [vm.records for vm in site.guests().values()] == [1, 1, 1]
+
+
+@slow
+def test_a_restart_that_fails_is_repeated(site):
+    """OpenNebula records the failed resume under the VM's owner, not under the manager."""
+    vm = site.instantiate("unreadable", IDLE, "node1")
+    disk = f"/var/lib/one/datastores/0/{vm.number}/disk.0"
+    site.shell("node1", f"mv {disk} {disk}.away")
+    killed = time.monotonic()
+    qemu.kill(site, vm)
+    failed = wait_for(lambda: site.guests()[vm.name], lambda one: one.state == POWEROFF and one.records > 1, 60)
+    assert (failed.state, qemu.processes(site, vm)) == (POWEROFF, [])
+    site.shell("node1", f"mv {disk}.away {disk}")
+    assert qemu.restarted(site, vm, killed, 90).node == "node1"

@@ -129,6 +129,8 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
             f"{failure}: it would be fenced and {count} of its {len(own)} VMs restarted elsewhere, "
             "but vm_failover_mode is report"
         )
+    if node.name in state.indispensable and not unresponsive:
+        return notify(f"{failure}, but the zone needs that front-end for its quorum: not fencing")
     if lease and lease.expired and unresponsive:
         return perform(Step(Action.EXPIRE, node, message=f"{node.name} has been reset by its watchdog"))
     if node.name in state.bmcs:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Direct an operator's command to the Raft leader, because a follower's data may lag behind the command's writes."""
+"""Find the Raft leader, and the front-ends that its quorum depends on."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Result = TypeVar("Result")
 
 
 def follow(config: Config, oned: Client) -> None:
-    """Point a client at the leader, if there is one."""
+    """Point a client at the leader, if there is one. A follower's data may lag behind a command's writes."""
 
     def read_term(endpoint: str) -> int:
         with suppress(CallError):
@@ -39,6 +39,19 @@ def follow(config: Config, oned: Client) -> None:
     with ThreadPoolExecutor(len(endpoints)) as pool:
         terms = list(pool.map(read_term, endpoints))
     oned.endpoint = endpoints[terms.index(max(terms))]
+
+
+def find_indispensable(config: Config, oned: Client) -> frozenset[str]:
+    """Return the front-ends without which the zone has no quorum, as seen from the leader."""
+
+    def participates(address: str) -> bool:
+        with suppress(CallError):
+            peer = Client(endpoint_url(address, urlsplit(config.endpoint).port or 0), oned.session, PEER_TIMEOUT_S)
+            return peer.raft_status().state is ServerState.FOLLOWER
+        return False
+
+    working = {config.name, *(name for name, address in config.frontends.items() if participates(address))}
+    return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
 
 
 def retry(config: Config, oned: Client, work: Callable[[], Result]) -> Result:

@@ -15,7 +15,7 @@ from pathlib import Path
 from ...module_utils.zone.client import CallError, Client, CredentialsError
 from ...module_utils.zone.placement import Node
 from ..journal import NOTICE, WARNING, log
-from . import locks, pause, ssh
+from . import leader, locks, pause, ssh
 from .account import Account
 from .agents import Agents
 from .config import Config
@@ -69,6 +69,8 @@ class HaManager:
         self._suspects: list[Node] = []
         # When each VM's disks were last checked for other writers, and the result.
         self._writers: dict[int, tuple[float, str]] = {}
+        # Why OpenNebula rejected each VM's last start, as for its owner's quota.
+        self._rejected: dict[int, str] = {}
         self._fingerprint: object = None
         self._last_change = self._last_read = float("-inf")
 
@@ -140,6 +142,8 @@ class HaManager:
         self._nodes.update(self._observer.pool, seen.unresponsive, faulty)
         state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())
         state = replace(state, bmcs=self._nodes.usable_bmcs(state), migrated=self._vms.migrated())
+        if {self._config.name, *self._config.frontends} & set(faulty):
+            state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)
         found = self._decide(state)
         lease_errors = (
@@ -147,7 +151,8 @@ class HaManager:
             for name, error in dict(self._leases.errors).items()
         )
         messages = [*lease_errors, *found.messages]
-        self._publish([*self._nodes.errors(), *messages])
+        rejected = (self._rejected[guest.id] for guest, _why in found.down if guest.id in self._rejected)
+        self._publish([*self._nodes.errors(), *messages, *rejected])
         # Steps and the messages about an unresponsive node explain the other VMs that are down.
         failed = {node.id for node in state.nodes if node.name in state.unresponsive}
         down = (f"{guest} {why}" for guest, why in found.down if why != RESTARTING and guest.node not in failed)
@@ -201,6 +206,7 @@ class HaManager:
                 elif time.monotonic() < deadline and self._vms.is_due(step, step.guest):
                     self._observer.watch(step.guest.id)
                     self._last_change = time.monotonic()
+                    self._rejected.pop(step.guest.id, None)
                     fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
                     sent = self._vms.execute(step, step.guest, fenced, step.guest.id in state.interrupted)
                     if sent and step.message and step.action is not Action.RETRY:
@@ -211,6 +217,8 @@ class HaManager:
                 if not error.refused:
                     raise
                 self._log_once(f"{step.guest or step.node.name}: {error.failure.detail}")
+                if step.guest and step.action is Action.RESUME:
+                    self._rejected[step.guest.id] = f"{step.guest} cannot be restarted: {error.failure.detail}"
 
     def _execute_on_node(self, step: Step) -> None:
         self._log_once(step.message)

@@ -161,6 +161,8 @@ class ClusterState:
     interrupted: frozenset[int] = frozenset()
     # VMs that the manager has recently tried to live-migrate.
     migrated: frozenset[int] = frozenset()
+    # Hosts that are also front-ends, and without which the zone has no quorum.
+    indispensable: frozenset[str] = frozenset()
 
     @cached_property
     def nodes_by_id(self) -> Mapping[int, Node]:
