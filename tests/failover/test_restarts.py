@@ -212,3 +212,20 @@ def test_the_front_ends_that_the_quorum_depends_on(site, monkeypatch, followers,
     monkeypatch.setattr(Client, "raft_status", raft_status)
     config = replace(site.config, name="fe1", frontends={"fe2": "fe2", "fe3": "fe3"})
     assert leader.find_indispensable(config, Client(site.cloud.url, site.session, 1)) == needed
+
+
+def test_a_vm_leaves_a_node_that_shuts_down_without_waiting_for_the_driver(site, monkeypatch):
+    """The node has stopped sshd, so the driver never completes the poweroff."""
+    report, power_off = site.report, site.cloud.power_off
+
+    def hang(number, *record):
+        power_off(number, *record)
+        site.cloud.guests[number] = SHUTDOWN_POWEROFF, 0
+
+    monkeypatch.setattr(site, "report", lambda name: replace(report(name), shutting_down=name == "node0"))
+    monkeypatch.setattr(site.manager._agents, "query", site.report)
+    monkeypatch.setattr(site.cloud, "power_off", hang)
+    site.poll()
+    site.cloud.gone[7] = "failed"
+    site.poll(4, interval=1)
+    assert (site.cloud.guests[7], site.bmc_log) == ((RUNNING, 1), [])

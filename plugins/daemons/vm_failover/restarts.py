@@ -27,7 +27,7 @@ from .desired import (
     should_run,
 )
 from .faults import describe_fault, storage_uptime
-from .moves import Planner, find_blocker
+from .moves import Planner, count_movable, find_blocker
 from .state import ON, START_TIMEOUT_S, Action, ClusterState, Decision, Policy, Step
 
 # Seconds to wait before a start, by the number of starts that failed before it.
@@ -96,7 +96,10 @@ class _Reconciler:
         if why := self._find_doubt(guest, node):
             self.down.append((guest, why))
         elif is_up(guest):
-            self.steps.append(Step(Action.CLAIM, node, guest, message=f"{guest} is no longer running on {node.name}"))
+            # The driver must not stop the VM later, so the VM has to be able to start elsewhere.
+            leaves = state.reports[node.name].shutting_down and count_movable(node, [guest], state, self.policy)
+            action = Action.ABANDON if leaves else Action.CLAIM
+            self.steps.append(Step(action, node, guest, message=f"{guest} is no longer running on {node.name}"))
             self._note_start(guest)
         elif guest.id in state.blocked:
             self.messages.append(f"{guest} stays off on {node.name}: it {state.blocked[guest.id]}")

@@ -50,6 +50,8 @@ class Action(Enum):
     # Power off a VM that is already gone. As the manager, which then owes it a start; or as oneadmin, so it stays off.
     CLAIM = "claim"
     RECORD_STOP = "record stop"
+    # Claim a VM without waiting for OpenNebula's driver, because its node is shutting down and has stopped sshd.
+    ABANDON = "abandon"
     # Start a powered-off VM on its node.
     RESUME = "resume"
     # Assign a VM that should run to another node. OpenNebula starts it there, unless it is powered off.

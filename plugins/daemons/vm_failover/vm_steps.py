@@ -15,7 +15,7 @@ from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account
 from .agents import Agents
-from .desired import IN_PROGRESS
+from .desired import IN_PROGRESS, SHUTDOWN_POWEROFF
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
@@ -23,6 +23,7 @@ SUCCESS, RETRY = 1, 2
 # The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
 INTERVALS_S = {
     Action.CLAIM: 3.0,
+    Action.ABANDON: 3.0,
     Action.RECORD_STOP: 10.0,
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
@@ -38,6 +39,7 @@ LOGIN_RETRY_S = 3.0
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
 STATE_TIMEOUT_S = 5.0
+POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP)
 
 
 class VmSteps:
@@ -99,12 +101,12 @@ class VmSteps:
 
         A VM that is in the same phase before and after a report was in that phase when the agent wrote the report.
         """
-        if not fenced and step.action in (Action.CLAIM, Action.RECORD_STOP, Action.MOVE, Action.RESET):
+        if not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.RESET):
             report = self._agents.query(step.node.name)
             if report is None or not report.lacks(guest.id):
                 return None
             is_stop = step.action is Action.RECORD_STOP
-            if step.action in (Action.CLAIM, Action.RECORD_STOP) and (guest.id in report.stopped) != is_stop:
+            if step.action in POWEROFFS and (guest.id in report.stopped) != is_stop:
                 return None
         current = vms.read(self._oned, guest.id)
         return current if current is not None and vms.phase(current) == vms.phase(guest) else None
@@ -112,7 +114,7 @@ class VmSteps:
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
         client = self._choose_client(action, guest)
-        if action in (Action.CLAIM, Action.RECORD_STOP):
+        if action in POWEROFFS:
             client.call("one.vm.action", "poweroff-hard", guest.id)
         elif action is Action.RESUME:
             client.call("one.vm.action", "resume", guest.id)
@@ -121,13 +123,17 @@ class VmSteps:
             client.call("one.vm.migrate", guest.id, target, action is Action.MIGRATE, True, -1, 0)
         else:
             client.call("one.vm.recover", guest.id, RETRY if action is Action.RETRY else SUCCESS)
-        if action is Action.RESET and self._becomes_running(guest):
+        if action is Action.RESET and self._reaches(guest, RUNNING):
             # OpenNebula has no direct way from a failed boot to POWEROFF.
             client.call("one.vm.action", "poweroff-hard", guest.id)
+        elif action is Action.ABANDON and self._reaches(guest, SHUTDOWN_POWEROFF):
+            client.call("one.vm.recover", guest.id, SUCCESS)
+            # The driver would wait for minutes on a connection that the reboot cuts.
+            ssh.disconnect(step.node.name)
 
     def _choose_client(self, action: Action, guest: Guest) -> Client:
         """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""
-        if action not in (Action.CLAIM, Action.RESUME, Action.MOVE, Action.RESET):
+        if action not in (Action.CLAIM, Action.ABANDON, Action.RESUME, Action.MOVE, Action.RESET):
             return self._oned
         try:
             return self._account.client()
@@ -138,13 +144,14 @@ class VmSteps:
             log(f"Moving {guest} as oneadmin, because the manager's account is unusable: {error}", WARNING)
             return self._oned
 
-    def _becomes_running(self, guest: Guest) -> bool:
+    def _reaches(self, guest: Guest, state: int) -> bool:
+        """Wait until a VM leaves its state, and return whether it is then in the given one."""
         deadline = time.monotonic() + STATE_TIMEOUT_S
         while (current := vms.read(self._oned, guest.id)) and current.state == guest.state:
             if time.monotonic() >= deadline:
                 break
             time.sleep(0.1)
-        return current is not None and (current.vm_state, current.state) == (ACTIVE, RUNNING)
+        return current is not None and (current.vm_state, current.state) == (ACTIVE, state)
 
 
 def _key(step: Step, guest: Guest) -> tuple[Action, int, bool]:

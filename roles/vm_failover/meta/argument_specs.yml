@@ -7,8 +7,8 @@ argument_specs:
     options:
       vm_failover_mode:
         description: >-
-          Response to a failed node or VM. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is ignored, and
-          C(on) and C(off) mean C(act) and C(ignore).
+          Response to a failed node or VM. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is
+          ignored, and C(on) and C(off) mean C(act) and C(ignore).
         type: str
         # Without choices, which Ansible compares exactly. Preflight checks the value against KEYWORDS in role_options.py.
         default: report

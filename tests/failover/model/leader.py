@@ -125,15 +125,17 @@ class Leader:
 
     def _execute_on_vm(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
         cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
-        verified = (Action.CLAIM, Action.RECORD_STOP, Action.MOVE, Action.RESET)
+        verified = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.MOVE, Action.RESET)
         if host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
             report = self._query(host)
             if report is None or vm.id in report.running:
                 return
-            if action in verified[:2] and (vm.id in report.stopped) != (action is Action.RECORD_STOP):
+            if action in verified[:3] and (vm.id in report.stopped) != (action is Action.RECORD_STOP):
                 return
-        if action in (Action.CLAIM, Action.RECORD_STOP):
-            cloud.poweroff(vm, MANAGER if action is Action.CLAIM else ONEADMIN)
+        if action in verified[:3]:
+            cloud.poweroff(vm, ONEADMIN if action is Action.RECORD_STOP else MANAGER)
+            if action is Action.ABANDON and completes:
+                cloud.succeed(vm)
         elif action is Action.RESUME:
             cloud.resume(vm, MANAGER)
         elif step.target:
