@@ -11,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from tests.failover import simulated_site
 from tests.failover.simulated_site import ADA, BOOT_FAILED, MANAGER, POWEROFF, POWEROFF_HARD, RUNNING, UNKNOWN
 from tests.unit.plugins.modules.oned import SESSION
+from tests.unit.plugins.modules.pools import INIT
 
 site = simulated_site.site
 
@@ -241,3 +242,11 @@ def test_a_paused_vm_is_resumed_after_a_minute(site, monkeypatch):
     assert not sent.exists()
     site.until(sent.exists)
     assert sent.read_text() == "node0 virsh --quiet --connect qemu:///system resume one-7\n"
+
+
+def test_a_returned_node_gets_time_to_finish_its_probes(site, monkeypatch):
+    """Under load, they take longer than the interval between forced probes."""
+    site.cloud.marks, site.cloud.nodes[0].probes = {0: "on"}, [INIT]
+    monkeypatch.setattr(site.cloud, "_host_status", lambda number, _status: number)
+    site.poll(12)
+    assert site.cloud.calls.count("host.status") == 2

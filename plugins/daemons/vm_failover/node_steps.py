@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from ...module_utils.zone.client import ENABLE, OFFLINE, Client
+from ...module_utils.zone.model import HostState
 from ...module_utils.zone.placement import Guest, Node
 from ..journal import ERROR, WARNING, log
 from . import hosts, ssh, writers
@@ -25,6 +26,8 @@ from .state import BLOCKLISTED, BLOCKLISTING, CEPH_ACTIONS, OFF, ON, Action, Clu
 # Minimum intervals between forced probes of a host, and between attempts on a failing BMC.
 PROBE_INTERVAL_S = 20.0
 BMC_RETRY_S = 30.0
+# The time that a busy node gets to finish its probes, because forcing another would abort them.
+PROBE_TIMEOUT_S = 180.0
 # The failed action, for error messages.
 CEPH_FAILURES = {
     Action.BLOCKLIST: "blocklisted in Ceph, so its VMs are not restarted",
@@ -134,7 +137,9 @@ class NodeSteps:
 
     def _force_probe(self, node: Node) -> None:
         now = time.monotonic()
-        if now - self._last_forced_probe.get(node.name, -PROBE_INTERVAL_S) < PROBE_INTERVAL_S:
+        probing = node.name not in self._unresponsive and self._pool.states.get(node.name) is HostState.INIT
+        interval = PROBE_TIMEOUT_S if probing else PROBE_INTERVAL_S
+        if now - self._last_forced_probe.get(node.name, -interval) < interval:
             return
         self._last_forced_probe[node.name] = now
         if node.name in self._unresponsive:

@@ -10,7 +10,7 @@
   delegate_to: "{{ __maintain_peer.name }}"
   register: __maintain_returned
 
-- name: Show which VMs return
+- name: Show which VMs return  # noqa: no-handler
   ansible.builtin.debug:
     msg: >-
       {{ (__maintain_returned.moved.items() | map('join', ' to ') | list + __maintain_returned.stays.items() | map('join', ' ') | list)
