@@ -5,4 +5,4 @@ minor_changes:
   - shutdown - new playbook and role, and the command ``nebula-vm-failover shutdown``, to shut the whole cloud down gracefully. Its VMs
     return with the power.
   - The shipped inventories set ``vm_failover_mode`` to ``act``. The default is still ``report``.
-  - preflight - reject ``vm_failover_watchdog`` without shared storage or with different values on the hosts.
+  - preflight - reject ``vm_failover_watchdog`` without shared storage or if a front-end lacks the setting.

@@ -67,7 +67,7 @@ class ActionModule(ActionBase):
             for name in members
             if name in hosts and name not in groups.get("leaving", ())
         }
-        faults += watchdog.check_watchdog(watchdogs)
+        faults += watchdog.check_watchdog(watchdogs, groups.get("frontends", ()))
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}

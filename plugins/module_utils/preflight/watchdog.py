@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from .findings import Finding
@@ -24,12 +24,13 @@ class Settings:
     mode: str = "report"
 
 
-def check_watchdog(hosts: Mapping[str, Settings]) -> list[Finding]:
+def check_watchdog(hosts: Mapping[str, Settings], frontends: Collection[str] = ()) -> list[Finding]:
     """Return the errors in the settings of the front-ends and nodes, given by host."""
     enabled = [name for name, own in hosts.items() if own.enabled]
     findings = []
-    if enabled and len(enabled) < len(hosts):
-        others = ", ".join(name for name in hosts if name not in enabled)
+    # A node may go without a watchdog, but any front-end may have to renew the leases.
+    others = ", ".join(name for name in hosts if name in frontends and name not in enabled)
+    if enabled and others:
         problem = f"it is true for {', '.join(enabled)}, but not for {others}"
         findings.append(Finding(VARIABLE, "", None, problem, "set it once, in group_vars/all"))
     if not all(hosts[name].shared_storage for name in enabled):

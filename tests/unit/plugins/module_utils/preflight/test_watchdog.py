@@ -11,8 +11,9 @@ def test_valid_settings_pass() -> None:
         assert (check_watchdog(hosts), warn(hosts)) == ([], [])
 
 
-def test_hosts_must_agree() -> None:
-    (finding,) = check_watchdog({"fe1": Settings(), "node1": ON})
+def test_front_ends_need_the_setting_and_a_node_may_opt_out() -> None:
+    assert check_watchdog({"fe1": ON, "node1": ON, "node2": Settings()}, ["fe1"]) == []
+    (finding,) = check_watchdog({"fe1": Settings(), "node1": ON}, ["fe1"])
     assert "true for node1, but not for fe1" in finding.sentence
 
 
