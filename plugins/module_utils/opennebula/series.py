@@ -74,6 +74,9 @@ _NODE = (
     "qemu-utils",
     # UEFI firmware for VMs, which OpenNebula finds through OVMF_UEFIS and OVMF_NVRAM.
     "ovmf",
+    # Virtual TPMs, which Windows 11 requires.
+    "swtpm",
+    "swtpm-tools",
     # Tools called by OpenNebula's probes and drivers.
     "pciutils",
     "libxml2-utils",

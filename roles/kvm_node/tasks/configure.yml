@@ -22,6 +22,15 @@
     append: true
   tags: [configure]
 
+- name: Let oneadmin issue the certificates of virtual TPMs
+  ansible.builtin.file:
+    path: /var/lib/swtpm-localca
+    state: directory
+    owner: oneadmin
+    recurse: true
+  when: __kvm_node_settings.swtpm_user | default('') == __kvm_node_tpm.swtpm_user
+  tags: [configure]
+
 - name: Check the emulator and firmware paths that OpenNebula uses
   ansible.builtin.stat:
     path: "{{ item }}"

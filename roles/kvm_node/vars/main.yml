@@ -23,7 +23,13 @@ __kvm_node_files:
     about: datastores
     mode: "0644"
 __kvm_node_settings: >-
-  {{ __kvm_node_qemu_conf | combine({} if 'migration_host' in kvm_node_qemu_conf else __kvm_node_migration, kvm_node_qemu_conf) }}
+  {{ __kvm_node_qemu_conf | combine(__kvm_node_tpm if 'swtpm-tools' in kvm_node_packages else {},
+  {} if 'migration_host' in kvm_node_qemu_conf else __kvm_node_migration, kvm_node_qemu_conf) }}
+
+# OpenNebula saves and restores the state of a virtual TPM as files of oneadmin.
+__kvm_node_tpm:
+  swtpm_user: '"oneadmin"'
+  swtpm_group: '"oneadmin"'
 
 # By default libvirt tells the source to connect to this host's FQDN, which often exists only in the installer's 127.0.1.1 line.
 __kvm_node_migration:

@@ -41,7 +41,8 @@ def blocks(calls, host):
 
 
 def links(calls, host):
-    return {given["dest"]: given["src"] for name, module, given in calls if (name, module) == (host, "file")}
+    files = [given for name, module, given in calls if (name, module) == (host, "file")]
+    return {given["dest"]: given["src"] for given in files if given["state"] == "link"}
 
 
 @pytest.mark.parametrize(
@@ -55,6 +56,12 @@ def links(calls, host):
 def test_migration_uses_the_inventory_address_unless_the_user_sets_another(calls, host, expected):
     lines = blocks(calls, host)["/etc/libvirt/qemu.conf"].splitlines()
     assert [line for line in lines if line.startswith("migration_")] == expected
+
+
+def test_swtpm_runs_as_oneadmin_and_may_issue_certificates(calls):
+    assert 'swtpm_user = "oneadmin"' in blocks(calls, "bookworm")["/etc/libvirt/qemu.conf"].splitlines()
+    owners = {given.get("path"): given.get("owner") for _host, module, given in calls if module == "file"}
+    assert owners["/var/lib/swtpm-localca"] == "oneadmin"
 
 
 def test_only_missing_firmware_is_linked(calls):
