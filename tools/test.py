@@ -156,7 +156,7 @@ def slow() -> Iterator[Step]:
     yield variant("killed", "often", "KILLED_TRIALS=20")
     yield variant("drill", "often", "DRILL_WHOLE=1", "DRILL_PROFILES=default,fast")
     yield variant("guests", "often", "GUESTS_WHOLE=1")
-    yield variant("kernel", "watchdog", "KERNEL_WATCHDOG=1")
+    yield variant("kernel", "whole", "KERNEL_WHOLE=1")
     yield Step("sanity", python("-m", "tools.sanity"))
 
 

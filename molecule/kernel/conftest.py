@@ -25,20 +25,22 @@ def play(lab, inventory, tmp_path_factory):
     create(lab, inventory, [lab.host(scenario.NODE)])
     guest.provide(lab)
     variables = tmp_path_factory.mktemp("kernel") / "variables.json"
-    failover = scenario.WATCHDOG_VARIABLES if scenario.WATCHDOG else {}
+    failover = scenario.WATCHDOG_VARIABLES if scenario.WHOLE else {}
     variables.write_text(json.dumps({**guest.resources(lab), **failover, "one_ntp_servers": [str(lab.gateway)]}))
 
-    def play(name, *options):
+    def play(playbook, *options):
         given = (f"--inventory={ADDITION}", "-e", f"@{variables}", *options)
-        return run(f"playbooks/{name}.yml", inventory, *given, seconds=1800).must_succeed()
+        return run(playbook, inventory, *given, seconds=1800).must_succeed()
 
     return play
 
 
 @pytest.fixture(scope="session")
 def site(play, lab, cloud, session, endpoints, machines):
-    if not scenario.DEPLOYED:
-        play("site")
+    if not scenario.WHOLE:
+        play("molecule/kernel/base.yml", f"--limit=localhost,{scenario.NODE}")
+    elif not scenario.DEPLOYED:
+        play("playbooks/site.yml")
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
 
 

@@ -1,6 +1,6 @@
 ---
-# A node with its own kernel joins the cloud of the default scenario: chrony, AppArmor and live migration.
-# KERNEL_WATCHDOG=1 (make test-all) adds watchdog fencing with softdog.
+# A host with its own kernel gets chrony and the firewall. With KERNEL_WHOLE=1 (make test-all) it joins the cloud of the default
+# scenario as a node: AppArmor, live migration, and watchdog fencing with softdog.
 scenario:
   test_sequence:
     - dependency

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.kernel import checks, guest
-from tests.kernel.scenario import NODE
+from tests.kernel.scenario import NODE, whole
 
 
 @pytest.fixture(scope="module")
@@ -22,11 +22,16 @@ def test_chrony_replaces_timesyncd_and_knows_the_time_server(node, lab):
     assert str(lab.gateway) in checks.time_sources(node)
 
 
+def test_the_firewall_is_loaded(node):
+    assert "chain" in node.check_output("nft list table inet nebula_ha_firewall")
+
+
 def test_all_units_are_loaded_and_none_has_failed(node):
     assert checks.unloaded_drop_ins(node) == []
     assert checks.failed_units(node) == []
 
 
+@whole
 def test_vm_migrates_to_the_node_and_runs_under_apparmor(site, node, vm):
     """The installer gave the node a domain that is not in DNS."""
     before = guest.next_heartbeat(site.machines[vm.node], vm)

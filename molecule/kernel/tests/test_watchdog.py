@@ -10,10 +10,10 @@ from lab.hosts.plan import SHARE
 from plugins.daemons.vm_failover.agent.lease import LEASE_S, WATCHDOG_S
 from tests.guests import bench, qemu, trial
 from tests.kernel import guest
-from tests.kernel.scenario import NODE, WATCHDOG
+from tests.kernel.scenario import NODE, whole
 from tests.zone.ask import wait_for
 
-pytestmark = pytest.mark.skipif(not WATCHDOG, reason="needs KERNEL_WATCHDOG=1")
+pytestmark = whole
 
 # A node whose lease is not renewed would be reset in this time.
 OUTLAST_S = LEASE_S + WATCHDOG_S + 5
