@@ -13,9 +13,9 @@ from lab.hosts.plan import CACHE
 from lab.hosts.run import locked, run
 
 HERE = Path(__file__).resolve().parent
-PROGRAMS = ("init", "record", "records", "shutdown")
+PROGRAMS = ("init", "record", "records", "shutdown", "tpm", "efivar")
 KERNEL, BUSYBOX = "linux-image-cloud-amd64", "busybox-static"
-MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "button", "evdev")
+MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "button", "evdev", "efivarfs")
 DEPENDS = re.compile(rb"\0depends=([\w,-]*)\0")  # in a module's own description
 DISK_MIB = 4
 FILE, FOLDER = 0o100755, 0o040755

@@ -31,6 +31,7 @@ QUIET_S = 15.0
 TERMINABLE = (RUNNING, POWEROFF, (2, 0), (3, 16), (3, 36), (3, 39))
 
 slow = pytest.mark.skipif(not WHOLE or bool(bench.TRIALS), reason="needs GUESTS_WHOLE=1, and is no trial of make bench")
+real_only = pytest.mark.usefixtures("real_opennebula")
 
 
 def faults(known: Iterable[str], quick: str, core: Iterable[str]) -> list[Any]:

@@ -28,6 +28,16 @@ def test_maintain_migrates_a_vm_live(site, play, figures):
     assert seen.pause < 3.0
 
 
+def test_vms_return_after_maintenance(site, play):
+    vm, other = site.start("returning", node="node1"), site.instantiate("staying", IDLE, "node2")
+    seen = trial.watched(
+        vm, lambda: play("maintain", "maintain_host=node1", "maintain_reboot=true", "maintain_return=true")
+    )
+    assert (seen.wrong, seen.restarted) == ([], False)
+    found = site.guests()
+    assert [(found[one.name].node, found[one.name].records) for one in (vm, other)] == [("node1", 3), ("node2", 1)]
+
+
 def test_an_interrupted_update_is_finished(site, play):
     """The run was killed after the last package: none is left to install, and the node is disabled."""
     update = ("maintain", "maintain_host=node1", "maintain_update=true")

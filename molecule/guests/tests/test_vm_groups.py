@@ -1,6 +1,8 @@
 """An application of two anti-affine VMs keeps responding while the node of one dies."""
 
-from tests.guests import qemu, trial
+import time
+
+from tests.guests import application, qemu, trial
 from tests.guests.client import Client, pause
 from tests.guests.scenario import GROUP, responds, slow
 from tests.zone.ask import wait_for
@@ -11,13 +13,19 @@ LONGEST_PAUSE_S = 10.0
 
 
 @slow
-def test_anti_affine_vms_share_the_survivor_and_are_separated_again(site, play, figures):
+def test_anti_affine_vms_share_the_survivor_and_are_separated_again(site, play, figures, tmp_path):
     first, second = site.start("web-1", MEMBER, "node1"), site.start("web-2", MEMBER, "node2")
 
     def separated():
         return len({vm.node for vm in site.guests().values()}) == 2
 
-    with Client(first.address, trial.PATIENCE_S, 0.5) as one, Client(second.address, trial.PATIENCE_S, 0.5) as other:
+    with (
+        application.balancer([first.address, second.address], tmp_path) as address,
+        Client(address, trial.PATIENCE_S, 0.3) as user,
+        Client(first.address, trial.PATIENCE_S, 1) as one,
+        Client(second.address, trial.PATIENCE_S, 1) as other,
+    ):
+        trial.served(user)
         trial.served(one)
         trial.served(other)
         site.boards.defective.add("node1")
@@ -29,8 +37,9 @@ def test_anti_affine_vms_share_the_survivor_and_are_separated_again(site, play, 
         assert wait_for(separated, bool, 180)
         assert {qemu.running(site, vm).node for vm in (first, second)} == {"node1", "node2"}
         assert responds(first) and responds(second)
+        finished = time.monotonic()
         assert (one.end(), other.end()) == ([], [])
-    longest = pause(sorted(one.answers + other.answers, key=lambda answer: answer.at))
-    figures.append(f"two anti-affine VMs: neither responded for {longest:.1f} s")
+    longest = max(pause(user.answers), finished - user.answers[-1].at)
+    figures.append(f"two anti-affine VMs: their balancer did not respond for {longest:.1f} s")
     assert longest < LONGEST_PAUSE_S
     assert [len({answer.record.boot for answer in client.answers}) for client in (one, other)] == [2, 1]
