@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import time
 from functools import partial
+from pathlib import Path
 
 import pytest
 
 from lab.hosts import network
 from lab.hosts.plan import NODE
-from tests.guests import bench, trial
+from tests.guests import bench, qemu, trial
 from tests.guests.client import ask, parse
 from tests.guests.cloud import Guest, Site
 from tests.zone.ask import wait_for
@@ -41,6 +42,12 @@ def test_a_virtual_machine_survives_its_node(site: Site, guest: Guest, fault: st
     assert site.machines[here.node].check_output("virsh --connect qemu:///system list --name").split() == []
 
 
+def is_frozen(site: Site, guest: Guest) -> bool:
+    """Return whether the VM's qemu is stopped. Reads this machine's /proc, because the node is cut off."""
+    (process,) = qemu.processes(site, guest)
+    return "State:\tT" in Path(f"/proc/{process.pid}/status").read_text()
+
+
 def test_two_of_four_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> None:
     """As when a switch fails. What ran there was stopped meanwhile, and goes on."""
     here = site.running(guest.name)
@@ -51,6 +58,8 @@ def test_two_of_four_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> 
             network.switch(site.lab.host(name), "down")
             time.sleep(APART_S)
         assert "assuming a network failure" in wait_for(site.waits, bool, 60)
+        # The leader may report the outage before the guard's query to Ceph has timed out.
+        assert wait_for(lambda: is_frozen(site, here), bool, 30)
         for name in (other, here.node):
             network.switch(site.lab.host(name), "up")
             time.sleep(APART_S)
