@@ -213,12 +213,7 @@
       vars:
         remove_of: machine
 
-- name: Report the cloud's health
-  import_playbook: nebula.ha.health
-  vars:
-    one_leaving: "{{ groups['leaving'] }}"
-    health_looks: 3
-
+# Before the health report, because an unhealthy cloud ends the run.
 - name: Show the remaining manual steps
   hosts: localhost
   connection: local
@@ -230,3 +225,9 @@
         rolespec_validate: false
       vars:
         remove_of: farewell
+
+- name: Report the cloud's health
+  import_playbook: nebula.ha.health
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+    health_looks: 3

@@ -31,3 +31,8 @@ def test_services_that_use_ssh_forget_a_host_before_its_keys_are_removed() -> No
     imports = [task["ansible.builtin.import_role"] for play in updates for task in play.get("tasks", [])]
     roles = [role["name"].removeprefix("nebula.ha.") for role in imports]
     assert {"vm_failover", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
+
+
+def test_an_unhealthy_cloud_skips_no_step_of_a_removal() -> None:
+    plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
+    assert [play for play in plays if play.get("import_playbook") == "nebula.ha.health"] == plays[-1:]
