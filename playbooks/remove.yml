@@ -159,6 +159,7 @@
       vars:
         resources_networks: {}
         resources_images: {}
+        resources_vm_groups: {}
         resources_templates: {}
 
 - name: Unmount leaving hosts' uploads
