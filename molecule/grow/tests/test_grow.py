@@ -186,7 +186,11 @@ def test_removing_fails_no_request(removed: list[Step]) -> None:
 
 def test_what_is_removed_runs_nothing_of_ours(removed: list[Step], machines: Mapping[str, Machine]) -> None:
     """Stopped, and it stays so after a boot."""
-    for name, units in ((WEB, ("opennebula-fireedge", "nebula-loopback")), (NODE, ("libvirtd", "nebula-firewall"))):
+    stopped = {
+        WEB: ("opennebula-fireedge", "nebula-loopback"),
+        NODE: ("libvirtd", "nebula-firewall", "nebula-vm-agent"),
+    }
+    for name, units in stopped.items():
         assert machines[name].run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'").stdout == ""
         for unit in units:
             assert machines[name].run("systemctl is-active %s", unit).stdout.strip() != "active", (name, unit)
