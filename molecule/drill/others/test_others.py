@@ -42,6 +42,9 @@ WATCH, WATCH_BALANCER = 20.0, 12.0
 # Seconds without service, each the bar itself or well above what was measured (README, Figures).
 BALANCER_LIMIT = 3.0
 BEHIND_LIMIT = 5.0  # what is behind the balancers is found dead, and nobody waits for it any more
+# HAProxy gives up a frozen FireEdge after at most 7.5 s: 1 s until its next check, and two checks of 3 s that are 0.5 s
+# apart. The checks are slow on purpose, because a busy FireEdge that is marked down loses its requests.
+FROZEN_FIREEDGE_LIMIT = 9.5
 SETTLES = 5.0  # after healing, before there must be one holder
 
 
@@ -179,9 +182,11 @@ def test_the_fault_hit(trial_of: Trial) -> None:
 
 
 @pytest.mark.parametrize("kind", ["write", "read", "page"])
-def test_the_service_is_back_in_time(trial_of: Trial, kind: Any, figures: list[str]) -> None:
+def test_the_service_is_back_in_time(trial_of: Trial, kind: Any, series: Any, figures: list[str]) -> None:
     """No second outage follows the first one either."""
     bar = BALANCER_LIMIT if trial_of.name in AT_BALANCER else BEHIND_LIMIT
+    if (trial_of.name, kind, series.web) == (FROZEN, "page", "fireedge"):
+        bar = FROZEN_FIREEDGE_LIMIT
     service = judge_service(trial_of.calls, kind, trial_of.fault)
     figures.append(
         f"{trial_of.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {bar:g} s), "
