@@ -31,6 +31,8 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="session")
 def site(installed: Path, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
     """Run the installed collection over the zone, from an empty folder."""
+    # The snapshot may be from an earlier commit, whose differences would be blamed on the tarball.
+    run("playbooks/site.yml", inventory).must_succeed()
     empty = tmp_path_factory.mktemp("empty")
 
     def run_site(*options: str) -> Run:
