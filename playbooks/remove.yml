@@ -159,6 +159,7 @@
       vars:
         resources_networks: {}
         resources_images: {}
+        resources_vm_groups: {}
         resources_templates: {}
 
 - name: Unmount leaving hosts' uploads
@@ -213,12 +214,7 @@
       vars:
         remove_of: machine
 
-- name: Report the cloud's health
-  import_playbook: nebula.ha.health
-  vars:
-    one_leaving: "{{ groups['leaving'] }}"
-    health_looks: 3
-
+# Before the health report, because an unhealthy cloud ends the run.
 - name: Show the remaining manual steps
   hosts: localhost
   connection: local
@@ -230,3 +226,9 @@
         rolespec_validate: false
       vars:
         remove_of: farewell
+
+- name: Report the cloud's health
+  import_playbook: nebula.ha.health
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+    health_looks: 3
