@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import base64
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -24,6 +25,9 @@ ONE_DRS = Path(__file__).resolve().parents[1] / "one_drs/optimize"
 TIMEOUT_S = 180
 CALL_TIMEOUT_S = 5
 ACTIVE, RUNNING, MONITORED = "3", "3", "2"
+ONED_CONF = Path("/etc/one/oned.conf")
+# A comment or a setting of oned.conf. A vector is matched as a whole, because DB has a PORT of its own.
+SETTING = re.compile(r'#.*|(\w+)\s*=[ \t]*(\[(?:"(?:\\.|[^"])*"|#.*|[^\]"#])*\]|"(?:\\.|[^"])*"|[^\s#]*)')
 
 # Call a method of oned's API and return its document.
 Fetch = Callable[..., Element]
@@ -108,9 +112,17 @@ def free_capacity(host: Element, name: str) -> int:
     return int(read(host, f"HOST_SHARE/MAX_{name}")) - int(read(host, f"HOST_SHARE/{name}_USAGE"))
 
 
+def find_endpoint(conf: str) -> str:
+    """Return the URL of the local oned, which does not listen on localhost if the host is also a load balancer."""
+    settings = {name.upper(): value.strip('"') for name, value in SETTING.findall(conf)}
+    address = settings.get("LISTEN_ADDRESS", "")
+    host = "localhost" if not address.strip("0.:") else f"[{address}]" if ":" in address else address
+    return f"http://{host}:{settings.get('PORT') or 2633}/RPC2"
+
+
 def fetch_from_oned(method: str, *arguments: int) -> Element:
     session = Path(os.environ.get("ONE_AUTH", "/var/lib/one/.one/one_auth")).read_text(encoding="utf-8").strip()
-    with xmlrpc.client.ServerProxy(os.environ.get("ONE_XMLRPC", "http://localhost:2633/RPC2")) as oned:
+    with xmlrpc.client.ServerProxy(find_endpoint(ONED_CONF.read_text(encoding="utf-8", errors="replace"))) as oned:
         success, document, *_rest = getattr(oned, method)(session, *arguments)
     if not success:
         raise OSError(document)

@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import build_one_drs
 
 from lab.standin.oned.template import element
-from roles.frontend.files.drs_guard import restrict_request, select_actions
+from roles.frontend.files.drs_guard import find_endpoint, restrict_request, select_actions
 from tests.unit.roles.pretended import played, role
 
 UNKNOWN, POWEROFF = (3, 16), (8, 0)
@@ -74,6 +74,20 @@ def test_plan_is_checked_against_the_current_state(now, moved):
     action = "<ACTION><VM_ID>{}</VM_ID><OPERATION>migrate</OPERATION><HOST_ID>1</HOST_ID></ACTION>"
     plan = fromstring(f"<PLAN>{action.format(0)}{action.format(1)}</PLAN>")
     assert [item.findtext("VM_ID") for item in select_actions(plan, fetch)] == moved
+
+
+@pytest.mark.parametrize(
+    ("settings", "endpoint"),
+    [
+        ("", "localhost:2633"),
+        ('PORT = 12633 # [\nLISTEN_ADDRESS = "0.0.0.0"', "localhost:12633"),
+        ('PORT = "2633"\nLISTEN_ADDRESS = "192.0.2.1"', "192.0.2.1:2633"),
+        ('LISTEN_ADDRESS = "2001:db8::1"', "[2001:db8::1]:2633"),
+    ],
+)
+def test_oned_is_called_where_it_listens(settings, endpoint):
+    others = '#PORT = 1\nGRPC_PORT = 2634\nDB = [ PASSWD = "a\\"]#", # "]\n  PORT = 0 ]\n'
+    assert find_endpoint(f"{settings}\n{others}") == f"http://{endpoint}/RPC2"
 
 
 def test_guard_is_installed_before_oned_conf_names_it(tmp_path):
