@@ -56,8 +56,15 @@ def is_movable(vm: Element) -> bool:
     )
 
 
+def is_fenced(host: Element) -> bool:
+    """Return whether the HA manager is fencing or recovering a host, which oned may still show as monitored."""
+    return bool(read(host, "TEMPLATE/NEBULA_HA_FENCED")) or "REVOKED" in read(host, "TEMPLATE/NEBULA_HA_WATCHDOG")
+
+
 def restrict_request(request: Element) -> bool:
     """Pin the VMs that must stay, and drop those that are on no usable host. Return whether any VM can move."""
+    for pool in request.findall("HOST_POOL"):
+        pool[:] = [host for host in pool if not is_fenced(host)]
     residents = {vm.text for vm in request.findall("HOST_POOL/HOST/VMS/ID")}
     vms, requirements = index(request, "VM_POOL/VM"), index(request, "REQUIREMENTS/VM")
     kept = {number for number in vms if number in requirements and number in residents}
@@ -88,7 +95,7 @@ def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
         return []
     per_host, per_cluster = (max(1, int(read(config, f"MAX_ACTIONS_PER_{name}") or 1)) for name in ("HOST", "CLUSTER"))
     pool = index(fetch("one.hostpool.info"), "HOST")
-    hosts = {number: host for number, host in pool.items() if read(host, "STATE") == MONITORED}
+    hosts = {number: host for number, host in pool.items() if read(host, "STATE") == MONITORED and not is_fenced(host)}
     arriving: Counter[tuple[str, str]] = Counter()
     selected: list[Element] = []
     for action in plan.findall("ACTION"):

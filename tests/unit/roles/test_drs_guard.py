@@ -11,6 +11,8 @@ from roles.frontend.files.drs_guard import find_endpoint, restrict_request, sele
 from tests.unit.roles.pretended import played, role
 
 UNKNOWN, POWEROFF = (3, 16), (8, 0)
+FENCED = "<TEMPLATE><NEBULA_HA_FENCED>off 3</NEBULA_HA_FENCED></TEMPLATE>"
+LEASE = "<TEMPLATE><NEBULA_HA_WATCHDOG>a1 30 {}</NEBULA_HA_WATCHDOG></TEMPLATE>"
 
 
 def vm(number, host=0, state=(3, 3), extra=""):
@@ -21,12 +23,24 @@ def vm(number, host=0, state=(3, 3), extra=""):
     )
 
 
-def host(number, state=2, gib=4, vms=()):
+def host(number, state=2, gib=4, vms=(), extra=""):
     return (
         f"<HOST><ID>{number}</ID><STATE>{state}</STATE><VMS>{''.join(f'<ID>{n}</ID>' for n in vms)}</VMS>"
         f"<HOST_SHARE><MAX_MEM>{gib << 20}</MAX_MEM><MEM_USAGE>0</MEM_USAGE><MAX_CPU>400</MAX_CPU>"
-        "<CPU_USAGE>0</CPU_USAGE></HOST_SHARE></HOST>"
+        f"<CPU_USAGE>0</CPU_USAGE></HOST_SHARE>{extra}</HOST>"
     )
+
+
+def build_request(hosts, vms, extra=""):
+    needs = "".join(f"<VM><ID>{n}</ID><HOSTS><ID>0</ID><ID>1</ID><ID>2</ID></HOSTS>{extra}</VM>" for n in range(2))
+    return fromstring(
+        f"<R><VM_POOL>{vms}</VM_POOL><HOST_POOL>{hosts}</HOST_POOL><REQUIREMENTS>{needs}</REQUIREMENTS>"
+        "<VNET_POOL><VNET><ID>0</ID><AR_POOL/></VNET></VNET_POOL></R>"
+    )
+
+
+def texts(request, path):
+    return [item.text for item in request.findall(path)]
 
 
 def test_request_leaves_only_running_vms_free_to_move():
@@ -46,6 +60,13 @@ def test_request_leaves_only_running_vms_free_to_move():
     assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
 
 
+def test_request_leaves_out_a_fenced_host_and_its_vms():
+    request = build_request(host(0, vms=[0]) + host(1, vms=[1], extra=FENCED) + host(2), vm(0) + vm(1, host=1))
+    assert restrict_request(request)
+    assert texts(request, "HOST_POOL/HOST/ID") == ["0", "2"]
+    assert texts(request, "VM_POOL/VM/ID") == texts(request, "REQUIREMENTS/VM/ID") == ["0"]
+
+
 @pytest.mark.parametrize(
     ("now", "moved"),
     [
@@ -57,6 +78,11 @@ def test_request_leaves_only_running_vms_free_to_move():
         ({"first": vm(0, host=1)}, ["1"]),
         ({"source": host(0, state=3)}, []),
         ({"target": host(1, state=4)}, []),
+        ({"source": host(0, extra=FENCED)}, []),
+        ({"target": host(1, extra=FENCED)}, []),
+        ({"target": host(1, extra=LEASE.format("revoked"))}, []),
+        ({"target": host(1, extra=LEASE.format(""))}, ["0"]),
+        ({"target": host(1, extra=FENCED.replace("off 3", ""))}, ["0"]),
         ({"zone": "<NEBULA_HA_PAUSED>YES</NEBULA_HA_PAUSED>"}, []),
     ],
 )
