@@ -16,7 +16,7 @@ import subprocess
 import sys
 import xmlrpc.client
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
 
@@ -61,6 +61,16 @@ def is_fenced(host: Element) -> bool:
     return bool(read(host, "TEMPLATE/NEBULA_HA_FENCED")) or "REVOKED" in read(host, "TEMPLATE/NEBULA_HA_WATCHDOG")
 
 
+def restrict_requirements(needs: Element, vm: Element, drivers: Mapping[str, str]) -> None:
+    """Keep a VM on its datastore, and on hosts with its virtualization driver, which oned does not check."""
+    for hosts in needs.findall("HOSTS"):
+        hosts[:] = [item for item in hosts if drivers.get(item.text or "") == drivers.get(current_host(vm))]
+    # oned omits a disabled datastore, and one VM on such a datastore would leave the whole cluster without a solution.
+    for datastores in needs.findall("DATASTORES"):
+        datastores.clear()
+        SubElement(datastores, "ID").text = read(vm, "HISTORY_RECORDS/HISTORY[last()]/DS_ID")
+
+
 def restrict_request(request: Element) -> bool:
     """Pin the VMs that must stay, and drop those that are on no usable host. Return whether any VM can move."""
     for pool in request.findall("HOST_POOL"):
@@ -71,6 +81,12 @@ def restrict_request(request: Element) -> bool:
     for pool in (*request.findall("VM_POOL"), *request.findall("REQUIREMENTS")):
         pool[:] = [item for item in pool if read(item, "ID") in kept]
     pinned = {number for number in kept if not is_movable(vms[number])}
+    drivers = {number: read(host, "VM_MAD") for number, host in index(request, "HOST_POOL/HOST").items()}
+    for number in kept:
+        restrict_requirements(requirements[number], vms[number], drivers)
+    # OneDRS crashes on a network without an address range, and only a VM that is being deployed needs the networks.
+    for networks in request.findall("VNET_POOL"):
+        networks.clear()
     for number in pinned:
         for hosts in requirements[number].findall("HOSTS"):
             hosts.clear()

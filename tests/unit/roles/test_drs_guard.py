@@ -19,7 +19,8 @@ def vm(number, host=0, state=(3, 3), extra=""):
     return (
         f"<VM><ID>{number}</ID><STATE>{state[0]}</STATE><LCM_STATE>{state[1]}</LCM_STATE>"
         f"<TEMPLATE><CPU>1</CPU><MEMORY>1024</MEMORY>{extra}</TEMPLATE>"
-        f"<HISTORY_RECORDS><HISTORY><HID>9</HID></HISTORY><HISTORY><HID>{host}</HID></HISTORY></HISTORY_RECORDS></VM>"
+        f"<HISTORY_RECORDS><HISTORY><HID>9</HID></HISTORY><HISTORY><HID>{host}</HID><DS_ID>100</DS_ID></HISTORY>"
+        "</HISTORY_RECORDS></VM>"
     )
 
 
@@ -58,6 +59,16 @@ def test_request_leaves_only_running_vms_free_to_move():
     assert allowed == [["0", "1"], ["0"], ["0"], ["0"], ["0"]]
     assert request.find("VM_POOL/VM[ID='5']") is None and request.find(".//VM_GROUP") is None
     assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
+
+
+def test_request_keeps_a_vm_on_its_datastore_and_driver_and_has_no_networks():
+    kvm, lxc = "<VM_MAD>kvm</VM_MAD>", "<VM_MAD>lxc</VM_MAD>"
+    hosts = host(0, vms=[0], extra=kvm) + host(1, extra=lxc) + host(2, extra=kvm)
+    request = build_request(hosts, vm(0), "<DATASTORES><ID>0</ID></DATASTORES>")
+    assert restrict_request(request)
+    assert texts(request, "REQUIREMENTS/VM/HOSTS/ID") == ["0", "2"]
+    assert texts(request, "REQUIREMENTS/VM/DATASTORES/ID") == ["100"]
+    assert list(request.find("VNET_POOL")) == []
 
 
 def test_request_leaves_out_a_fenced_host_and_its_vms():
