@@ -44,6 +44,9 @@ class Node:
     driver: str = field(default="", compare=False)
     huge_pages: tuple[HugePages, ...] = field(default=(), compare=False)
     attributes: HostAttributes | None = field(default=None, compare=False, repr=False)
+    # The datastores and networks of other clusters that the host's cluster lacks, named as in Guest.resources. One that
+    # no cluster lists is not among them, because it may be newer than the document of the clusters.
+    foreign: frozenset[str] = field(default=frozenset(), compare=False)
 
     def satisfies(self, expression: str, vms: frozenset[int] | set[int] | None = None) -> bool:
         """Evaluate placement requirements, optionally with other VMs on the host. Raise ExpressionError if invalid."""
@@ -57,7 +60,11 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
     Requirements can also refer to the cluster's attributes and to the host's load, which that document lacks.
     `clusters` is the document of one.clusterpool.info, and `monitoring` that of one.hostpool.monitoring(0).
     """
-    templates = {item.findtext("ID"): item.findall("TEMPLATE/*") for item in _list_items(clusters, "CLUSTER")}
+    cluster_items = _list_items(clusters, "CLUSTER")
+    templates = {item.findtext("ID"): item.findall("TEMPLATE/*") for item in cluster_items}
+    resources = {item.findtext("ID"): _list_resources(item) for item in cluster_items}
+    known = frozenset(name for names in resources.values() for name in names)
+    foreign = {cluster: known - names for cluster, names in resources.items()}
     samples = {item.findtext("ID"): item for item in _list_items(monitoring, "MONITORING")}
     root = ElementTree.fromstring(text)
     found = []
@@ -81,6 +88,7 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
                 driver=item.findtext("VM_MAD", ""),
                 huge_pages=_parse_huge_pages(item),
                 attributes=HostAttributes(item),
+                foreign=foreign.get(item.findtext("CLUSTER_ID"), frozenset()),
             )
         )
     return found
@@ -104,6 +112,11 @@ def take_pages(pages: tuple[HugePages, ...], guest: Guest) -> tuple[HugePages, .
 
 def _list_items(text: str, tag: str) -> list[ElementTree.Element]:
     return ElementTree.fromstring(text).findall(tag) if text else []
+
+
+def _list_resources(cluster: ElementTree.Element) -> set[str]:
+    paths = {"datastore": "DATASTORES/ID", "network": "VNETS/ID"}
+    return {f"{kind} {number.text}" for kind, path in paths.items() for number in cluster.findall(path)}
 
 
 def _parse_huge_pages(item: ElementTree.Element) -> tuple[HugePages, ...]:

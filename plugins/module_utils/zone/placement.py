@@ -37,6 +37,7 @@ __all__ = [
     "ACTIVE",
     "BOUND",
     "CAPACITY",
+    "CLUSTER",
     "DEFAULT_POOL",
     "GROUP",
     "MOVES",
@@ -71,6 +72,7 @@ __all__ = [
 
 # The causes for which a VM stays.
 BOUND = "bound"
+CLUSTER = "cluster"
 REQUIREMENTS = "requirements"
 CAPACITY = "capacity"
 GROUP = "group"
@@ -203,7 +205,7 @@ class _Planner:
 
     def _find_allowed(self, guest: Guest) -> list[_Target]:
         """Return the hosts that a VM may use, regardless of capacity and VM groups."""
-        if _find_binding(guest, self._live):
+        if _find_binding(guest, self._live) or guest.resources & self._source.foreign:
             return []
         avoided = self._avoid.get(guest.id)
         return [one for one in self._match(guest) if one.id not in avoided] if avoided else self._match(guest)
@@ -225,6 +227,8 @@ class _Planner:
         """Return the cause and the reason why a VM has no target."""
         if _find_binding(guest, self._live):
             return BOUND, _find_binding(guest, self._live)
+        if foreign := guest.resources & self._source.foreign:
+            return CLUSTER, f"uses {' and '.join(sorted(foreign))}, which the cluster of its node lacks"
         unmet = "" if self._match(guest) else self._explain_requirements(guest)
         if unmet:
             return REQUIREMENTS, unmet

@@ -20,6 +20,7 @@ REMEDIES = {
     "local_disks": "Recreate the VM in a system datastore on shared storage or Ceph.",
     "bound": "Remove the PCI device or the CPU pinning, or run a second instance on another node.",
     "requirements": "Relax the VM's SCHED_REQUIREMENTS, or add a node that meets its requirements.",
+    "cluster": "Add the datastore or network to the node's cluster (onecluster adddatastore, onecluster addvnet).",
     "local_state": "Set one_datastore_source, so that VM directories are on shared storage.",
     "unmanaged": "Add the host to the group 'nodes', and run site.yml.",
     "disabled": "Migrate the VM, or enable its node (onehost enable).",
@@ -32,7 +33,7 @@ REMEDIES = {
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",
 }
 # Causes in the VM itself, which say nothing about whether the cloud tolerates the failure of its node.
-OWN_CAUSES = frozenset({"opted_out", "local_disks", "bound", "requirements", "local_state"})
+OWN_CAUSES = frozenset({"opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"})
 # The number of names that a line for the terminal lists.
 NAMED = 5
 

@@ -100,6 +100,8 @@ class Guest:
     numa_node: int = field(default=-1, compare=False)
     # Whether a disk is a directory of the host (virtiofs), which rules out live migration.
     has_filesystem_disk: bool = field(default=False, compare=False)
+    # The datastores and networks that the VM uses, such as "datastore 100" and "network 3".
+    resources: frozenset[str] = field(default=frozenset(), compare=False)
 
     @property
     def runs(self) -> bool:
@@ -185,7 +187,15 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         page_size=_parse_count(topology.findtext("HUGEPAGE_SIZE", ""), 0) * 1024,
         numa_node=_parse_count(topology.findtext("NODE_AFFINITY", ""), -1),
         has_filesystem_disk=any(disk.findtext("TYPE", "").upper() == "FILESYSTEM" for disk in template.findall("DISK")),
+        resources=_list_resources(template, history[-1]),
     )
+
+
+def _list_resources(template: ElementTree.Element, record: ElementTree.Element) -> frozenset[str]:
+    datastores = [record.findtext("DS_ID"), *(disk.findtext("DATASTORE_ID") for disk in template.findall("DISK"))]
+    networks = [nic.findtext("NETWORK_ID") for nic in template.findall("NIC")]
+    kinds = {"datastore": datastores, "network": networks}
+    return frozenset(f"{kind} {number}" for kind, numbers in kinds.items() for number in numbers if number)
 
 
 def _child(item: ElementTree.Element, tag: str) -> ElementTree.Element:

@@ -18,6 +18,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
     parse_nodes,
     place,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import REMEDIES
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -187,3 +188,22 @@ def test_a_large_pool_of_stopped_vms_is_read(fixtures: Path) -> None:
         (8, True, True, "ssh")
     }
     assert guests[-1].history == (HistoryRecord(0, 5, 0, -1, 1795277539, 1795277541, 0),)
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "lacking"),
+    [
+        ("<DATASTORES><ID>0</ID><ID>101</ID></DATASTORES><VNETS><ID>7</ID></VNETS>", "<VNETS><ID>7</ID></VNETS>", ""),
+        ("", "", ""),
+        ("", "<DATASTORES><ID>0</ID><ID>7</ID></DATASTORES>", "datastore 0"),
+        ("", "<DATASTORES><ID>101</ID></DATASTORES><VNETS><ID>7</ID></VNETS>", "datastore 101 and network 7"),
+    ],
+)
+def test_a_vm_stays_if_the_cluster_lacks_what_it_uses(fixtures: Path, own: str, other: str, lacking: str) -> None:
+    clusters = f"<CLUSTER_POOL><CLUSTER><ID>0</ID>{own}</CLUSTER><CLUSTER><ID>100</ID>{other}</CLUSTER></CLUSTER_POOL>"
+    (node,) = parse_nodes((fixtures / "zone/placement/hostpool.xml").read_text(), clusters)
+    devices = "<DISK><DATASTORE_ID>101</DATASTORE_ID></DISK><NIC><NETWORK_ID>7</NETWORK_ID></NIC></TEMPLATE>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", devices))
+    found = place(node, [replace(node, id=6)], [guest])
+    assert found.stays == ({guest: f"uses {lacking}, which the cluster of its node lacks"} if lacking else {})
+    assert all("onecluster" in REMEDIES[cause] for cause in found.causes.values())
