@@ -21,7 +21,10 @@ MONITORED = re.compile(r"(?:FREE|USED)_(?:CPU|MEMORY)|NET[RT]X|MONITORING")
 
 @dataclass(frozen=True)
 class HugePages:
-    """The huge pages of one size on one NUMA node. The size and the free memory are in KiB."""
+    """The huge pages of one size on one NUMA node. The size and the free memory are in KiB.
+
+    The size 0 stands for the NUMA node's ordinary memory, which a VM with NODE_AFFINITY needs.
+    """
 
     numa_node: int
     size: int
@@ -101,7 +104,7 @@ def needs_monitoring(guests: Iterable[Guest]) -> bool:
 
 def take_pages(pages: tuple[HugePages, ...], guest: Guest) -> tuple[HugePages, ...] | None:
     """Return the huge pages that a VM leaves free, or None if no single NUMA node has enough for the VM."""
-    if not guest.page_size:
+    if not guest.needs_numa:
         return pages
     usable = [one for one in pages if one.size == guest.page_size and guest.numa_node in (-1, one.numa_node)]
     best = max(usable, key=lambda one: one.free, default=None)
@@ -125,6 +128,8 @@ def _parse_huge_pages(item: ElementTree.Element) -> tuple[HugePages, ...]:
         for pages in numa_node.findall("HUGEPAGE"):
             size, total, used = (int(pages.findtext(name) or 0) for name in ("SIZE", "PAGES", "USAGE"))
             found.append(HugePages(int(numa_node.findtext("NODE_ID") or 0), size, (total - used) * size))
+        total, used = (int(numa_node.findtext(f"MEMORY/{name}") or 0) for name in ("TOTAL", "USAGE"))
+        found.append(HugePages(int(numa_node.findtext("NODE_ID") or 0), 0, total - used))
     return tuple(found)
 
 

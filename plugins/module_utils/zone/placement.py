@@ -182,7 +182,7 @@ class _Planner:
             found = [one for one in found if one in allowed]
         memory, cpu = sum(guest.memory for guest in unit), sum(guest.cpu for guest in unit)
         found = [one for one in found if one.memory >= memory and one.cpu >= cpu]
-        return [one for one in found if one.has_pages(unit)] if any(guest.page_size for guest in unit) else found
+        return [one for one in found if one.has_pages(unit)] if any(guest.needs_numa for guest in unit) else found
 
     def _rank(self, unit: Sequence[Guest], pack: bool) -> tuple[int, int, int, int]:
         """Return a unit's position in the queue. When packing, VMs with few possible hosts choose first."""
@@ -238,7 +238,8 @@ class _Planner:
             name = self._locations.members[guest.id][0].name
             return GROUP, f"cannot move without breaking a rule of the strict VM group {name}"
         pages = f" in huge pages of {guest.page_size // 1024} MiB" if guest.page_size else ""
-        demand = f"{guest.memory // 1024} MiB{pages} and {guest.cpu / 100:g} CPU"
+        numa = f" on NUMA node {guest.numa_node}" if guest.numa_node >= 0 else ""
+        demand = f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g} CPU"
         which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
         return CAPACITY, f"needs {demand}, and no other node {which} has that capacity"
 

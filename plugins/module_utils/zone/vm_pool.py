@@ -108,6 +108,11 @@ class Guest:
         """Whether the VM can be live-migrated: it is not starting, stopping or migrating."""
         return self.state == RUNNING and not self.arriving
 
+    @property
+    def needs_numa(self) -> bool:
+        """Whether the VM must fit on one NUMA node of its host."""
+        return bool(self.page_size) or self.numa_node >= 0
+
     def __str__(self) -> str:
         return f"{self.name} ({self.id})"
 

@@ -207,3 +207,13 @@ def test_a_vm_stays_if_the_cluster_lacks_what_it_uses(fixtures: Path, own: str, 
     found = place(node, [replace(node, id=6)], [guest])
     assert found.stays == ({guest: f"uses {lacking}, which the cluster of its node lacks"} if lacking else {})
     assert all("onecluster" in REMEDIES[cause] for cause in found.causes.values())
+
+
+def test_node_affinity_needs_memory_on_that_numa_node(fixtures: Path) -> None:
+    numa = f"<NODE><MEMORY><TOTAL>{6 * GIB}</TOTAL><USAGE>{GIB}</USAGE></MEMORY><NODE_ID>7</NODE_ID></NODE>"
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
+    (node,) = parse_nodes(hosts.replace("</HOST_SHARE>", f"<NUMA_NODES>{numa}</NUMA_NODES></HOST_SHARE>"))
+    first, second = (replace(WEB, id=number, cpu=10, numa_node=7) for number in (7, 8))
+    found = place(OLD, [replace(LARGE, memory=64 * GIB), node], [first, second])
+    assert found.moves == ((first, node),)
+    assert "web (8) needs 3072 MiB on NUMA node 7 and" in found.sentence
