@@ -100,10 +100,11 @@ def restrict_request(request: Element) -> bool:
     return kept != pinned
 
 
-def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
+def select_actions(plan: Element, origins: Mapping[str, str], fetch: Fetch) -> list[Element]:
     """Select the migrations that are still safe after the solver's run, and that oned starts at once.
 
-    oned does not check a queued action again, and its VM may have become UNKNOWN in the meantime.
+    oned does not check a queued action again, and its VM may have become UNKNOWN in the meantime. `origins` has the
+    host of each VM in the request.
     """
     config = fetch("one.system.config")
     zone = fetch("one.zone.info", int(read(config, "FEDERATION/ZONE_ID") or 0), False)
@@ -121,7 +122,8 @@ def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
         if sum(read(other, "HOST_ID") == target for other in selected) >= per_host:
             continue
         vm = fetch("one.vm.info", int(read(action, "VM_ID")), False)
-        if not is_movable(vm) or current_host(vm) == target or current_host(vm) not in hosts:
+        source = current_host(vm)
+        if not is_movable(vm) or source != origins.get(read(vm, "ID")) or source == target or source not in hosts:
             continue
         # oned does not check capacity, and the plan may count on migrations that were not selected.
         needs = {"MEM": int(read(vm, "TEMPLATE/MEMORY")) * 1024, "CPU": round(float(read(vm, "TEMPLATE/CPU")) * 100)}
@@ -161,7 +163,8 @@ def optimize(cluster: str, request: Element, fetch: Fetch) -> Element:
         done = subprocess.run([ONE_DRS, cluster], input=text, capture_output=True, timeout=TIMEOUT_S, check=False)
         if done.returncode:
             raise OSError("OneDRS failed: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2])
-        plan.extend(select_actions(fromstring(done.stdout), fetch))
+        origins = {number: current_host(vm) for number, vm in index(request, "VM_POOL/VM").items()}
+        plan.extend(select_actions(fromstring(done.stdout), origins, fetch))
     return plan
 
 

@@ -87,6 +87,8 @@ def test_request_leaves_out_a_fenced_host_and_its_vms():
         ({"first": vm(0, state=UNKNOWN)}, ["1"]),
         ({"first": vm(0, state=POWEROFF)}, ["1"]),
         ({"first": vm(0, host=1)}, ["1"]),
+        ({"first": vm(0, host=1), "origin": "1"}, ["1"]),
+        ({"origin": "2"}, ["1"]),
         ({"source": host(0, state=3)}, []),
         ({"target": host(1, state=4)}, []),
         ({"source": host(0, extra=FENCED)}, []),
@@ -110,7 +112,8 @@ def test_plan_is_checked_against_the_current_state(now, moved):
 
     action = "<ACTION><VM_ID>{}</VM_ID><OPERATION>migrate</OPERATION><HOST_ID>1</HOST_ID></ACTION>"
     plan = fromstring(f"<PLAN>{action.format(0)}{action.format(1)}</PLAN>")
-    assert [item.findtext("VM_ID") for item in select_actions(plan, fetch)] == moved
+    origins = {"0": now.get("origin", "0"), "1": "0"}
+    assert [item.findtext("VM_ID") for item in select_actions(plan, origins, fetch)] == moved
 
 
 @pytest.mark.parametrize(
