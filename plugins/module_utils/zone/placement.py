@@ -37,6 +37,7 @@ __all__ = [
     "ACTIVE",
     "BOUND",
     "CAPACITY",
+    "CLUSTER",
     "DEFAULT_POOL",
     "GROUP",
     "MOVES",
@@ -71,6 +72,7 @@ __all__ = [
 
 # The causes for which a VM stays.
 BOUND = "bound"
+CLUSTER = "cluster"
 REQUIREMENTS = "requirements"
 CAPACITY = "capacity"
 GROUP = "group"
@@ -180,7 +182,7 @@ class _Planner:
             found = [one for one in found if one in allowed]
         memory, cpu = sum(guest.memory for guest in unit), sum(guest.cpu for guest in unit)
         found = [one for one in found if one.memory >= memory and one.cpu >= cpu]
-        return [one for one in found if one.has_pages(unit)] if any(guest.page_size for guest in unit) else found
+        return [one for one in found if one.has_pages(unit)] if any(guest.needs_numa for guest in unit) else found
 
     def _rank(self, unit: Sequence[Guest], pack: bool) -> tuple[int, int, int, int]:
         """Return a unit's position in the queue. When packing, VMs with few possible hosts choose first."""
@@ -203,7 +205,7 @@ class _Planner:
 
     def _find_allowed(self, guest: Guest) -> list[_Target]:
         """Return the hosts that a VM may use, regardless of capacity and VM groups."""
-        if _find_binding(guest, self._live):
+        if _find_binding(guest, self._live) or guest.resources & self._source.foreign:
             return []
         avoided = self._avoid.get(guest.id)
         return [one for one in self._match(guest) if one.id not in avoided] if avoided else self._match(guest)
@@ -225,6 +227,8 @@ class _Planner:
         """Return the cause and the reason why a VM has no target."""
         if _find_binding(guest, self._live):
             return BOUND, _find_binding(guest, self._live)
+        if foreign := guest.resources & self._source.foreign:
+            return CLUSTER, f"uses {' and '.join(sorted(foreign))}, which the cluster of its node lacks"
         unmet = "" if self._match(guest) else self._explain_requirements(guest)
         if unmet:
             return REQUIREMENTS, unmet
@@ -234,7 +238,8 @@ class _Planner:
             name = self._locations.members[guest.id][0].name
             return GROUP, f"cannot move without breaking a rule of the strict VM group {name}"
         pages = f" in huge pages of {guest.page_size // 1024} MiB" if guest.page_size else ""
-        demand = f"{guest.memory // 1024} MiB{pages} and {guest.cpu / 100:g} CPU"
+        numa = f" on NUMA node {guest.numa_node}" if guest.numa_node >= 0 else ""
+        demand = f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g} CPU"
         which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
         return CAPACITY, f"needs {demand}, and no other node {which} has that capacity"
 

@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import base64
 import os
+import re
 import socket
 import subprocess
 import sys
 import xmlrpc.client
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
 
@@ -24,6 +25,9 @@ ONE_DRS = Path(__file__).resolve().parents[1] / "one_drs/optimize"
 TIMEOUT_S = 180
 CALL_TIMEOUT_S = 5
 ACTIVE, RUNNING, MONITORED = "3", "3", "2"
+ONED_CONF = Path("/etc/one/oned.conf")
+# A comment or a setting of oned.conf. A vector is matched as a whole, because DB has a PORT of its own.
+SETTING = re.compile(r'#.*|(\w+)\s*=[ \t]*(\[(?:"(?:\\.|[^"])*"|#.*|[^\]"#])*\]|"(?:\\.|[^"])*"|[^\s#]*)')
 
 # Call a method of oned's API and return its document.
 Fetch = Callable[..., Element]
@@ -52,14 +56,37 @@ def is_movable(vm: Element) -> bool:
     )
 
 
+def is_fenced(host: Element) -> bool:
+    """Return whether the HA manager is fencing or recovering a host, which oned may still show as monitored."""
+    return bool(read(host, "TEMPLATE/NEBULA_HA_FENCED")) or "REVOKED" in read(host, "TEMPLATE/NEBULA_HA_WATCHDOG")
+
+
+def restrict_requirements(needs: Element, vm: Element, drivers: Mapping[str, str]) -> None:
+    """Keep a VM on its datastore, and on hosts with its virtualization driver, which oned does not check."""
+    for hosts in needs.findall("HOSTS"):
+        hosts[:] = [item for item in hosts if drivers.get(item.text or "") == drivers.get(current_host(vm))]
+    # oned omits a disabled datastore, and one VM on such a datastore would leave the whole cluster without a solution.
+    for datastores in needs.findall("DATASTORES"):
+        datastores.clear()
+        SubElement(datastores, "ID").text = read(vm, "HISTORY_RECORDS/HISTORY[last()]/DS_ID")
+
+
 def restrict_request(request: Element) -> bool:
     """Pin the VMs that must stay, and drop those that are on no usable host. Return whether any VM can move."""
+    for pool in request.findall("HOST_POOL"):
+        pool[:] = [host for host in pool if not is_fenced(host)]
     residents = {vm.text for vm in request.findall("HOST_POOL/HOST/VMS/ID")}
     vms, requirements = index(request, "VM_POOL/VM"), index(request, "REQUIREMENTS/VM")
     kept = {number for number in vms if number in requirements and number in residents}
     for pool in (*request.findall("VM_POOL"), *request.findall("REQUIREMENTS")):
         pool[:] = [item for item in pool if read(item, "ID") in kept]
     pinned = {number for number in kept if not is_movable(vms[number])}
+    drivers = {number: read(host, "VM_MAD") for number, host in index(request, "HOST_POOL/HOST").items()}
+    for number in kept:
+        restrict_requirements(requirements[number], vms[number], drivers)
+    # OneDRS crashes on a network without an address range, and only a VM that is being deployed needs the networks.
+    for networks in request.findall("VNET_POOL"):
+        networks.clear()
     for number in pinned:
         for hosts in requirements[number].findall("HOSTS"):
             hosts.clear()
@@ -73,10 +100,11 @@ def restrict_request(request: Element) -> bool:
     return kept != pinned
 
 
-def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
+def select_actions(plan: Element, origins: Mapping[str, str], fetch: Fetch) -> list[Element]:
     """Select the migrations that are still safe after the solver's run, and that oned starts at once.
 
-    oned does not check a queued action again, and its VM may have become UNKNOWN in the meantime.
+    oned does not check a queued action again, and its VM may have become UNKNOWN in the meantime. `origins` has the
+    host of each VM in the request.
     """
     config = fetch("one.system.config")
     zone = fetch("one.zone.info", int(read(config, "FEDERATION/ZONE_ID") or 0), False)
@@ -84,7 +112,7 @@ def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
         return []
     per_host, per_cluster = (max(1, int(read(config, f"MAX_ACTIONS_PER_{name}") or 1)) for name in ("HOST", "CLUSTER"))
     pool = index(fetch("one.hostpool.info"), "HOST")
-    hosts = {number: host for number, host in pool.items() if read(host, "STATE") == MONITORED}
+    hosts = {number: host for number, host in pool.items() if read(host, "STATE") == MONITORED and not is_fenced(host)}
     arriving: Counter[tuple[str, str]] = Counter()
     selected: list[Element] = []
     for action in plan.findall("ACTION"):
@@ -94,7 +122,8 @@ def select_actions(plan: Element, fetch: Fetch) -> list[Element]:
         if sum(read(other, "HOST_ID") == target for other in selected) >= per_host:
             continue
         vm = fetch("one.vm.info", int(read(action, "VM_ID")), False)
-        if not is_movable(vm) or current_host(vm) == target or current_host(vm) not in hosts:
+        source = current_host(vm)
+        if not is_movable(vm) or source != origins.get(read(vm, "ID")) or source == target or source not in hosts:
             continue
         # oned does not check capacity, and the plan may count on migrations that were not selected.
         needs = {"MEM": int(read(vm, "TEMPLATE/MEMORY")) * 1024, "CPU": round(float(read(vm, "TEMPLATE/CPU")) * 100)}
@@ -108,9 +137,17 @@ def free_capacity(host: Element, name: str) -> int:
     return int(read(host, f"HOST_SHARE/MAX_{name}")) - int(read(host, f"HOST_SHARE/{name}_USAGE"))
 
 
+def find_endpoint(conf: str) -> str:
+    """Return the URL of the local oned, which does not listen on localhost if the host is also a load balancer."""
+    settings = {name.upper(): value.strip('"') for name, value in SETTING.findall(conf)}
+    address = settings.get("LISTEN_ADDRESS", "")
+    host = "localhost" if not address.strip("0.:") else f"[{address}]" if ":" in address else address
+    return f"http://{host}:{settings.get('PORT') or 2633}/RPC2"
+
+
 def fetch_from_oned(method: str, *arguments: int) -> Element:
     session = Path(os.environ.get("ONE_AUTH", "/var/lib/one/.one/one_auth")).read_text(encoding="utf-8").strip()
-    with xmlrpc.client.ServerProxy(os.environ.get("ONE_XMLRPC", "http://localhost:2633/RPC2")) as oned:
+    with xmlrpc.client.ServerProxy(find_endpoint(ONED_CONF.read_text(encoding="utf-8", errors="replace"))) as oned:
         success, document, *_rest = getattr(oned, method)(session, *arguments)
     if not success:
         raise OSError(document)
@@ -126,7 +163,8 @@ def optimize(cluster: str, request: Element, fetch: Fetch) -> Element:
         done = subprocess.run([ONE_DRS, cluster], input=text, capture_output=True, timeout=TIMEOUT_S, check=False)
         if done.returncode:
             raise OSError("OneDRS failed: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2])
-        plan.extend(select_actions(fromstring(done.stdout), fetch))
+        origins = {number: current_host(vm) for number, vm in index(request, "VM_POOL/VM").items()}
+        plan.extend(select_actions(fromstring(done.stdout), origins, fetch))
     return plan
 
 

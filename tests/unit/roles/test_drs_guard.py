@@ -7,26 +7,41 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import build_one_drs
 
 from lab.standin.oned.template import element
-from roles.frontend.files.drs_guard import restrict_request, select_actions
+from roles.frontend.files.drs_guard import find_endpoint, restrict_request, select_actions
 from tests.unit.roles.pretended import played, role
 
 UNKNOWN, POWEROFF = (3, 16), (8, 0)
+FENCED = "<TEMPLATE><NEBULA_HA_FENCED>off 3</NEBULA_HA_FENCED></TEMPLATE>"
+LEASE = "<TEMPLATE><NEBULA_HA_WATCHDOG>a1 30 {}</NEBULA_HA_WATCHDOG></TEMPLATE>"
 
 
 def vm(number, host=0, state=(3, 3), extra=""):
     return (
         f"<VM><ID>{number}</ID><STATE>{state[0]}</STATE><LCM_STATE>{state[1]}</LCM_STATE>"
         f"<TEMPLATE><CPU>1</CPU><MEMORY>1024</MEMORY>{extra}</TEMPLATE>"
-        f"<HISTORY_RECORDS><HISTORY><HID>9</HID></HISTORY><HISTORY><HID>{host}</HID></HISTORY></HISTORY_RECORDS></VM>"
+        f"<HISTORY_RECORDS><HISTORY><HID>9</HID></HISTORY><HISTORY><HID>{host}</HID><DS_ID>100</DS_ID></HISTORY>"
+        "</HISTORY_RECORDS></VM>"
     )
 
 
-def host(number, state=2, gib=4, vms=()):
+def host(number, state=2, gib=4, vms=(), extra=""):
     return (
         f"<HOST><ID>{number}</ID><STATE>{state}</STATE><VMS>{''.join(f'<ID>{n}</ID>' for n in vms)}</VMS>"
         f"<HOST_SHARE><MAX_MEM>{gib << 20}</MAX_MEM><MEM_USAGE>0</MEM_USAGE><MAX_CPU>400</MAX_CPU>"
-        "<CPU_USAGE>0</CPU_USAGE></HOST_SHARE></HOST>"
+        f"<CPU_USAGE>0</CPU_USAGE></HOST_SHARE>{extra}</HOST>"
     )
+
+
+def build_request(hosts, vms, extra=""):
+    needs = "".join(f"<VM><ID>{n}</ID><HOSTS><ID>0</ID><ID>1</ID><ID>2</ID></HOSTS>{extra}</VM>" for n in range(2))
+    return fromstring(
+        f"<R><VM_POOL>{vms}</VM_POOL><HOST_POOL>{hosts}</HOST_POOL><REQUIREMENTS>{needs}</REQUIREMENTS>"
+        "<VNET_POOL><VNET><ID>0</ID><AR_POOL/></VNET></VNET_POOL></R>"
+    )
+
+
+def texts(request, path):
+    return [item.text for item in request.findall(path)]
 
 
 def test_request_leaves_only_running_vms_free_to_move():
@@ -46,6 +61,23 @@ def test_request_leaves_only_running_vms_free_to_move():
     assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
 
 
+def test_request_keeps_a_vm_on_its_datastore_and_driver_and_has_no_networks():
+    kvm, lxc = "<VM_MAD>kvm</VM_MAD>", "<VM_MAD>lxc</VM_MAD>"
+    hosts = host(0, vms=[0], extra=kvm) + host(1, extra=lxc) + host(2, extra=kvm)
+    request = build_request(hosts, vm(0), "<DATASTORES><ID>0</ID></DATASTORES>")
+    assert restrict_request(request)
+    assert texts(request, "REQUIREMENTS/VM/HOSTS/ID") == ["0", "2"]
+    assert texts(request, "REQUIREMENTS/VM/DATASTORES/ID") == ["100"]
+    assert list(request.find("VNET_POOL")) == []
+
+
+def test_request_leaves_out_a_fenced_host_and_its_vms():
+    request = build_request(host(0, vms=[0]) + host(1, vms=[1], extra=FENCED) + host(2), vm(0) + vm(1, host=1))
+    assert restrict_request(request)
+    assert texts(request, "HOST_POOL/HOST/ID") == ["0", "2"]
+    assert texts(request, "VM_POOL/VM/ID") == texts(request, "REQUIREMENTS/VM/ID") == ["0"]
+
+
 @pytest.mark.parametrize(
     ("now", "moved"),
     [
@@ -55,8 +87,15 @@ def test_request_leaves_only_running_vms_free_to_move():
         ({"first": vm(0, state=UNKNOWN)}, ["1"]),
         ({"first": vm(0, state=POWEROFF)}, ["1"]),
         ({"first": vm(0, host=1)}, ["1"]),
+        ({"first": vm(0, host=1), "origin": "1"}, ["1"]),
+        ({"origin": "2"}, ["1"]),
         ({"source": host(0, state=3)}, []),
         ({"target": host(1, state=4)}, []),
+        ({"source": host(0, extra=FENCED)}, []),
+        ({"target": host(1, extra=FENCED)}, []),
+        ({"target": host(1, extra=LEASE.format("revoked"))}, []),
+        ({"target": host(1, extra=LEASE.format(""))}, ["0"]),
+        ({"target": host(1, extra=FENCED.replace("off 3", ""))}, ["0"]),
         ({"zone": "<NEBULA_HA_PAUSED>YES</NEBULA_HA_PAUSED>"}, []),
     ],
 )
@@ -73,7 +112,22 @@ def test_plan_is_checked_against_the_current_state(now, moved):
 
     action = "<ACTION><VM_ID>{}</VM_ID><OPERATION>migrate</OPERATION><HOST_ID>1</HOST_ID></ACTION>"
     plan = fromstring(f"<PLAN>{action.format(0)}{action.format(1)}</PLAN>")
-    assert [item.findtext("VM_ID") for item in select_actions(plan, fetch)] == moved
+    origins = {"0": now.get("origin", "0"), "1": "0"}
+    assert [item.findtext("VM_ID") for item in select_actions(plan, origins, fetch)] == moved
+
+
+@pytest.mark.parametrize(
+    ("settings", "endpoint"),
+    [
+        ("", "localhost:2633"),
+        ('PORT = 12633 # [\nLISTEN_ADDRESS = "0.0.0.0"', "localhost:12633"),
+        ('PORT = "2633"\nLISTEN_ADDRESS = "192.0.2.1"', "192.0.2.1:2633"),
+        ('LISTEN_ADDRESS = "2001:db8::1"', "[2001:db8::1]:2633"),
+    ],
+)
+def test_oned_is_called_where_it_listens(settings, endpoint):
+    others = '#PORT = 1\nGRPC_PORT = 2634\nDB = [ PASSWD = "a\\"]#", # "]\n  PORT = 0 ]\n'
+    assert find_endpoint(f"{settings}\n{others}") == f"http://{endpoint}/RPC2"
 
 
 def test_guard_is_installed_before_oned_conf_names_it(tmp_path):
