@@ -12,7 +12,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leases
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import watchdog
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import DIRECTORY, StorageLease
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
@@ -179,7 +179,7 @@ class World:
         monkeypatch.setattr(leases, "time", SimpleNamespace(monotonic=lambda: self.now))
         monkeypatch.setattr(leases, "REVOKE_TIMEOUT_S", 0)
         monkeypatch.setattr(leases, "ThreadPoolExecutor", lambda _workers: Executor(self))
-        monkeypatch.setattr(leases, "Client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
+        monkeypatch.setattr(leader, "Client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
         self.frontends = {name: Frontend(self, name) for name in FRONTENDS}
         self.caller = self.leader = self.frontends["fe1"]
         self.leader.leads = True

@@ -6,14 +6,13 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from typing import TypeVar
 from urllib.parse import urlsplit
 
 from ...module_utils.zone.client import CallError, Client, endpoint_url
-from ...module_utils.zone.model import FailureKind, ServerState
+from ...module_utils.zone.model import FailureKind, RaftStatus, ServerState
 from .config import Config
 
 PEER_TIMEOUT_S = 2.0
@@ -24,33 +23,39 @@ ELECTION_S = 45.0
 Result = TypeVar("Result")
 
 
+def _list_peers(config: Config) -> dict[str, str]:
+    port = urlsplit(config.endpoint).port or 0
+    return {name: endpoint_url(address, port) for name, address in config.frontends.items()}
+
+
+def _read_statuses(endpoints: Mapping[str, str], session: str, timeout: float) -> dict[str, RaftStatus]:
+    def read(endpoint: str) -> RaftStatus | None:
+        try:
+            return Client(endpoint, session, timeout).raft_status()
+        except CallError:
+            return None
+
+    with ThreadPoolExecutor(max(len(endpoints), 1)) as pool:
+        return {name: status for name, status in zip(endpoints, pool.map(read, endpoints.values())) if status}
+
+
+def read_peers(config: Config, oned: Client, timeout: float = PEER_TIMEOUT_S) -> dict[str, RaftStatus]:
+    """Return the Raft status of each other front-end that responds."""
+    return _read_statuses(_list_peers(config), oned.session, timeout)
+
+
 def follow(config: Config, oned: Client) -> None:
     """Point a client at the leader, if there is one. A follower's data may lag behind a command's writes."""
-
-    def read_term(endpoint: str) -> int:
-        with suppress(CallError):
-            status = Client(endpoint, oned.session, PEER_TIMEOUT_S).raft_status()
-            if status.state is ServerState.LEADER:
-                return status.term
-        return -1
-
-    port = urlsplit(config.endpoint).port or 0
-    endpoints = [config.endpoint, *(endpoint_url(address, port) for address in config.frontends.values())]
-    with ThreadPoolExecutor(len(endpoints)) as pool:
-        terms = list(pool.map(read_term, endpoints))
-    oned.endpoint = endpoints[terms.index(max(terms))]
+    endpoints = {config.name: config.endpoint, **_list_peers(config)}
+    statuses = _read_statuses(endpoints, oned.session, PEER_TIMEOUT_S)
+    terms = {name: status.term for name, status in statuses.items() if status.state is ServerState.LEADER}
+    oned.endpoint = endpoints[max(terms, key=terms.__getitem__)] if terms else config.endpoint
 
 
 def find_indispensable(config: Config, oned: Client) -> frozenset[str]:
     """Return the front-ends without which the zone has no quorum, as seen from the leader."""
-
-    def participates(address: str) -> bool:
-        with suppress(CallError):
-            peer = Client(endpoint_url(address, urlsplit(config.endpoint).port or 0), oned.session, PEER_TIMEOUT_S)
-            return peer.raft_status().state is ServerState.FOLLOWER
-        return False
-
-    working = {config.name, *(name for name, address in config.frontends.items() if participates(address))}
+    followers = (name for name, status in read_peers(config, oned).items() if status.state is ServerState.FOLLOWER)
+    working = {config.name, *followers}
     return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
 
 

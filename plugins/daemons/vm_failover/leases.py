@@ -14,15 +14,15 @@ from collections.abc import Mapping
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass, replace
 from pathlib import Path
-from urllib.parse import urlsplit
 
-from ...module_utils.zone.client import CallError, Client, endpoint_url
-from ...module_utils.zone.model import RaftStatus, ServerState
+from ...module_utils.zone.client import CallError, Client
+from ...module_utils.zone.model import ServerState
 from ..journal import WARNING, log
 from .agent.lease import StorageLease, reset_after_feeding, reset_within
 from .agent.protocol import Order
 from .config import Config
 from .hosts import LEASE_ATTRIBUTE, HostPool, format_lease
+from .leader import read_peers
 from .monitor import Monitor, Sample
 from .pause import read_pause
 from .state import Lease
@@ -163,17 +163,9 @@ class Leases:
         own = self._oned.raft_status()
         if own.state is not ServerState.LEADER:
             return None
-        port = urlsplit(self._config.endpoint).port or 0
-        peers = [endpoint_url(address, port) for address in self._config.frontends.values()]
-        with ThreadPoolExecutor(max(len(peers), 1)) as pool:
-            agreeing = 1 + sum(1 for one in pool.map(self._raft_status, peers) if one and one.term == own.term)
-        return own.term if 2 * agreeing > len(peers) + 1 else None
-
-    def _raft_status(self, endpoint: str) -> RaftStatus | None:
-        try:
-            return Client(endpoint, self._oned.session, PEER_TIMEOUT_S).raft_status()
-        except CallError:
-            return None
+        peers = read_peers(self._config, self._oned, PEER_TIMEOUT_S)
+        agreeing = 1 + sum(1 for status in peers.values() if status.term == own.term)
+        return own.term if 2 * agreeing > len(self._config.frontends) + 1 else None
 
     def _update_node(self, node: str) -> float:
         """Update a node's lease. Return the clock of the report that the zone now reflects, or 0."""
