@@ -166,6 +166,15 @@ def test_a_node_that_is_late_after_a_site_power_failure_gets_time_to_boot(uptime
     assert steps(state) == ([(Action.FENCE, "node1")] if fenced else [])
 
 
+@pytest.mark.parametrize("others", [0, 2])
+def test_a_node_is_left_to_boot_while_no_other_node_takes_vms(others):
+    state = silence(cloud(vm(), node1=None))
+    state = replace(state, nodes=[state.nodes[0], *(replace(one, serves=False) for one in state.nodes[1 : 1 + others])])
+    assert "no other node can take its VMs: not fencing yet" in messages(state)
+    assert steps(silence(state, seconds=BOOT_TIMEOUT_S)) == FENCE
+    assert steps(replace(state, frozen=frozenset({"node1"}))) == FENCE
+
+
 def test_a_broken_node_is_not_fenced_if_that_would_cost_the_quorum():
     state = replace(cloud(vm(), node1=report(running=[1], disk_failed=30.0)), indispensable=frozenset({"node1"}))
     assert "quorum: not fencing" in messages(state)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from ...module_utils.zone.placement import ACTIVE, MOVES, Guest, Node
 from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
-from .faults import describe_fault, has_dead_disk, has_disks_on, lost_storage
+from .faults import accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
     BLOCKLISTED,
@@ -86,6 +86,13 @@ def _may_be_booting(node: Node, state: ClusterState) -> bool:
     return node.name not in state.last_reports and 0 < max(uptimes, default=0) < BOOT_SPREAD_S
 
 
+def _is_left_to_boot(node: Node, state: ClusterState) -> bool:
+    """Return whether a node may be booting and no other node takes VMs, so that a power cycle could only do harm."""
+    if node.name in state.frozen or state.unresponsive[node.name] >= BOOT_TIMEOUT_S:
+        return False
+    return not any(other.serves and accepts_vms(other, state) for other in state.nodes)
+
+
 def handle_failures(state: ClusterState, policy: Policy) -> Decision:
     """Fence the nodes that have failed, unless the network is in doubt."""
     unresponsive = _unfenced(state, policy)
@@ -133,6 +140,8 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
         return notify(f"{failure}, but the zone needs that front-end for its quorum: not fencing")
     if lease and lease.expired and unresponsive:
         return perform(Step(Action.EXPIRE, node, message=f"{node.name} has been reset by its watchdog"))
+    if node.name in state.bmcs and unresponsive and _is_left_to_boot(node, state):
+        return notify(f"{failure}, but may be booting, and no other node can take its VMs: not fencing yet")
     if node.name in state.bmcs:
         return perform(Step(Action.FENCE, node, message=f"{failure}: fencing it through its BMC"))
     # Blocklisting is faster than the watchdog, but stops neither a VM nor its writes outside Ceph.

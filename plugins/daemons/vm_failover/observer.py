@@ -137,6 +137,7 @@ class Observer:
             shared=self._shared,
             unresponsive=seen.unresponsive,
             hung=frozenset(vm for vm, one in entries.items() if one.guest.state == UNKNOWN and unchanged[vm] >= HUNG_S),
+            frozen=seen.hung,
             bmcs=frozenset(self._config.bmcs),
             ceph=self._config.ceph is not None,
             clock=time.time(),

@@ -165,6 +165,8 @@ class ClusterState:
     migrated: frozenset[int] = frozenset()
     # Hosts that are also front-ends, and without which the zone has no quorum.
     indispensable: frozenset[str] = frozenset()
+    # Unresponsive nodes whose kernel still accepts connections.
+    frozen: frozenset[str] = frozenset()
 
     @cached_property
     def nodes_by_id(self) -> Mapping[int, Node]:
