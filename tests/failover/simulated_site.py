@@ -24,7 +24,7 @@ from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools, attr
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
 SHUTDOWN_POWEROFF, BOOT_POWEROFF = (3, 18), (3, 20)
 # Actions in the history, and user IDs.
-MIGRATE, RESUME, POWEROFF_HARD, MONITOR = 1, 11, 20, 44
+MIGRATE, RESUME, POWEROFF_HARD, MONITOR, BACKUP = 1, 11, 20, 44, 50
 ADA, MANAGER = 5, 6
 USERS = {"oneadmin": 0, "ada": ADA, account.NAME: MANAGER}
 # Every VM has the same CD-ROM.
@@ -59,6 +59,7 @@ class Cloud(Pools):
     # VMs that reject all commands for another reason.
     rejecting: set[int] = field(default_factory=set)
     has_account: bool = False
+    templates: dict[int, dict[str, str]] = field(default_factory=dict)
     # The accepted VM commands, with their senders.
     commands: list[tuple[str, int, int]] = field(default_factory=list)
 
@@ -84,6 +85,18 @@ class Cloud(Pools):
         self.history(number)[-1].update(ACTION=action, UID=user, RETIME=int(time.time()))
         self.guests[number] = POWEROFF, self.guests[number][1]
         self.gone.setdefault(number, outcome)
+
+    def back_up(self, number: int) -> None:
+        """Record a backup, which takes over the last record and leaves a copy without its user."""
+        last = self.history(number)[-1]
+        self.history(number).append({**last, "UID": -1})
+        last.update(ACTION=BACKUP, UID=ADA)
+
+    def _vm_update(self, number: int, template: str, merge: int) -> int:
+        assert merge
+        self._authorize(number)
+        self.templates.setdefault(number, {}).update(attributes(template))
+        return number
 
     def _hostpool_info(self) -> str:
         text = ""
@@ -123,10 +136,11 @@ class Cloud(Pools):
             f"<HISTORY><SEQ>{seq}</SEQ>{''.join(f'<{tag}>{value}</{tag}>' for tag, value in one.items())}</HISTORY>"
             for seq, one in enumerate(self.history(number))
         ]
+        template = "".join(f"<{name}>{value}</{name}>" for name, value in self.templates.get(number, {}).items())
         return (
             f"<VM><ID>{number}</ID><NAME>vm{number}</NAME><STATE>{state}</STATE><LCM_STATE>{lcm_state}</LCM_STATE>"
             "<TEMPLATE><CPU>1</CPU><MEMORY>1024</MEMORY><DISK><DISK_ID>0</DISK_ID><TM_MAD>ceph</TM_MAD>"
-            f"<SOURCE>one/one-4</SOURCE></DISK>{ISO}</TEMPLATE>"
+            f"<SOURCE>one/one-4</SOURCE></DISK>{ISO}</TEMPLATE><USER_TEMPLATE>{template}</USER_TEMPLATE>"
             f"<HISTORY_RECORDS>{''.join(records[first_record:])}</HISTORY_RECORDS>{locked}</VM>"
         )
 

@@ -6,6 +6,8 @@
 The manager sends commands as its own OpenNebula user. The last history record therefore shows whether a person or the
 manager powered a VM off, and a new leader needs no other memory. A resume is the exception: 6.10 and 7.4 record it
 under the VM's owner, whoever sent it. Its record remains only while the VM boots, or if the boot has failed.
+
+Where OpenNebula overwrites a record's sender, the manager's note in the VM's template takes its place.
 """
 
 from __future__ import annotations
@@ -13,12 +15,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...module_utils.zone.placement import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
-from .state import ClusterState, Policy
+from .state import ON, ClusterState, Policy
 
 # The VM attribute that enables or disables failover.
 FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
+# The VM attribute for the manager's note: a desired state, and the number of the history record that it refers to.
+DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
+DUE = "running"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
-MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, MONITOR = 1, 2, 11, 19, 44
+MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 1, 2, 11, 19, 20, 44
+# Backups, restores, resizes, and changes of disks and devices. Each overwrites the last record, and appends a copy
+# that has the earlier action but no user (DispatchManager::close_cp_history).
+EDITS = (*range(21, 27), 29, 35, 41, 46, 47, 50, 51, 58, 59, 60)
 # LCM states of the manager's operations. OpenNebula repeats none of them after a leader change.
 BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 4, 18, 19, 20, 36
 MOVING = (43, 45, 60)
@@ -45,14 +53,35 @@ def is_resumed(guest: Guest) -> bool:
     return bool(guest.history) and guest.history[-1].action == RESUME
 
 
+def is_confirmed(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM's node has reported it as running since its last change, and is not fenced."""
+    name = state.nodes_by_id[guest.node].name
+    runs = is_up(guest) and state.running.get(guest.id) == name and guest.id not in state.unverified
+    return runs and state.marks.get(name, ON) == ON
+
+
 def _last_command(guest: Guest) -> HistoryRecord:
-    """Return the last record that is not a resume, or an empty one."""
-    return next((record for record in reversed(guest.history) if record.action != RESUME), HistoryRecord(-1, -1))
+    """Return the last record that is neither a resume nor an edit, or an empty one."""
+    commands = (record for record in reversed(guest.history) if record.action != RESUME and record.action not in EDITS)
+    return next(commands, HistoryRecord(-1, -1))
+
+
+def _actions_since_note(guest: Guest, desired: str) -> list[int]:
+    """Return the actions from the noted record on, without edits; none unless the note has this desired state."""
+    word, _space, number = guest.user_template.get(DESIRED_ATTRIBUTE, "").partition(" ")
+    for index, record in enumerate(guest.history if word == desired else ()):
+        if str(record.seq) == number:
+            return [one.action for one in guest.history[index:] if one.action not in EDITS]
+    return []
 
 
 def is_managed(guest: Guest, state: ClusterState) -> bool:
     """Return whether the manager sent the last command that changed a VM's state, apart from resumes."""
-    return _last_command(guest).user == state.account
+    if _last_command(guest).user == state.account:
+        return True
+    # Only a resume that is in progress or has failed keeps its action, so any other action shows that the VM has run.
+    first, *later = _actions_since_note(guest, DUE) or [None]
+    return first in (MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF) and set(later) <= {RESUME}
 
 
 def is_waiting(guest: Guest, state: ClusterState) -> bool:

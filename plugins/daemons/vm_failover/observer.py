@@ -14,7 +14,7 @@ from ...module_utils.zone.placement import ACTIVE, UNKNOWN, VmGroup, needs_monit
 from .account import Account
 from .agent.protocol import Report
 from .config import Config
-from .desired import IN_PROGRESS, is_resumed, is_up, should_run
+from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, is_resumed, is_up, should_run
 from .hosts import HostPool
 from .monitor import Observation
 from .pause import read_pause
@@ -71,8 +71,12 @@ class Observer:
         self.pause = pause
         self._requested.update(seen.requested)
         self._identify_account()
-        # Only the records before a resume show whether the VM should run.
-        self._vms.complete(vm for vm, entry in self._vms.entries.items() if is_resumed(entry.guest))
+        # Only the records before a resume, or since a note, show whether the VM should run.
+        self._vms.complete(
+            vm
+            for vm, entry in self._vms.entries.items()
+            if is_resumed(entry.guest) or entry.guest.user_template.get(DESIRED_ATTRIBUTE)
+        )
         self._watched = self._find_unsettled(self._build(seen))
         self._vms.complete(self._watched)
         self._previous = self._build(seen)

@@ -28,6 +28,7 @@ from .desired import (
 )
 from .faults import describe_fault, storage_uptime
 from .moves import Planner, count_movable, find_blocker
+from .shutdown_plan import ON_STOPPED_VM
 from .state import ON, START_TIMEOUT_S, Action, ClusterState, Decision, Policy, Step
 
 # Seconds to wait before a start, by the number of starts that failed before it.
@@ -159,7 +160,8 @@ class _Reconciler:
             if wanted:
                 self._note_start(guest)
         elif guest.state not in FAILED:
-            return
+            if guest.state in ON_STOPPED_VM:
+                self.down.append((guest, f"waits for an operation such as a backup (onevm show {guest.id})"))
         elif uptime < 0:
             self._wait_for_storage(guest, node)
         elif min(state.clock - guest.since, uptime) < START_TIMEOUT_S:

@@ -24,6 +24,7 @@ from .fencing import manual_fencing_hint, suspects
 from .leases import Leases
 from .monitor import Monitor, Observation
 from .node_steps import NodeSteps
+from .notes import plan_notes
 from .observer import Observer
 from .restarts import RESTARTING
 from .rules import decide
@@ -37,6 +38,7 @@ BUSY_S = 90.0
 IDLE_S = 10.0
 # The time for one poll's VM commands. The rest follow after the next observation.
 STEPS_S = 3.0
+NOTES_S = 1.0
 # Interval between checks of a VM that an unexplained writer blocks, and the number of VMs to check at once.
 RECHECK_S = 10.0
 MAX_CHECKS = 32
@@ -158,7 +160,16 @@ class HaManager:
         down = (f"{guest} {why}" for guest, why in found.down if why != RESTARTING and guest.node not in failed)
         for message in (*messages, *down):
             self._log_once(message)
+        self._write_notes(found.steps, state)
         self._execute(found.steps, state)
+
+    def _write_notes(self, steps: Sequence[Step], state: ClusterState) -> None:
+        deadline = time.monotonic() + NOTES_S
+        for guest, value in plan_notes(state, self._config.policy, steps):
+            if time.monotonic() >= deadline or self._read_term() != self._term:
+                return
+            self._observer.watch(guest.id)
+            self._vms.note(guest, value)
 
     def _confirm(self, state: ClusterState, seen: Observation) -> ClusterState:
         """Ask the other front-ends about the suspected nodes."""

@@ -8,14 +8,14 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.model import FailureKind
+from ...module_utils.zone.client import MERGE, CallError, Client
+from ...module_utils.zone.model import FailureKind, template_text
 from ...module_utils.zone.placement import ACTIVE, RUNNING, Guest
 from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account
 from .agents import Agents
-from .desired import IN_PROGRESS, SHUTDOWN_POWEROFF
+from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
@@ -53,6 +53,8 @@ class VmSteps:
         self._next: dict[tuple[Action, int, bool], float] = {}
         # The times and messages of OpenNebula's rejections, by VM.
         self._rejections: dict[int, list[tuple[float, str]]] = {}
+        # The earliest time for the next note on each VM whose last one OpenNebula rejected.
+        self._next_note: dict[int, float] = {}
 
     def is_due(self, step: Step, guest: Guest) -> bool:
         """Return whether enough time has passed since the last such step."""
@@ -69,6 +71,18 @@ class VmSteps:
         now = time.monotonic()
         self._rejections = {vm: errors for vm, errors in self._rejections.items() if now - errors[-1][0] < LEFT_S}
         return {vm: errors[-1][1] for vm, errors in self._rejections.items() if len(errors) >= MAX_REJECTIONS}
+
+    def note(self, guest: Guest, value: str) -> None:
+        """Write a VM's DESIRED_ATTRIBUTE. A lock stays, because one that rejects this also rejects users' commands."""
+        if time.monotonic() < self._next_note.get(guest.id, float("-inf")):
+            return
+        try:
+            self._oned.call("one.vm.update", guest.id, template_text({DESIRED_ATTRIBUTE: value}), MERGE)
+        except CallError as error:
+            if not error.refused:
+                raise
+            self._next_note[guest.id] = time.monotonic() + REPEAT_S
+            log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
 
     def execute(self, step: Step, guest: Guest, fenced: bool, interrupted: bool = False) -> bool:
         """Carry out a step unless it is outdated. Return whether a command was sent."""

@@ -19,6 +19,7 @@ BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN)
 UP = (RUNNING, UNKNOWN)
 # Actions in the history.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
+BACKED_UP = 50
 
 
 @dataclass(eq=False)
@@ -89,6 +90,7 @@ class Vm:
     may_stay_off: bool = False
     boots: int = 0
     resumed_by: int = NOBODY
+    template: dict[str, str] = field(default_factory=dict)
 
     @property
     def sender(self) -> int:
@@ -166,6 +168,13 @@ class Cloud:
                 vm.boots += 1
             self._add_record(vm, target.id, action=MIGRATED, user=user)
         self._enter(vm, {RUNNING: MIGRATE, OFF: MOVE_OFF, UNKNOWN: MOVE_UNKNOWN}[vm.state])
+
+    def back_up(self, vm: Vm) -> None:
+        """Overwrite the last record, and add a copy that has its action but no user."""
+        last = vm.last
+        vm.record(action=BACKED_UP, user=USER, run_ended=last.run_ended or self.now)
+        ended = self.now if last.run_ended else 0
+        self._add_record(vm, last.node, action=last.action, run_began=self.now, run_ended=ended)
 
     def retry(self, vm: Vm) -> None:
         if vm.state in (*BUSY, *RETRIES):

@@ -63,7 +63,7 @@ class Leader:
             vm.state,
             1024,
             1,
-            user_template={} if vm.protected else {FAILOVER_ATTRIBUTE: "NO"},
+            user_template={**vm.template, FAILOVER_ATTRIBUTE: "" if vm.protected else "NO"},
             before=vm.history[-2].node if len(vm.history) > 1 else -1,
             since=vm.last.began,
             images=(f"one/{vm.id}",) if "ceph" in self.fencing else (),

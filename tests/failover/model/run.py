@@ -7,6 +7,8 @@ from collections import Counter
 from random import Random
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DESIRED_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.notes import plan_notes
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, Policy
 
@@ -18,7 +20,7 @@ FENCING = (("bmc",), ("ceph",), ("watchdog",), ("bmc", "ceph"), ("bmc", "watchdo
 # A link cuts a host off from all front-ends, and a route from the leader only.
 HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "agent")
 EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "crash", "shutdown", "poweroff"] * 2)
-EVENTS += ("resume", "resume", "resume", "migrate", "migrate")
+EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
 FAULT_TICKS = 90
 # Long enough for a node that never boots to be fenced again.
 CALM_S = 2400
@@ -36,6 +38,8 @@ class Run:
         self.elected = self.resumed = 0
         self.actions: Counter[Action] = Counter()
         self._down: dict[int, str] = {}
+        # The VMs that were off at the last decision, and had no step.
+        self._waited: set[int] = set()
 
     def play(self) -> None:
         """Inject faults, end them except perhaps one power loss, and wait for the VMs."""
@@ -125,6 +129,10 @@ class Run:
         elif event == "resume" and vm.state == OFF and not writers:
             vm.want(stopped=False)
             cloud.resume(vm, USER)
+        elif event == "backup" and vm.state in (OFF, RUNNING):
+            # The manager notes only a claim that it has seen waiting.
+            vm.may_stay_off |= vm.state == OFF and vm.id not in self._waited
+            cloud.back_up(vm)
         elif event == "migrate" and vm.state == RUNNING and not target.error:
             cloud.migrate(vm, target, USER, live=True)
 
@@ -186,6 +194,9 @@ class Run:
         state = leader.observe(paused=cloud.now < self.resumed)
         decision = decide(state, POLICY)
         self._down = {guest.id: why for guest, why in decision.down}
+        self._waited = {vm.id for vm in cloud.vms if vm.state == OFF} - {s.guest.id for s in decision.steps if s.guest}
+        for guest, value in plan_notes(state, POLICY, decision.steps):
+            cloud.vms[guest.id].template[DESIRED_ATTRIBUTE] = value
         for step in decision.steps:
             host = cloud.hosts[step.node.id]
             cloud.note(f"{step.action.name} {step.guest or ''} {host.name} {step.target.name if step.target else ''}")

@@ -1,0 +1,27 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide what to note in a VM's template, where its history would lose the desired state. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ...module_utils.zone.placement import POWEROFF, Guest
+from .desired import DESIRED_ATTRIBUTE, DUE, is_confirmed, is_managed, may_restart
+from .state import ClusterState, Policy, Step
+
+
+def plan_notes(state: ClusterState, policy: Policy, steps: Iterable[Step]) -> list[tuple[Guest, str]]:
+    """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value. A VM that starts at once needs none."""
+    busy = {step.guest.id for step in steps if step.guest}
+    found = []
+    for guest in state.guests:
+        value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
+        if guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
+            value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+        elif current and is_confirmed(guest, state):
+            value = ""
+        if value != current:
+            found.append((guest, value))
+    return found

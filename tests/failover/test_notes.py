@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The desired state survives the operations that erase it from a VM's history."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DESIRED_ATTRIBUTE, should_run
+
+from . import simulated_site
+from .simulated_site import BACKUP, MANAGER, RUNNING
+from .states import MONITOR, POWEROFF_HARD, RESUME, USER, cloud, off, record, why_down
+
+site = simulated_site.site
+BACKED_UP, COPY, FAILED_START = record(BACKUP, USER), record(POWEROFF_HARD), record(RESUME, USER)
+
+
+def noted(note, *history):
+    numbered = (replace(one, seq=seq) for seq, one in enumerate(history))
+    return off(1, *numbered, user_template={DESIRED_ATTRIBUTE: note})
+
+
+@pytest.mark.parametrize(
+    ("note", "history", "due"),
+    [
+        ("running 0", (BACKED_UP, COPY), True),
+        ("running 0", (BACKED_UP, BACKED_UP, COPY, FAILED_START), True),
+        ("running 0", (BACKED_UP, COPY, BACKED_UP, record(RESUME)), True),
+        ("", (BACKED_UP, COPY), False),
+        ("running x", (BACKED_UP, COPY), False),
+        # The VM has run since the note, and was stopped.
+        ("running 0", (BACKED_UP, COPY, record(POWEROFF_HARD, USER)), False),
+        ("running 0", (BACKED_UP, COPY, BACKED_UP, COPY), False),
+        ("running 0", (BACKED_UP, COPY, record(MONITOR)), False),
+    ],
+)
+def test_a_note_holds_until_the_vm_has_run(note, history, due):
+    guest = noted(note, *history)
+    assert should_run(guest, cloud(guest)) == due
+
+
+def test_a_vm_that_waits_for_its_backup_is_down():
+    assert "such as a backup" in why_down(cloud(replace(noted("running 0", BACKED_UP, COPY), vm_state=3, state=70)))
+
+
+def test_a_new_leader_starts_a_vm_that_was_backed_up_while_it_waited(site):
+    site.mounted, site.cloud.gone[7] = {"node0": None, "node1": None}, "failed"
+    site.poll(3)
+    site.cloud.back_up(7)
+    site.restart()
+    site.mounted = {}
+    site.poll(4)
+    assert site.cloud.commands == [("poweroff-hard", 7, MANAGER), ("resume", 7, MANAGER)]
+    assert (site.cloud.guests[7], site.cloud.templates) == ((RUNNING, 0), {7: {DESIRED_ATTRIBUTE: ""}})
