@@ -8,8 +8,11 @@ major_changes:
 minor_changes:
   - vm_failover - nodes run the new service ``nebula-vm-agent`` on TCP port 2641, also in the mode ``report``. Open that port to the
     front-ends in any other firewall.
-  - vm_failover - the manager creates the OpenNebula user ``nebula-ha-manager`` when it first restarts a VM.
+  - vm_failover - the manager creates the OpenNebula user ``nebula-ha-manager`` when it first restarts a VM, and keeps notes in the
+    VM attribute ``NEBULA_HA_DESIRED``.
   - vm_failover - a VM keeps the state of its virtual TPM through a crash or failover.
 bugfixes:
   - vm_failover - do not fence a node that only filters pings.
+  - vm_failover - do not restart a VM that a user tried to stop while its node was dead.
+  - vm_failover - do not power-cycle a booting node while no other node can take its VMs.
   - vm_failover - keep working after oneadmin's password was changed.

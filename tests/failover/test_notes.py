@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DESIRED_ATTRIBUTE, should_run
 
 from . import simulated_site
-from .simulated_site import BACKUP, MANAGER, RUNNING
+from .simulated_site import BACKUP, MANAGER, POWEROFF, RUNNING, SHUTDOWN_POWEROFF
 from .states import MONITOR, POWEROFF_HARD, RESUME, USER, cloud, off, record, why_down
 
 site = simulated_site.site
@@ -53,3 +53,49 @@ def test_a_new_leader_starts_a_vm_that_was_backed_up_while_it_waited(site):
     site.poll(4)
     assert site.cloud.commands == [("poweroff-hard", 7, MANAGER), ("resume", 7, MANAGER)]
     assert (site.cloud.guests[7], site.cloud.templates) == ((RUNNING, 0), {7: {DESIRED_ATTRIBUTE: ""}})
+
+
+def fail_stop(site, operation="CANCEL"):
+    site.cloud.templates.setdefault(7, {})["ERROR"] = f"Mon Jan  5 10:00:00 2026: {operation}: ssh: No route to host"
+
+
+@pytest.mark.parametrize(("operation", "new_leader"), [("CANCEL", True), ("SHUTDOWN", False), ("SAVE", False)])
+def test_a_vm_whose_stop_failed_on_a_dead_node_ends_up_off_on_another(site, monkeypatch, operation, new_leader):
+    power_off = site.cloud.power_off
+
+    def hang(number, *entry):
+        assert not (site.config.fenced_nodes / "node0").exists()
+        power_off(number, *entry)
+        site.cloud.guests[number] = SHUTDOWN_POWEROFF, 0
+
+    monkeypatch.setattr(site.cloud, "power_off", hang)
+    site.poll(1)
+    site.fail_node0()
+    fail_stop(site, operation)
+    site.poll(1)
+    if new_leader:
+        site.restart()
+    site.until(lambda: site.bmc_log[-1:] == ["on"])
+    assert site.cloud.commands == [("poweroff-hard", 7, 0), ("success", 7, 0), ("migrate", 7, 0)]
+    assert site.cloud.guests[7] == (POWEROFF, 1)
+
+
+@pytest.mark.parametrize("dead_for", [0, 1])
+def test_a_stop_that_the_vm_has_outlived_does_not_prevent_its_failover(site, dead_for):
+    site.poll(1)
+    site.fail_node0()
+    fail_stop(site, "SHUTDOWN")
+    site.poll(dead_for)
+    site.reconnect()
+    site.poll(7)
+    site.fail_node0()
+    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
+
+
+def test_a_failed_claim_is_no_stop(site, monkeypatch):
+    monkeypatch.setattr(site.cloud, "power_off", lambda *_arguments: fail_stop(site))
+    site.cloud.gone[7] = "failed"
+    site.poll(2)
+    assert site.cloud.commands[0] == ("poweroff-hard", 7, MANAGER)
+    site.fail_node0()
+    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))

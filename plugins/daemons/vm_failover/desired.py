@@ -21,9 +21,9 @@ from .state import ON, ClusterState, Policy
 FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
 # The VM attribute for the manager's note: a desired state, and the number of the history record that it refers to.
 DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
-DUE = "running"
+DUE, STOPPED = "running", "stopped"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
-MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 1, 2, 11, 19, 20, 44
+NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 0, 1, 2, 11, 19, 20, 44
 # Backups, restores, resizes, and changes of disks and devices. Each overwrites the last record, and appends a copy
 # that has the earlier action but no user (DispatchManager::close_cp_history).
 EDITS = (*range(21, 27), 29, 35, 41, 46, 47, 50, 51, 58, 59, 60)
@@ -84,6 +84,23 @@ def is_managed(guest: Guest, state: ClusterState) -> bool:
     return first in (MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF) and set(later) <= {RESUME}
 
 
+def read_error(guest: Guest) -> str:
+    """Return a VM's last error, as in "Mon Jan  5 10:00:00 2026: CANCEL: details"."""
+    return guest.user_template.get("ERROR", "")
+
+
+def failed_operation(guest: Guest) -> str:
+    """Return the driver operation that a VM's last error names."""
+    return read_error(guest).partition(": ")[2].partition(":")[0]
+
+
+def has_failed_stop(guest: Guest, state: ClusterState) -> bool:
+    """Return whether OpenNebula has dropped a user's stop of a VM that has not been seen to run since."""
+    # After a failed DEPLOY, the user has tried to resume the VM.
+    noted = _actions_since_note(guest, STOPPED) in ([NO_ACTION], [MONITOR]) and failed_operation(guest) != "DEPLOY"
+    return (noted or guest.id in state.stops) and not is_confirmed(guest, state)
+
+
 def is_waiting(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM ran when its node was fenced, and could not move."""
     return guest.id in state.waiting.get(state.nodes_by_id[guest.node].name, ())
@@ -91,6 +108,8 @@ def is_waiting(guest: Guest, state: ClusterState) -> bool:
 
 def should_run(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM was started and nobody has stopped it. In doubt, a VM that is off stays off."""
+    if has_failed_stop(guest, state):
+        return False
     report = state.last_reports.get(state.nodes_by_id[guest.node].name)
     stopped = report is not None and guest.id in report.stopped
     if is_up(guest):

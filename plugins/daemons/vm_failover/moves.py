@@ -17,6 +17,7 @@ from .desired import (
     SHUTDOWN_POWEROFF,
     failover_enabled,
     find_copy,
+    has_failed_stop,
     is_managed,
     is_up,
     should_run,
@@ -86,6 +87,11 @@ def is_stuck(guest: Guest, state: ClusterState) -> bool:
     return guest.state == SHUTDOWN_POWEROFF or (guest.state in IN_PROGRESS and guest.id in state.interrupted)
 
 
+def repeat_stop(guest: Guest, node: Node) -> Step:
+    """Return the step for a VM whose user's stop has failed."""
+    return Step(Action.STOP, node, guest, message=f"A user's stop of {guest} failed on {node.name}: powering it off")
+
+
 def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
     own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
@@ -104,6 +110,9 @@ def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) 
     ]
     if unnoticed:
         steps.append(Step(Action.FORCE_PROBE, node))
+    if not steps:
+        failed = (guest for guest in own if is_up(guest) and has_failed_stop(guest, state))
+        steps = [repeat_stop(guest, node) for guest in failed if not find_blocker(guest, state, policy, blocklisted)]
     if not steps:
         stopped = [guest for guest in own if guest.vm_state != ACTIVE and guest not in reasons]
         movable = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]

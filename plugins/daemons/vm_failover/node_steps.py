@@ -79,6 +79,10 @@ class NodeSteps:
         for name in names:
             (directory / name).touch()
 
+    def lift_cut_off(self, name: str) -> None:
+        """Let SSH connections to a fenced node wait for their timeout, until the next `update`."""
+        (self._config.fenced_nodes / name).unlink(missing_ok=True)
+
     def errors(self) -> list[str]:
         """Return the failures that need an operator."""
         return [*(message for _when, message in self._bmc_failures.values()), *self._ceph_errors.values()]

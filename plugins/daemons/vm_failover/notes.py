@@ -8,20 +8,23 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ...module_utils.zone.placement import POWEROFF, Guest
-from .desired import DESIRED_ATTRIBUTE, DUE, is_confirmed, is_managed, may_restart
+from .desired import DESIRED_ATTRIBUTE, DUE, STOPPED, is_confirmed, is_managed, is_up, may_restart
 from .state import ClusterState, Policy, Step
 
 
 def plan_notes(state: ClusterState, policy: Policy, steps: Iterable[Step]) -> list[tuple[Guest, str]]:
-    """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value. A VM that starts at once needs none."""
+    """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value, stops first."""
+    # A claim needs no note if the VM starts at once.
     busy = {step.guest.id for step in steps if step.guest}
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
-        if guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
+        if guest.id in state.stops and is_up(guest):
+            value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+        elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
         elif current and is_confirmed(guest, state):
             value = ""
         if value != current:
             found.append((guest, value))
-    return found
+    return sorted(found, key=lambda note: note[0].id not in state.stops)

@@ -20,6 +20,7 @@ from .desired import (
     failed_restarts,
     failover_enabled,
     find_copy,
+    has_failed_stop,
     is_managed,
     is_up,
     is_waiting,
@@ -27,7 +28,7 @@ from .desired import (
     should_run,
 )
 from .faults import describe_fault, storage_uptime
-from .moves import Planner, count_movable, find_blocker
+from .moves import Planner, count_movable, find_blocker, repeat_stop
 from .shutdown_plan import ON_STOPPED_VM
 from .state import ON, START_TIMEOUT_S, Action, ClusterState, Decision, Policy, Step
 
@@ -73,8 +74,7 @@ class _Reconciler:
         elif should_run(guest, state):
             self._restart(guest, node)
         elif is_up(guest) and may_restart(guest, state, self.policy) and not state.paused:
-            # OpenNebula needs 30 s or more to notice, and a failover in that time would start the VM.
-            self.steps.append(Step(Action.RECORD_STOP, node, guest, message=f"{guest} was shut down from inside"))
+            self.steps.append(repeat_stop(guest, node) if has_failed_stop(guest, state) else _record_stop(guest, node))
 
     def _find_doubt(self, guest: Guest, node: Node) -> str:
         """Return why a VM that is gone from its node must not be started; empty if it may."""
@@ -235,6 +235,11 @@ class _Reconciler:
             self.steps.append(
                 Step(Action.UNPAUSE, node, guest, message=f"{guest} is paused on {node.name}: resuming it")
             )
+
+
+def _record_stop(guest: Guest, node: Node) -> Step:
+    # OpenNebula needs 30 s or more to notice, and a failover in that time would start the VM.
+    return Step(Action.RECORD_STOP, node, guest, message=f"{guest} was shut down from inside")
 
 
 def _works_but_for_storage(node: Node, state: ClusterState) -> bool:

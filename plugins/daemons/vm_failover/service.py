@@ -13,7 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError
-from ...module_utils.zone.placement import Node
+from ...module_utils.zone.placement import Guest, Node
 from ..journal import NOTICE, WARNING, log
 from . import leader, locks, pause, ssh
 from .account import Account
@@ -29,7 +29,8 @@ from .observer import Observer
 from .restarts import RESTARTING
 from .rules import decide
 from .state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
-from .vm_steps import VmSteps
+from .stops import StopTracker
+from .vm_steps import CLAIMS, VmSteps
 
 POLL_S = 1.0
 CALL_TIMEOUT_S = 10.0
@@ -67,6 +68,7 @@ class HaManager:
         account = Account(self._oned)
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
+        self._stops = StopTracker()
         self._monitor.deactivate()
         self._suspects: list[Node] = []
         # When each VM's disks were last checked for other writers, and the result.
@@ -136,6 +138,7 @@ class HaManager:
         now = time.monotonic()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
+        state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
         locks.restore_all(self._oned, self._observer.pool.document)
         if pause.has_ended(self._observer.pause):
             log("The cloud has returned from its shutdown: resuming HA.", NOTICE)
@@ -215,21 +218,33 @@ class HaManager:
                 if step.guest is None:
                     self._execute_on_node(step)
                 elif time.monotonic() < deadline and self._vms.is_due(step, step.guest):
-                    self._observer.watch(step.guest.id)
-                    self._last_change = time.monotonic()
-                    self._rejected.pop(step.guest.id, None)
-                    fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
-                    sent = self._vms.execute(step, step.guest, fenced, step.guest.id in state.interrupted)
-                    if sent and step.message and step.action is not Action.RETRY:
-                        log(step.message, WARNING)
-                    elif sent:
-                        self._log_once(step.message)
+                    self._execute_on_vm(step, step.guest, state)
             except CallError as error:
                 if not error.refused:
                     raise
                 self._log_once(f"{step.guest or step.node.name}: {error.failure.detail}")
                 if step.guest and step.action is Action.RESUME:
                     self._rejected[step.guest.id] = f"{step.guest} cannot be restarted: {error.failure.detail}"
+
+    def _execute_on_vm(self, step: Step, guest: Guest, state: ClusterState) -> None:
+        self._observer.watch(guest.id)
+        self._last_change = time.monotonic()
+        self._rejected.pop(guest.id, None)
+        fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
+        if step.action is Action.STOP:
+            # The driver must not fail before the poweroff has been declared successful.
+            self._nodes.lift_cut_off(step.node.name)
+        # A call that fails may still have been carried out.
+        sent = True
+        try:
+            sent = self._vms.execute(step, guest, fenced, guest.id in state.interrupted)
+        finally:
+            if sent and step.action in CLAIMS:
+                self._stops.note_claim(guest.id, state.clock)
+        if sent and step.message and step.action is not Action.RETRY:
+            log(step.message, WARNING)
+        elif sent:
+            self._log_once(step.message)
 
     def _execute_on_node(self, step: Step) -> None:
         self._log_once(step.message)

@@ -52,6 +52,8 @@ class Action(Enum):
     RECORD_STOP = "record stop"
     # Claim a VM without waiting for OpenNebula's driver, because its node is shutting down and has stopped sshd.
     ABANDON = "abandon"
+    # Power off, as oneadmin, a VM that is gone or fenced and whose user's stop has failed.
+    STOP = "stop"
     # Start a powered-off VM on its node.
     RESUME = "resume"
     # Assign a VM that should run to another node. OpenNebula starts it there, unless it is powered off.
@@ -167,6 +169,8 @@ class ClusterState:
     indispensable: frozenset[str] = frozenset()
     # Unresponsive nodes whose kernel still accepts connections.
     frozen: frozenset[str] = frozenset()
+    # VMs that a user has tried to stop under this leader, and that have not been seen to run since.
+    stops: frozenset[int] = frozenset()
 
     @cached_property
     def nodes_by_id(self) -> Mapping[int, Node]:

@@ -15,7 +15,7 @@ from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account
 from .agents import Agents
-from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF
+from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF, read_error
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
@@ -25,6 +25,7 @@ INTERVALS_S = {
     Action.CLAIM: 3.0,
     Action.ABANDON: 3.0,
     Action.RECORD_STOP: 10.0,
+    Action.STOP: 3.0,
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
     Action.RESET: 10.0,
@@ -39,7 +40,8 @@ LOGIN_RETRY_S = 3.0
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
 STATE_TIMEOUT_S = 5.0
-POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP)
+POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
+CLAIMS = (Action.CLAIM, Action.ABANDON, Action.RESET)
 
 
 class VmSteps:
@@ -97,6 +99,8 @@ class VmSteps:
             else:
                 with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
                     self._send(step, current)
+                    if fenced and step.action is Action.STOP:
+                        self._finish_stop(current)
         except CallError as error:
             if error.failure.kind is FailureKind.CREDENTIALS:
                 self._account.forget_session()
@@ -120,10 +124,13 @@ class VmSteps:
             if report is None or not report.lacks(guest.id):
                 return None
             is_stop = step.action is Action.RECORD_STOP
-            if step.action in POWEROFFS and (guest.id in report.stopped) != is_stop:
+            if step.action in POWEROFFS and step.action is not Action.STOP and (guest.id in report.stopped) != is_stop:
                 return None
         current = vms.read(self._oned, guest.id)
-        return current if current is not None and vms.phase(current) == vms.phase(guest) else None
+        # A stop that has failed meanwhile changes only the error.
+        if current is None or (vms.phase(current), read_error(current)) != (vms.phase(guest), read_error(guest)):
+            return None
+        return current
 
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
@@ -144,6 +151,12 @@ class VmSteps:
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
             ssh.disconnect(step.node.name)
+
+    def _finish_stop(self, guest: Guest) -> None:
+        """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
+        if self._reaches(guest, SHUTDOWN_POWEROFF):
+            self._oned.call("one.vm.recover", guest.id, SUCCESS)
+        self._rejections.setdefault(guest.id, []).append((time.monotonic(), "its poweroff failed"))
 
     def _choose_client(self, action: Action, guest: Guest) -> Client:
         """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""

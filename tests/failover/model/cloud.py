@@ -85,6 +85,7 @@ class Vm:
     # Whether the user has stopped the VM, and the host on which the guest did so.
     stopped: bool = False
     stopped_on: Host | None = None
+    stop_failed: bool = False
     # Exceptions to the invariants, until the user's next command.
     may_start: bool = False
     may_stay_off: bool = False
@@ -105,6 +106,7 @@ class Vm:
 
     def want(self, stopped: bool) -> None:
         self.stopped, self.stopped_on, self.may_start, self.may_stay_off = stopped, None, False, False
+        self.stop_failed = False
 
 
 class Cloud:
@@ -197,9 +199,8 @@ class Cloud:
     def _fail(self, vm: Vm) -> None:
         if vm.state == SHUTDOWN:
             # OpenNebula forgets a poweroff that failed.
-            if vm.last.user == USER and vm.id in self.host(vm).domains:
-                vm.want(stopped=False)
-            vm.may_start |= vm.last.user == USER and vm.stopped
+            vm.stop_failed |= vm.last.user == USER
+            vm.template["ERROR"] = f"{self.now}: {'CANCEL' if vm.last.action == POWERED_OFF_HARD else 'SHUTDOWN'}: ssh"
             vm.record(action=0, user=NOBODY)
             self._enter(vm, RUNNING)
         elif vm.state == MIGRATE:

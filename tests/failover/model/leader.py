@@ -4,11 +4,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from dataclasses import replace
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import state as ha
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import FAILOVER_ATTRIBUTE, IN_PROGRESS
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Lease, Step
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.stops import StopTracker
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import CLAIMS
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import ACTIVE, POWEROFF, Guest, Node
 
 from .cloud import BOOT, BOOT_FAILURE, BOOT_POWEROFF, MANAGER, OFF, ONEADMIN, Cloud, Host, Vm
@@ -32,6 +35,7 @@ class Leader:
         # Each VM's phase, when it was first seen, and whether that was at the first reading.
         self._phases: dict[int, tuple[object, int, bool]] = {}
         self._next_retry: dict[int, int] = {}
+        self._stops = StopTracker()
 
     def _query(self, host: Host) -> Report | None:
         if not host.reachable or "agent" in host.faults:
@@ -74,6 +78,10 @@ class Leader:
         )
 
     def observe(self, paused: bool) -> ClusterState:
+        state = self._read(paused)
+        return replace(state, stops=self._stops.update(state))
+
+    def _read(self, paused: bool) -> ClusterState:
         cloud, now, hosts = self.cloud, self.cloud.now, self.cloud.hosts.values()
         guests = [self._describe(vm) for vm in cloud.vms]
         self._silent = {host.name: self._silent.get(host.name, now) for host in hosts if not host.reachable}
@@ -125,7 +133,9 @@ class Leader:
 
     def _execute_on_vm(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
         cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
-        verified = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.MOVE, Action.RESET)
+        verified = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.MOVE, Action.RESET, Action.STOP)
+        if action in CLAIMS:
+            self._stops.note_claim(vm.id, cloud.now)
         if host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
             report = self._query(host)
             if report is None or vm.id in report.running:
@@ -135,6 +145,10 @@ class Leader:
         if action in verified[:3]:
             cloud.poweroff(vm, ONEADMIN if action is Action.RECORD_STOP else MANAGER)
             if action is Action.ABANDON and completes:
+                cloud.succeed(vm)
+        elif action is Action.STOP:
+            cloud.poweroff(vm, ONEADMIN)
+            if host.mark in (ha.OFF, ha.BLOCKLISTED) and completes:
                 cloud.succeed(vm)
         elif action is Action.RESUME:
             cloud.resume(vm, MANAGER)

@@ -181,6 +181,11 @@ class Run:
         """Exempt a VM whose fate only an unreachable node knows: neither the zone nor the leader has recorded it."""
         host = vm.stopped_on or self.cloud.host(vm)
         if host.name in self.leader.reports:
+            runs = vm.id in self.leader.reports[host.name].running and vm.state in UP
+            if vm.stop_failed and runs and host.mark in ("", "on"):
+                # The VM has outlived its stop. The leader may need another report to be sure.
+                vm.want(stopped=False)
+                vm.may_stay_off = True
             return
         report = self.leader.last_reports.get(host.name, Report())
         if vm.stopped_on and vm.state in (*UP, MIGRATE) and vm.id not in report.stopped and not host.reachable:
