@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DE
 
 from . import simulated_site
 from .simulated_site import BACKUP, MANAGER, POWEROFF, RUNNING, SHUTDOWN_POWEROFF
-from .states import MONITOR, POWEROFF_HARD, RESUME, USER, cloud, off, record, why_down
+from .states import MIGRATE, MONITOR, POWEROFF_HARD, RESUME, USER, cloud, off, record, report, why_down
 
 site = simulated_site.site
 BACKED_UP, COPY, FAILED_START = record(BACKUP, USER), record(POWEROFF_HARD), record(RESUME, USER)
@@ -99,3 +99,9 @@ def test_a_failed_claim_is_no_stop(site, monkeypatch):
     assert site.cloud.commands[0] == ("poweroff-hard", 7, MANAGER)
     site.fail_node0()
     site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
+
+
+@pytest.mark.parametrize(("stopped", "due"), [([], True), ([1], False)])
+def test_a_vm_whose_new_node_was_fenced_before_the_start_is_still_due(stopped, due):
+    guest = off(1, record(MIGRATE, cloud().account, node=2), record(MONITOR))
+    assert should_run(guest, replace(cloud(guest, node1=report(stopped=stopped)), marks={"node1": "off"})) == due

@@ -120,7 +120,16 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return False
     if is_waiting(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)
-    return _last_command(guest).action == MONITOR and report is not None and guest.id in report.failed
+    if _last_command(guest).action != MONITOR or report is None:
+        return False
+    return guest.id in report.failed or _never_arrived(guest, state)
+
+
+def _never_arrived(guest: Guest, state: ClusterState) -> bool:
+    """Return whether the manager moved a VM to a node that was fenced before it started the VM."""
+    name = state.nodes_by_id[guest.node].name
+    moved = [(record.action, record.user) for record in guest.history[-2:-1]] == [(MIGRATE, state.account)]
+    return moved and name in state.marks and name in state.reports and state.reports[name].lacks(guest.id)
 
 
 def find_copy(guest: Guest, state: ClusterState) -> str:
