@@ -80,7 +80,7 @@ def is_managed(guest: Guest, state: ClusterState) -> bool:
     if _last_command(guest).user == state.account:
         return True
     # Only a resume that is in progress or has failed keeps its action, so any other action shows that the VM has run.
-    first, *later = _actions_since_note(guest, DUE) or [None]
+    first, *later = _actions_since_note(guest, DUE) or [NO_ACTION]
     return first in (MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF) and set(later) <= {RESUME}
 
 
