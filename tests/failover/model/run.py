@@ -135,6 +135,8 @@ class Run:
             cloud.back_up(vm)
         elif event == "migrate" and vm.state == RUNNING and not target.error:
             cloud.migrate(vm, target, USER, live=True)
+            # A migration supersedes a stop that has failed.
+            vm.may_start |= vm.stop_failed and vm.state == MIGRATE
 
     def _advance(self, host: Host) -> None:
         """Let a host's faults end, its watchdog fire, and its reboot proceed."""
