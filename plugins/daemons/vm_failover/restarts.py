@@ -20,6 +20,7 @@ from .desired import (
     failed_restarts,
     failover_enabled,
     find_copy,
+    has_failed_stop,
     is_managed,
     is_up,
     is_waiting,
@@ -27,7 +28,8 @@ from .desired import (
     should_run,
 )
 from .faults import describe_fault, storage_uptime
-from .moves import Planner, count_movable, find_blocker
+from .moves import Planner, count_movable, find_blocker, repeat_stop
+from .shutdown_plan import ON_STOPPED_VM
 from .state import ON, START_TIMEOUT_S, Action, ClusterState, Decision, Policy, Step
 
 # Seconds to wait before a start, by the number of starts that failed before it.
@@ -72,8 +74,7 @@ class _Reconciler:
         elif should_run(guest, state):
             self._restart(guest, node)
         elif is_up(guest) and may_restart(guest, state, self.policy) and not state.paused:
-            # OpenNebula needs 30 s or more to notice, and a failover in that time would start the VM.
-            self.steps.append(Step(Action.RECORD_STOP, node, guest, message=f"{guest} was shut down from inside"))
+            self.steps.append(repeat_stop(guest, node) if has_failed_stop(guest, state) else _record_stop(guest, node))
 
     def _find_doubt(self, guest: Guest, node: Node) -> str:
         """Return why a VM that is gone from its node must not be started; empty if it may."""
@@ -159,7 +160,8 @@ class _Reconciler:
             if wanted:
                 self._note_start(guest)
         elif guest.state not in FAILED:
-            return
+            if guest.state in ON_STOPPED_VM:
+                self.down.append((guest, f"waits for an operation such as a backup (onevm show {guest.id})"))
         elif uptime < 0:
             self._wait_for_storage(guest, node)
         elif min(state.clock - guest.since, uptime) < START_TIMEOUT_S:
@@ -233,6 +235,11 @@ class _Reconciler:
             self.steps.append(
                 Step(Action.UNPAUSE, node, guest, message=f"{guest} is paused on {node.name}: resuming it")
             )
+
+
+def _record_stop(guest: Guest, node: Node) -> Step:
+    # OpenNebula needs 30 s or more to notice, and a failover in that time would start the VM.
+    return Step(Action.RECORD_STOP, node, guest, message=f"{guest} was shut down from inside")
 
 
 def _works_but_for_storage(node: Node, state: ClusterState) -> bool:

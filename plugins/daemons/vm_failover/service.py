@@ -13,7 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError
-from ...module_utils.zone.placement import Node
+from ...module_utils.zone.placement import Guest, Node
 from ..journal import NOTICE, WARNING, log
 from . import leader, locks, pause, ssh
 from .account import Account
@@ -24,11 +24,13 @@ from .fencing import manual_fencing_hint, suspects
 from .leases import Leases
 from .monitor import Monitor, Observation
 from .node_steps import NodeSteps
+from .notes import plan_notes
 from .observer import Observer
 from .restarts import RESTARTING
 from .rules import decide
 from .state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
-from .vm_steps import VmSteps
+from .stops import StopTracker
+from .vm_steps import CLAIMS, VmSteps
 
 POLL_S = 1.0
 CALL_TIMEOUT_S = 10.0
@@ -37,6 +39,7 @@ BUSY_S = 90.0
 IDLE_S = 10.0
 # The time for one poll's VM commands. The rest follow after the next observation.
 STEPS_S = 3.0
+NOTES_S = 1.0
 # Interval between checks of a VM that an unexplained writer blocks, and the number of VMs to check at once.
 RECHECK_S = 10.0
 MAX_CHECKS = 32
@@ -65,6 +68,7 @@ class HaManager:
         account = Account(self._oned)
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
+        self._stops = StopTracker()
         self._monitor.deactivate()
         self._suspects: list[Node] = []
         # When each VM's disks were last checked for other writers, and the result.
@@ -134,6 +138,7 @@ class HaManager:
         now = time.monotonic()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
+        state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
         locks.restore_all(self._oned, self._observer.pool.document)
         if pause.has_ended(self._observer.pause):
             log("The cloud has returned from its shutdown: resuming HA.", NOTICE)
@@ -158,7 +163,16 @@ class HaManager:
         down = (f"{guest} {why}" for guest, why in found.down if why != RESTARTING and guest.node not in failed)
         for message in (*messages, *down):
             self._log_once(message)
+        self._write_notes(found.steps, state)
         self._execute(found.steps, state)
+
+    def _write_notes(self, steps: Sequence[Step], state: ClusterState) -> None:
+        deadline = time.monotonic() + NOTES_S
+        for guest, value in plan_notes(state, self._config.policy, steps):
+            if time.monotonic() >= deadline or self._read_term() != self._term:
+                return
+            self._observer.watch(guest.id)
+            self._vms.note(guest, value)
 
     def _confirm(self, state: ClusterState, seen: Observation) -> ClusterState:
         """Ask the other front-ends about the suspected nodes."""
@@ -204,21 +218,33 @@ class HaManager:
                 if step.guest is None:
                     self._execute_on_node(step)
                 elif time.monotonic() < deadline and self._vms.is_due(step, step.guest):
-                    self._observer.watch(step.guest.id)
-                    self._last_change = time.monotonic()
-                    self._rejected.pop(step.guest.id, None)
-                    fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
-                    sent = self._vms.execute(step, step.guest, fenced, step.guest.id in state.interrupted)
-                    if sent and step.message and step.action is not Action.RETRY:
-                        log(step.message, WARNING)
-                    elif sent:
-                        self._log_once(step.message)
+                    self._execute_on_vm(step, step.guest, state)
             except CallError as error:
                 if not error.refused:
                     raise
                 self._log_once(f"{step.guest or step.node.name}: {error.failure.detail}")
                 if step.guest and step.action is Action.RESUME:
                     self._rejected[step.guest.id] = f"{step.guest} cannot be restarted: {error.failure.detail}"
+
+    def _execute_on_vm(self, step: Step, guest: Guest, state: ClusterState) -> None:
+        self._observer.watch(guest.id)
+        self._last_change = time.monotonic()
+        self._rejected.pop(guest.id, None)
+        fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
+        if step.action is Action.STOP:
+            # The driver must not fail before the poweroff has been declared successful.
+            self._nodes.lift_cut_off(step.node.name)
+        # A call that fails may still have been carried out.
+        sent = True
+        try:
+            sent = self._vms.execute(step, guest, fenced, guest.id in state.interrupted)
+        finally:
+            if sent and step.action in CLAIMS:
+                self._stops.note_claim(guest.id, state.clock)
+        if sent and step.message and step.action is not Action.RETRY:
+            log(step.message, WARNING)
+        elif sent:
+            self._log_once(step.message)
 
     def _execute_on_node(self, step: Step) -> None:
         self._log_once(step.message)

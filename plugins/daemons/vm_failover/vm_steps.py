@@ -8,14 +8,14 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.model import FailureKind
+from ...module_utils.zone.client import MERGE, CallError, Client
+from ...module_utils.zone.model import FailureKind, template_text
 from ...module_utils.zone.placement import ACTIVE, RUNNING, Guest
 from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account
 from .agents import Agents
-from .desired import IN_PROGRESS, SHUTDOWN_POWEROFF
+from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF, read_error
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
@@ -25,6 +25,7 @@ INTERVALS_S = {
     Action.CLAIM: 3.0,
     Action.ABANDON: 3.0,
     Action.RECORD_STOP: 10.0,
+    Action.STOP: 3.0,
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
     Action.RESET: 10.0,
@@ -39,7 +40,8 @@ LOGIN_RETRY_S = 3.0
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
 STATE_TIMEOUT_S = 5.0
-POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP)
+POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
+CLAIMS = (Action.CLAIM, Action.ABANDON, Action.RESET)
 
 
 class VmSteps:
@@ -53,6 +55,8 @@ class VmSteps:
         self._next: dict[tuple[Action, int, bool], float] = {}
         # The times and messages of OpenNebula's rejections, by VM.
         self._rejections: dict[int, list[tuple[float, str]]] = {}
+        # The earliest time for the next note on each VM whose last one OpenNebula rejected.
+        self._next_note: dict[int, float] = {}
 
     def is_due(self, step: Step, guest: Guest) -> bool:
         """Return whether enough time has passed since the last such step."""
@@ -70,6 +74,18 @@ class VmSteps:
         self._rejections = {vm: errors for vm, errors in self._rejections.items() if now - errors[-1][0] < LEFT_S}
         return {vm: errors[-1][1] for vm, errors in self._rejections.items() if len(errors) >= MAX_REJECTIONS}
 
+    def note(self, guest: Guest, value: str) -> None:
+        """Write a VM's DESIRED_ATTRIBUTE. A lock stays, because one that rejects this also rejects users' commands."""
+        if time.monotonic() < self._next_note.get(guest.id, float("-inf")):
+            return
+        try:
+            self._oned.call("one.vm.update", guest.id, template_text({DESIRED_ATTRIBUTE: value}), MERGE)
+        except CallError as error:
+            if not error.refused:
+                raise
+            self._next_note[guest.id] = time.monotonic() + REPEAT_S
+            log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
+
     def execute(self, step: Step, guest: Guest, fenced: bool, interrupted: bool = False) -> bool:
         """Carry out a step unless it is outdated. Return whether a command was sent."""
         current = self._verify(step, guest, fenced)
@@ -83,6 +99,8 @@ class VmSteps:
             else:
                 with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
                     self._send(step, current)
+                    if fenced and step.action is Action.STOP:
+                        self._finish_stop(current)
         except CallError as error:
             if error.failure.kind is FailureKind.CREDENTIALS:
                 self._account.forget_session()
@@ -106,10 +124,13 @@ class VmSteps:
             if report is None or not report.lacks(guest.id):
                 return None
             is_stop = step.action is Action.RECORD_STOP
-            if step.action in POWEROFFS and (guest.id in report.stopped) != is_stop:
+            if step.action in POWEROFFS and step.action is not Action.STOP and (guest.id in report.stopped) != is_stop:
                 return None
         current = vms.read(self._oned, guest.id)
-        return current if current is not None and vms.phase(current) == vms.phase(guest) else None
+        # A stop that has failed meanwhile changes only the error.
+        if current is None or (vms.phase(current), read_error(current)) != (vms.phase(guest), read_error(guest)):
+            return None
+        return current
 
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
@@ -130,6 +151,12 @@ class VmSteps:
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
             ssh.disconnect(step.node.name)
+
+    def _finish_stop(self, guest: Guest) -> None:
+        """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
+        if self._reaches(guest, SHUTDOWN_POWEROFF):
+            self._oned.call("one.vm.recover", guest.id, SUCCESS)
+        self._rejections.setdefault(guest.id, []).append((time.monotonic(), "its poweroff failed"))
 
     def _choose_client(self, action: Action, guest: Guest) -> Client:
         """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""

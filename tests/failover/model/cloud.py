@@ -19,6 +19,7 @@ BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN)
 UP = (RUNNING, UNKNOWN)
 # Actions in the history.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
+BACKED_UP = 50
 
 
 @dataclass(eq=False)
@@ -84,11 +85,13 @@ class Vm:
     # Whether the user has stopped the VM, and the host on which the guest did so.
     stopped: bool = False
     stopped_on: Host | None = None
+    stop_failed: bool = False
     # Exceptions to the invariants, until the user's next command.
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
     resumed_by: int = NOBODY
+    template: dict[str, str] = field(default_factory=dict)
 
     @property
     def sender(self) -> int:
@@ -103,6 +106,7 @@ class Vm:
 
     def want(self, stopped: bool) -> None:
         self.stopped, self.stopped_on, self.may_start, self.may_stay_off = stopped, None, False, False
+        self.stop_failed = False
 
 
 class Cloud:
@@ -167,6 +171,13 @@ class Cloud:
             self._add_record(vm, target.id, action=MIGRATED, user=user)
         self._enter(vm, {RUNNING: MIGRATE, OFF: MOVE_OFF, UNKNOWN: MOVE_UNKNOWN}[vm.state])
 
+    def back_up(self, vm: Vm) -> None:
+        """Overwrite the last record, and add a copy that has its action but no user."""
+        last = vm.last
+        vm.record(action=BACKED_UP, user=USER, run_ended=last.run_ended or self.now)
+        ended = self.now if last.run_ended else 0
+        self._add_record(vm, last.node, action=last.action, run_began=self.now, run_ended=ended)
+
     def retry(self, vm: Vm) -> None:
         if vm.state in (*BUSY, *RETRIES):
             self._enter(vm, RETRIES.get(vm.state, vm.state))
@@ -188,9 +199,8 @@ class Cloud:
     def _fail(self, vm: Vm) -> None:
         if vm.state == SHUTDOWN:
             # OpenNebula forgets a poweroff that failed.
-            if vm.last.user == USER and vm.id in self.host(vm).domains:
-                vm.want(stopped=False)
-            vm.may_start |= vm.last.user == USER and vm.stopped
+            vm.stop_failed |= vm.last.user == USER
+            vm.template["ERROR"] = f"{self.now}: {'CANCEL' if vm.last.action == POWERED_OFF_HARD else 'SHUTDOWN'}: ssh"
             vm.record(action=0, user=NOBODY)
             self._enter(vm, RUNNING)
         elif vm.state == MIGRATE:
