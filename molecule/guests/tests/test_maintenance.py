@@ -8,7 +8,8 @@ from lab.hosts import network
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import NODE
 from tests.guests import qemu, trial
-from tests.guests.scenario import IDLE, responds, slow
+from tests.guests.cloud import POWEROFF
+from tests.guests.scenario import IDLE, real_only, responds, slow
 from tests.zone.ask import wait_for
 
 pytestmark = slow
@@ -63,6 +64,21 @@ def test_paused_ha_neither_fences_nor_restarts_until_it_is_resumed(site, play):
         play("pause", "pause_ha=false")
     assert qemu.restarted(site, crashed, began, 60).node == "node1"
     assert (qemu.running(site, isolated), site.boards.fenced) == (before, [])
+
+
+@real_only
+def test_a_snapshot_does_not_keep_a_vm_off_that_is_due_to_start(site):
+    """The snapshot overwrites the manager's poweroff in the history."""
+    vm, leader = site.start("waiting", node="node1"), site.leader().name
+    began = time.monotonic()
+    try:
+        site.shell(leader, "nebula-vm-failover shutdown", 200)
+        assert wait_for(lambda: "NEBULA_HA_DESIRED" in site.call("one.vm.info", vm.number, False), bool, 30)
+        site.call("one.vm.disksnapshotcreate", vm.number, 0, "nightly")
+        site.reaches(vm, POWEROFF)
+    finally:
+        site.shell(leader, "nebula-vm-failover resume")
+    assert qemu.restarted(site, vm, began, 60).node == "node1"
 
 
 def test_vms_return_after_a_graceful_shutdown_of_the_cloud(site, play):

@@ -6,7 +6,7 @@ import pytest
 
 from tests.guests import bench, qemu, trial
 from tests.guests.cloud import POWEROFF
-from tests.guests.scenario import IDLE, QUIET_S, faults, slow
+from tests.guests.scenario import IDLE, QUIET_S, faults, real_only, slow
 from tests.zone.ask import wait_for
 
 
@@ -44,6 +44,22 @@ def test_a_powered_off_vm_of_a_dead_node_can_be_resumed(site):
     qemu.stays_off(site, [vm], QUIET_S)
     site.call("one.vm.action", "resume", vm.number)
     assert qemu.running(site, vm).node == "node2"
+
+
+@slow
+@real_only
+@pytest.mark.parametrize("action", ["poweroff", "poweroff-hard"])
+def test_a_vm_that_is_stopped_while_its_node_is_dead_stays_off(site, action):
+    """OpenNebula accepts the command, and drops it when the driver fails."""
+    stopped, witness = site.instantiate("stopped", IDLE, "node1"), site.instantiate("witness", IDLE, "node1")
+    site.boards.defective.add("node1")
+    trial.power(site, stopped)
+    site.call("one.vm.action", action, stopped.number)
+    site.running(witness.name, "node2")
+    site.reaches(stopped, POWEROFF, "node2")
+    qemu.stays_off(site, [stopped], QUIET_S)
+    site.call("one.vm.action", "resume", stopped.number)
+    assert qemu.running(site, stopped).node == "node2"
 
 
 @slow

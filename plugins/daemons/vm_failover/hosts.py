@@ -61,6 +61,9 @@ class HostPool:
         )
 
 
+EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {})
+
+
 def mark(oned: Client, node: Node, value: str, *more: object) -> None:
     """Store a node's fencing state in the zone, where the next leader finds it."""
     oned.update_host(node.id, {FENCE_ATTRIBUTE: " ".join([value, *map(str, more)])})

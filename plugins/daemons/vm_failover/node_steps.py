@@ -19,7 +19,7 @@ from .bmc import PowerFence
 from .ceph import CephError
 from .config import Config
 from .fencing import manual_fencing_hint
-from .hosts import HostPool
+from .hosts import EMPTY_POOL, HostPool
 from .monitor import Monitor
 from .state import BLOCKLISTED, BLOCKLISTING, CEPH_ACTIONS, OFF, ON, Action, ClusterState, Step
 
@@ -44,7 +44,7 @@ class NodeSteps:
         self._oned = oned
         self._monitor = monitor
         self.book = AddressBook(Path(config.address_book), {**config.frontends, **config.addresses}, config.virtual_ips)
-        self._pool = HostPool("", (), {}, {}, {}, {}, {})
+        self._pool = EMPTY_POOL
         self._unresponsive: Collection[str] = ()
         self._last_forced_probe: dict[str, float] = {}
         # Time and message of each BMC's last failure, and errors from Ceph or libvirt, by node.

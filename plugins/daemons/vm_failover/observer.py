@@ -15,7 +15,7 @@ from .account import Account
 from .agent.protocol import Report
 from .config import Config
 from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, is_resumed, is_up, should_run
-from .hosts import HostPool
+from .hosts import EMPTY_POOL, HostPool
 from .monitor import Observation
 from .pause import read_pause
 from .state import ClusterState
@@ -47,7 +47,7 @@ class Observer:
         self._users: set[int] = set()
         # When the latest report of each node was requested.
         self._requested: dict[str, float] = {}
-        self.pool = HostPool("", (), {}, {}, {}, {}, {})
+        self.pool = EMPTY_POOL
         self.pause = ""
 
     def watch(self, vm: int) -> None:

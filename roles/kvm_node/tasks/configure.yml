@@ -66,7 +66,7 @@
   loop: "{{ __kvm_node_network_sockets | difference(__kvm_node_unit.masked | difference(__kvm_node_unit.active)) }}"
   tags: [service]
 
-# libvirtd is socket-activated and exits when idle. libvirt-guests saves VMs at shutdown, and is started unless it has been disabled.
+# libvirtd is socket-activated and exits when idle. libvirt-guests shuts VMs down with the host, and is started unless it is disabled.
 - name: Start libvirt's local sockets and libvirt-guests
   ansible.builtin.systemd_service:
     name: "{{ item }}"
