@@ -23,6 +23,8 @@ SERVICE_USER = "oneadmin"
 # BMCs are slow: together they get this many times the timeout of other probes.
 TIMEOUTS = 3
 PARALLEL = 16
+# Fence agents are costly to start, and must not make the other probes of a small front-end time out.
+NICENESS = 10
 
 # Advice, so that a BMC that is down fails no run.
 KINDS = {
@@ -58,7 +60,8 @@ def probe_bmcs(options: probes.Options) -> probes.ProbeValues | None:
         except BmcError as error:
             return {"error": str(error)}
 
-    with ThreadPoolExecutor(PARALLEL) as pool:
+    # On Linux, nice applies to the calling thread and the processes that it starts.
+    with ThreadPoolExecutor(PARALLEL, initializer=os.nice, initargs=(NICENESS,)) as pool:
         return {"nodes": dict(pool.map(lambda node: (node, read_status(node)), boards))}
 
 
