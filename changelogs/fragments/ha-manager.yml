@@ -10,7 +10,7 @@ minor_changes:
     front-ends in any other firewall.
   - vm_failover - the manager creates the OpenNebula user ``nebula-ha-manager`` when it first restarts a VM, and keeps notes in the
     VM attribute ``NEBULA_HA_DESIRED``.
-  - vm_failover - a VM keeps the state of its virtual TPM through a crash or failover.
+  - vm_failover - a VM keeps its UEFI variables and the state of its virtual TPM through a crash or failover.
 bugfixes:
   - vm_failover - do not fence a node that only filters pings.
   - vm_failover - do not restart a VM that a user tried to stop while its node was dead.

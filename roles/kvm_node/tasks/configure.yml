@@ -31,6 +31,16 @@
   when: __kvm_node_settings.swtpm_user | default('') == __kvm_node_tpm.swtpm_user
   tags: [configure]
 
+- name: Install the libvirt hook that restores UEFI variables
+  ansible.builtin.copy:
+    src: restore-uefi-variables
+    dest: /etc/libvirt/hooks/qemu.d/
+    owner: root
+    group: root
+    mode: "0755"
+    directory_mode: "0755"
+  tags: [configure]
+
 - name: Check the emulator and firmware paths that OpenNebula uses
   ansible.builtin.stat:
     path: "{{ item }}"
@@ -52,7 +62,7 @@
 - name: Read the state of libvirt's services
   nebula.ha.unit_info:
     name: libvirtd
-    files: [/etc/libvirt/qemu.conf, /etc/libvirt/libvirtd.conf]
+    files: [/etc/libvirt/qemu.conf, /etc/libvirt/libvirtd.conf, /etc/libvirt/hooks/qemu.d/restore-uefi-variables]
     beside: "{{ __kvm_node_network_sockets + __kvm_node_local_sockets + ['libvirt-guests.service'] }}"
   register: __kvm_node_unit
   tags: [service]

@@ -26,9 +26,9 @@ from ..config import Config
 from . import checks, protocol
 from .domains import Domains, system_is_stopping
 from .files import write_durably
+from .firmware import FirmwareCopier
 from .lease import StorageLease
 from .protocol import CEPH, SHARE, Channel, Order, ProtocolError, Report
-from .tpm import TpmCopier
 from .watchdog import Watchdog
 
 TICK_S = 0.5
@@ -104,7 +104,7 @@ class Agent:
             repeat(check.update, checks.INTERVAL_S)
         repeat(self._watchdog.renew, 1.0)
         repeat(self._watchdog.store, TICK_S)
-        repeat(TpmCopier().update, 1.0)
+        repeat(FirmwareCopier().update, 1.0)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()
