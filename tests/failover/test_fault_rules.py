@@ -53,7 +53,9 @@ def leased(state: ClusterState, revoked: bool = False, expired: bool = False) ->
 def test_node_with_a_dead_root_disk_is_fenced_if_all_its_vms_can_move() -> None:
     assert steps(cloud(vm(), node1=report(running=[1], disk_failed=30.0))) == FENCE
     assert steps(cloud(vm(), node1=report(running=[1], disk_failed=29.0))) == []
-    assert steps(cloud(vm(), vm(2, datastore=100), node1=report(running=[1, 2], disk_failed=30.0))) == []
+    spared = cloud(vm(), vm(2, datastore=100), node1=report(running=[1, 2], disk_failed=30.0))
+    assert steps(spared) == []
+    assert "node1 cannot write to its root disk, but fencing would stop VMs" in messages(spared)
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,10 @@ from tests.zone.ask import wait_for
 
 @pytest.mark.parametrize("fault", faults([*trial.FAULTS, *trial.PARTIAL], "power", core=["power", "hang"]))
 def test_a_vm_survives_its_node(site, fault, figures):
-    """A VM that opts out stays off."""
+    """A VM that opts out stays off. It would survive a dead root disk, and so prevent the fencing."""
     left = site.instantiate("left", f'{IDLE}NEBULA_HA_FAILOVER = "NO"', "node1")
+    if fault == "disk":
+        site.power_off(left)
     vm = site.start("protected", node="node1")
     done = trial.try_one(site, vm, fault)
     figures.append(str(done))

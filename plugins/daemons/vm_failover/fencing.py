@@ -93,6 +93,16 @@ def _is_left_to_boot(node: Node, state: ClusterState) -> bool:
     return not any(other.serves and accepts_vms(other, state) for other in state.nodes)
 
 
+def _describe_spared(state: ClusterState) -> list[str]:
+    """Explain why nodes with a fault and running VMs are not fenced."""
+    return [
+        f"{node.name} {fault}, but fencing would stop VMs that still run or cannot move: not fencing"
+        for node in state.nodes
+        if (fault := describe_fault(node, state)) and state.reports[node.name].running
+        if node.name not in state.disabled and node.name not in state.marks
+    ]
+
+
 def handle_failures(state: ClusterState, policy: Policy) -> Decision:
     """Fence the nodes that have failed, unless the network is in doubt."""
     unresponsive = _unfenced(state, policy)
@@ -107,7 +117,7 @@ def handle_failures(state: ClusterState, policy: Policy) -> Decision:
         )
     )
     if not dead and not broken:
-        return restores
+        return restores + notify(*_describe_spared(state))
     names = ", ".join(node.name for node in (*unresponsive, *broken))
     if state.paused:
         return restores + notify(f"{names} failed, but HA is paused: not fencing")
