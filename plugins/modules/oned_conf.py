@@ -62,6 +62,9 @@ options:
       values:
         description: Keys and values to merge into the selected vector. V(null) removes a key.
         type: dict
+      only_if:
+        description: Edit the selected vector only if it exists and has these values, such as OpenNebula's defaults.
+        type: dict
       value:
         description: >-
           Selects one occurrence of a repeated scalar such as C(VM_RESTRICTED_ATTR). Use instead of O(sections[].key).
@@ -224,6 +227,7 @@ def main() -> None:
             "name": {"type": "str", "required": True},
             "key": {"type": "dict", "no_log": False},
             "values": {"type": "dict"},
+            "only_if": {"type": "dict"},
             "value": {"type": "str"},
             "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
         },

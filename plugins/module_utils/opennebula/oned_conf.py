@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Callable
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_\-./]*")
@@ -82,6 +82,8 @@ class Section:
     values: Mapping[str, str | None]
     value: str | None
     present: bool
+    # The vector is edited only if it exists and has these values.
+    only_if: Mapping[str, str] = field(default_factory=dict)
 
 
 class _Reader:
@@ -406,6 +408,8 @@ def edit_section(text: str, section: Section) -> str:
     """Make one section present or absent."""
     if section.value is not None:
         return _edit_repeated(text, section.name, section.value, section.present)
+    if section.only_if and _vector(text, section.name, {**section.key, **section.only_if}) is None:
+        return text
     if not section.present:
         entry = _vector(text, section.name, section.key)
         return text if entry is None else _remove_entry(text, entry)
@@ -473,7 +477,8 @@ def section_from(given: Mapping[str, Any]) -> Section:
     if clash:
         raise ConfError(f"the section {name} has {', '.join(clash)} in both 'key' and 'values'; keep it in 'key'")
     present = given.get("state", "present") == "present"
-    return Section(name, key, values, None if single is None else plain(single), present)
+    only_if = {str(item): plain(value) for item, value in (given.get("only_if") or {}).items()}
+    return Section(name, key, values, None if single is None else plain(single), present, only_if)
 
 
 def find_errors(text: str) -> list[str]:

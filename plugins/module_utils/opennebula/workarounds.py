@@ -91,5 +91,6 @@ TABLE = (
         "fireedge_sessions",
     ),
     Workaround(22, "a VM's log has gaps or is missing", "all", ("vm_logs", "fireedge"), "vm_logs"),
+    Workaround(23, "VMs hang in BOOT on a node without KVM after its failure", "7.4.0", ("frontend",), "qemu_parallel"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -44,6 +44,18 @@ __frontend_restricted:
   - name: VM_RESTRICTED_ATTR
     value: NIC/VLAN_TAGGED_ID
 
+# With -p, the driver of nodes without KVM runs a host's actions in parallel, as the KVM driver does (docs/upstream.md, defect 23).
+__frontend_qemu_arguments: ["-t 15 -r 0 kvm", "-t 15 -r 0 kvm -p"]
+__frontend_qemu_parallel: "{{ 'qemu_parallel' | nebula.ha.works_around }}"
+__frontend_qemu_driver:
+  name: VM_MAD
+  key:
+    NAME: qemu
+  only_if:
+    ARGUMENTS: "{{ __frontend_qemu_arguments[0 if __frontend_qemu_parallel else 1] }}"
+  values:
+    ARGUMENTS: "{{ __frontend_qemu_arguments[1 if __frontend_qemu_parallel else 0] }}"
+
 # Settings for monitord, which receives the nodes' monitoring data and has its own configuration file.
 __frontend_monitor_settings:
   MONITORING_INTERVAL_HOST: "{{ frontend_monitoring_interval_s }}"

@@ -30,7 +30,7 @@ PLAY = """
 OFF: dict[str, Any] = {
     "fe1": "",
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
-    "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs"],
+    "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"],
 }
 
 GIVEN = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
@@ -44,6 +44,13 @@ class Told:
         self.runs: set[str] = set()
         self.stopped: set[str] = set()
         self.tables = {given["name"] for module, given in calls if module == "nft_table"}
+        self.drivers = [
+            section["values"]["ARGUMENTS"]
+            for module, given in calls
+            if module == "oned_conf"
+            for section in given.get("files", [{}])[0].get("sections", [])
+            if section["name"] == "VM_MAD"
+        ]
         for _module, given in calls:
             found = given.get("files")
             self.files |= found if isinstance(found, dict) else {}
@@ -73,6 +80,7 @@ class Told:
                 "nebula-vm-logs.service" in self.runs,
                 "nebula-vm-logs.service" not in self.stopped,
             ),
+            "qemu_parallel": (self.drivers == ["-t 15 -r 0 kvm -p"],),
             "logs": ("nebula-logs.timer" in self.runs, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == set(NAMES)
@@ -90,7 +98,7 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Told]:
 
 def test_all_are_there_unless_switched_off_by_name(told: dict[str, Told]) -> None:
     assert told["fe1"].there() == set(NAMES)
-    assert told["fe2"].there() == {"return_guard", "oned_stop", "sunstone_routes", "logs"}
+    assert told["fe2"].there() == {"return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"}
     assert told["fe3"].there() == {*("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")}
 
 

@@ -444,3 +444,21 @@ def test_a_new_scalar_and_a_new_section(file: tuple[str, list[Made]], value: str
     assert edit(after, {"BRAND_NEW": value}, [section]) == after
     gone = edit(after, {"BRAND_NEW": None}, [Section("BRAND_NEW_TOO", {"NAME": value}, {}, None, False)])
     assert gone == text
+
+
+@pytest.mark.parametrize(
+    ("text", "edited"),
+    [
+        ('VM_MAD = [ NAME = "qemu", ARGUMENTS = "stock" ]\n', True),
+        ('VM_MAD = [ NAME = "qemu", ARGUMENTS = "mine" ]\n', False),
+        ('VM_MAD = [ NAME = "kvm", ARGUMENTS = "stock" ]\n', False),
+    ],
+)
+def test_only_if_spares_a_vector_that_was_changed_or_removed(text, edited):
+    given = {
+        "name": "VM_MAD",
+        "key": {"NAME": "qemu"},
+        "only_if": {"ARGUMENTS": "stock"},
+        "values": {"ARGUMENTS": "new"},
+    }
+    assert edit(text, {}, [oned_conf.section_from(given)]) == (text.replace("stock", "new") if edited else text)
