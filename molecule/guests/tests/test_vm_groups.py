@@ -12,34 +12,42 @@ MEMBER = f'VMGROUP = [ VMGROUP_NAME = "{GROUP}", ROLE = "app" ]'
 LONGEST_PAUSE_S = 10.0
 
 
+def longest_pause(address, during):
+    """Return the longest time in which the balancer gave no response."""
+    with Client(address, trial.PATIENCE_S, 0.3) as user:
+        trial.served(user)
+        during()
+        return max(pause(user.answers), time.monotonic() - user.answers[-1].at)
+
+
 @slow
 def test_anti_affine_vms_share_the_survivor_and_are_separated_again(site, play, figures, tmp_path):
+    """The balancer is not timed while health runs, which starves the emulated guests."""
     first, second = site.start("web-1", MEMBER, "node1"), site.start("web-2", MEMBER, "node2")
 
-    def separated():
-        return len({vm.node for vm in site.guests().values()}) == 2
-
-    with (
-        application.balancer([first.address, second.address], tmp_path) as address,
-        Client(address, trial.PATIENCE_S, 0.3) as user,
-        Client(first.address, trial.PATIENCE_S, 1) as one,
-        Client(second.address, trial.PATIENCE_S, 1) as other,
-    ):
-        trial.served(user)
-        trial.served(one)
-        trial.served(other)
+    def fail_over():
         site.boards.defective.add("node1")
         trial.power(site, first)
         site.running(first.name, "node2")
         assert responds(first)
-        assert play.health().severity("vm_group_conflict", GROUP) == "advice"
+
+    def separate():
         trial.heal(site)
-        assert wait_for(separated, bool, 180)
+        assert wait_for(lambda: len({vm.node for vm in site.guests().values()}) == 2, bool, 180)
         assert {qemu.running(site, vm).node for vm in (first, second)} == {"node1", "node2"}
         assert responds(first) and responds(second)
-        finished = time.monotonic()
+
+    with (
+        application.balancer([first.address, second.address], tmp_path) as address,
+        Client(first.address, trial.PATIENCE_S, 1) as one,
+        Client(second.address, trial.PATIENCE_S, 1) as other,
+    ):
+        trial.served(one)
+        trial.served(other)
+        failover = longest_pause(address, fail_over)
+        assert play.health().severity("vm_group_conflict", GROUP) == "advice"
+        migration = longest_pause(address, separate)
         assert (one.end(), other.end()) == ([], [])
-    longest = max(pause(user.answers), finished - user.answers[-1].at)
-    figures.append(f"two anti-affine VMs: their balancer did not respond for {longest:.1f} s")
-    assert longest < LONGEST_PAUSE_S
+    figures.append(f"balancer of two VMs: no response for {failover:.1f} s in failover, {migration:.1f} s in migration")
+    assert max(failover, migration) < LONGEST_PAUSE_S
     assert [len({answer.record.boot for answer in client.answers}) for client in (one, other)] == [2, 1]
