@@ -4,7 +4,6 @@ import pytest
 
 from tests.guests import qemu, trial
 from tests.guests.scenario import IDLE, real_only, slow
-from tests.zone.ask import wait_for
 
 pytestmark = [slow, real_only]
 
@@ -27,7 +26,6 @@ def test_a_running_vm_moves_live_and_blocked_vms_stay(site):
 
     def optimize():
         site.call("one.cluster.optimize", DEFAULT_CLUSTER)
-        assert wait_for(lambda: site.guests()[vm.name].node, "node2".__eq__, 180) == "node2"
         site.running(vm.name, "node2")
 
     seen = trial.watched(vm, optimize)

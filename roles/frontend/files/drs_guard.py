@@ -71,10 +71,20 @@ def restrict_requirements(needs: Element, vm: Element, drivers: Mapping[str, str
         SubElement(datastores, "ID").text = read(vm, "HISTORY_RECORDS/HISTORY[last()]/DS_ID")
 
 
+def supply_monitoring(host: Element) -> None:
+    """Let allocated memory stand in for missing monitoring data, without which OneDRS crashes."""
+    if host.find("MONITORING/CAPACITY") is None:
+        monitoring = host.find("MONITORING")
+        capacity = SubElement(SubElement(host, "MONITORING") if monitoring is None else monitoring, "CAPACITY")
+        SubElement(capacity, "USED_MEMORY").text = read(host, "HOST_SHARE/MEM_USAGE")
+
+
 def restrict_request(request: Element) -> bool:
     """Pin the VMs that must stay, and drop those that are on no usable host. Return whether any VM can move."""
     for pool in request.findall("HOST_POOL"):
         pool[:] = [host for host in pool if not is_fenced(host)]
+    for host in request.findall("HOST_POOL/HOST"):
+        supply_monitoring(host)
     residents = {vm.text for vm in request.findall("HOST_POOL/HOST/VMS/ID")}
     vms, requirements = index(request, "VM_POOL/VM"), index(request, "REQUIREMENTS/VM")
     kept = {number for number in vms if number in requirements and number in residents}

@@ -71,6 +71,14 @@ def test_request_keeps_a_vm_on_its_datastore_and_driver_and_has_no_networks():
     assert list(request.find("VNET_POOL")) == []
 
 
+def test_request_has_memory_usage_for_hosts_without_monitoring_data():
+    measured = "<MONITORING><CAPACITY><USED_MEMORY>5</USED_MEMORY></CAPACITY></MONITORING>"
+    request = build_request(host(0, vms=[0], extra=measured) + host(1, extra="<MONITORING/>") + host(2), vm(0))
+    assert restrict_request(request)
+    assert texts(request, "HOST_POOL/HOST/MONITORING/CAPACITY/USED_MEMORY") == ["5", "0", "0"]
+    assert len(request.findall(".//MONITORING")) == 3
+
+
 def test_request_leaves_out_a_fenced_host_and_its_vms():
     request = build_request(host(0, vms=[0]) + host(1, vms=[1], extra=FENCED) + host(2), vm(0) + vm(1, host=1))
     assert restrict_request(request)
