@@ -12,6 +12,7 @@ pytestmark = slow
 
 # Longer than it takes to fence a node that hangs (25 s), and one that has lost the storage (60 s).
 FAULT_S, OUTAGE_S = 40, 85
+ENABLE, OFFLINE = 0, 2
 LIBVIRT = "libvirtd.socket libvirtd-ro.socket libvirtd-admin.socket libvirtd.service"
 DROP = "table ip lab_fault { chain in { type filter hook input priority -10; icmp type echo-request drop; }; }"
 # The commands that inject a fault, confirm it at the end, and undo it.
@@ -35,6 +36,11 @@ def test_a_node_whose_vms_run_is_not_fenced(site, fault):
         assert site.boards.fenced == []
     assert qemu.running(site, vm) == before
     assert site.guests()[vm.name].records == 1
+    number, monitored, _mark = site.hosts()["node1"]
+    if not monitored:
+        # OpenNebula would clear the error of a failed probe only with the next one, in up to ten minutes.
+        site.call("one.host.status", number, OFFLINE)
+        site.call("one.host.status", number, ENABLE)
 
 
 def test_an_outage_of_the_storage_for_all_fences_no_node(site):
