@@ -31,16 +31,6 @@
   when: __kvm_node_settings.swtpm_user | default('') == __kvm_node_tpm.swtpm_user
   tags: [configure]
 
-- name: Install the libvirt hook that restores UEFI variables
-  ansible.builtin.copy:
-    src: restore-uefi-variables
-    dest: /etc/libvirt/hooks/qemu.d/
-    owner: root
-    group: root
-    mode: "0755"
-    directory_mode: "0755"
-  tags: [configure]
-
 - name: Check the emulator and firmware paths that OpenNebula uses
   ansible.builtin.stat:
     path: "{{ item }}"
@@ -57,6 +47,16 @@
     state: link
     force: "{{ ansible_check_mode }}" # the target's package may not be installed yet
   loop: "{{ __kvm_node_paths.results | rejectattr('stat.exists') | map(attribute='item') }}"
+  tags: [configure]
+
+- name: Install the libvirt hook that restores UEFI variables
+  ansible.builtin.copy:
+    src: restore-uefi-variables
+    dest: /etc/libvirt/hooks/qemu.d/
+    owner: root
+    group: root
+    mode: "0755"
+    directory_mode: "0755"
   tags: [configure]
 
 - name: Read the state of libvirt's services
