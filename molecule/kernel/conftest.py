@@ -38,7 +38,7 @@ def play(lab, inventory, tmp_path_factory):
 @pytest.fixture(scope="session")
 def site(play, lab, cloud, session, endpoints, machines):
     if not scenario.WHOLE:
-        play("molecule/kernel/base.yml", f"--limit=localhost,{scenario.NODE}")
+        play("molecule/kernel/base.yml")
     elif not scenario.DEPLOYED:
         play("playbooks/site.yml")
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
