@@ -15,7 +15,7 @@
         preflight_of: inventory
 
 - name: Check the hosts
-  hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
+  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   any_errors_fatal: true

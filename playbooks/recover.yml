@@ -2,7 +2,7 @@
 # Shows a repair plan for the problems that health.yml reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
 - name: Show the repair plan
-  hosts: ~^(balancers|sunstones|caches|frontends|nodes)$
+  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:

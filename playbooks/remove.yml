@@ -13,7 +13,7 @@
         rolespec_validate: false
 
 - name: Check the remaining hosts
-  hosts: frontends:sunstones:balancers:caches:nodes:!leaving
+  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts:!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -189,7 +189,7 @@
         rolespec_validate: false
 
 - name: Close firewalls to leaving hosts
-  hosts: frontends:sunstones:balancers:caches:nodes:!leaving
+  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts:!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -9,7 +9,7 @@
   import_playbook: nebula.ha.preflight
 
 - name: Install base packages and chrony
-  hosts: frontends:sunstones:balancers:caches:nodes
+  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
   become: true
   gather_facts: false
   tasks:
@@ -24,7 +24,7 @@
         rolespec_validate: false
 
 - name: Configure the firewalls
-  hosts: frontends:sunstones:balancers:caches:nodes
+  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
   become: true
   gather_facts: false
   tasks:

@@ -71,6 +71,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import networks, rules
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
@@ -91,6 +92,7 @@ def firewall_rules(
     addresses = {host: host_address(host, hostvars[host]) for host in map_host_groups(groups)}
     if name not in addresses:
         raise AnsibleFilterError(f"firewall_rules: {name} is not in any of the cloud's groups")
+    dedicated = {kind: {host: address_on(kind, host, hostvars[host]) for host in addresses} for kind in NETWORKS}
     known = series_of(series)
     table = known.ports if known else of_every("ports")
     try:
@@ -99,7 +101,7 @@ def firewall_rules(
             "trusted": {"ip": list(ipv4), "ip6": list(ipv6)},
             "rules": [
                 {**rule, "ip": list(rule["ip"]), "ip6": list(rule["ip6"])}
-                for rule in rules(table, name, groups, addresses, ports or {}, floating, leaving)
+                for rule in rules(table, name, groups, addresses, ports or {}, floating, leaving, dedicated)
             ],
         }
     except ValueError as error:

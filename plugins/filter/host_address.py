@@ -23,6 +23,11 @@ options:
     description: The C(hostvars) of the play.
     type: dict
     required: true
+  network:
+    description: Return the address for this kind of traffic, which may have a dedicated network.
+    type: str
+    choices: [storage, migration]
+    version_added: 0.5.0
 """
 
 EXAMPLES = r"""
@@ -39,12 +44,13 @@ _value:
 
 from typing import Any, Callable, Dict, Mapping
 
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import address_on
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula import connection
 
 
-def host_address(name: str, hostvars: Mapping[str, Mapping[str, Any]]) -> str:
+def host_address(name: str, hostvars: Mapping[str, Mapping[str, Any]], network: str = "") -> str:
     """Return the address at which other hosts reach the named host."""
-    return connection.host_address(name, hostvars[name])
+    return address_on(network, name, hostvars[name]) if network else connection.host_address(name, hostvars[name])
 
 
 class FilterModule:

@@ -71,10 +71,12 @@ def rules(
     values: Mapping[str, Any],
     floating: str = "",
     leaving: Sequence[str] = (),
+    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
 ) -> List[Dict[str, Any]]:
     """Return a host's rules as dicts, in evaluation order.
 
-    `addresses` maps every host to its address. Hosts in `leaving` get no access.
+    `addresses` maps every host to its address, and `dedicated` does so for each dedicated network. Hosts in `leaving`
+    get no access.
     """
     staying = {group: [host for host in groups.get(group, ()) if host not in leaving] for group in GROUPS}
     parts = set(map_host_groups(groups).get(name, ()))
@@ -89,16 +91,17 @@ def rules(
             opened += [_build_open_rule(port, protocol, numbers, destination) for protocol in port.protocols]
         elif set(port.sources) & set(GROUPS):
             for protocol in port.protocols:
-                _port, purposes, hosts = closed.setdefault((protocol, numbers), (port, [], []))
+                _port, purposes, sources = closed.setdefault((protocol, numbers), (port, [], []))
                 purposes.append(f"{port.service}: {port.purpose}")
-                hosts += [host for group in port.sources for host in staying.get(group, ()) if host != name]
+                hosts = [host for group in port.sources for host in staying.get(group, ()) if host != name]
+                # A host without a route on the dedicated network connects from its main address.
+                for book in (addresses, (dedicated or {}).get(port.network, addresses)):
+                    sources += [book[host] for host in hosts]
     # Ranges come last, because they may contain single ports.
     ordered = sorted(closed.items(), key=lambda item: item[1][0].last is not None)
     restricted = [
-        _build_restricted_rule(
-            protocol, numbers, "; ".join(dict.fromkeys(purposes)), [addresses[host] for host in dict.fromkeys(hosts)]
-        )
-        for (protocol, numbers), (_port, purposes, hosts) in ordered
+        _build_restricted_rule(protocol, numbers, "; ".join(dict.fromkeys(purposes)), sources)
+        for (protocol, numbers), (_port, purposes, sources) in ordered
     ]
     return [asdict(rule) for rule in [*opened, *restricted]]
 

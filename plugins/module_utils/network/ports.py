@@ -27,7 +27,10 @@ USERS = "users"
 CONTROLLER = "controller"
 ITSELF = "itself"
 
-GROUPS = ("frontends", "sunstones", "balancers", "caches", "nodes")
+CEPH_HOSTS = "ceph_hosts"
+GROUPS = ("frontends", "sunstones", "balancers", "caches", "nodes", CEPH_HOSTS)
+# The groups whose hosts connect to Ceph.
+CEPH_USERS = (CEPH_HOSTS, "frontends", "nodes")
 # The groups whose hosts have OpenNebula packages.
 PACKAGED = ("frontends", "sunstones", "nodes")
 # System services, whose port several roles may share.
@@ -61,6 +64,8 @@ class Port:
     last: Optional[int] = None
     # False if the cloud itself never connects to the port, so that another firewall may close it.
     required: bool = True
+    # The optional dedicated network that carries the traffic: storage or migration.
+    network: str = ""
 
 
 _TCP = ("tcp",)
@@ -193,8 +198,23 @@ PORTS: Tuple[Port, ...] = (
         "NFS; other types use other ports",
         ("frontends", "nodes"),
     ),
+    Port("ceph_cluster", "Ceph", 3300, _TCP, OWN, CEPH_USERS, "monitor", (CEPH_HOSTS,), network="storage"),
+    Port("ceph_cluster", "Ceph", 6789, _TCP, OWN, CEPH_USERS, "monitor, protocol v1", (CEPH_HOSTS,), network="storage"),
+    # Before the console range, which contains it.
+    Port(
+        "ceph_cluster",
+        "Ceph",
+        6800,
+        _TCP,
+        OWN,
+        CEPH_USERS,
+        "OSDs, manager, metadata server",
+        (CEPH_HOSTS,),
+        last=7300,
+        network="storage",
+    ),
     Port("kvm_node", "qemu", 5900, _TCP, ALL, ("sunstones",), "VM consoles", ("nodes",), last=32767),
-    Port("kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215),
+    Port("kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"),
     Port("vm_failover", "node agent", 2641, _TCP, OWN, ("frontends",), "state of the VMs, watchdog lease", ("nodes",)),
 )
 

@@ -15,6 +15,7 @@ from ..zone.model import DEFAULT_PORT
 from .addresses import check_addresses
 from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
+from .dedicated import check_dedicated_networks
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
 from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .redaction import is_sensitive
@@ -24,7 +25,7 @@ from .vm_groups import check_vm_groups, warn_about_vm_groups
 
 GROUP = "frontends"
 # Per-host variables. All others must have the same value on every host.
-PER_HOST_VARIABLES = ("one_address",)
+PER_HOST_VARIABLES = ("one_address", "one_storage_address", "one_migration_address", "one_ceph_disks")
 MIN_SECRET_LENGTH = 12
 ONED_CONF_STRINGS = ("one_zone_name", "one_db_name", "one_db_user")
 _PLACEHOLDER = re.compile(
@@ -82,6 +83,7 @@ def check_inventory(
     findings += _check_oned_conf_strings(cloud.values)
     findings += _check_rpc_port(cloud.values)
     findings += check_addresses(cloud, all_hosts)
+    findings += check_dedicated_networks(cloud)
     findings += check_topology(cloud)
     findings += check_vm_groups(cloud)
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))

@@ -19,6 +19,7 @@ GROUP_SYNONYMS: Mapping[str, Sequence[str]] = {
     "balancers": ("balancer", "loadbalancer", "lb", "haproxy", "proxy", "keepalived", "vip"),
     "caches": ("cache", "memcache", "memcached"),
     "nodes": ("node", "hypervisor", "compute", "computenode", "kvm", "kvmnode", "kvmhost", "worker", "virthost"),
+    "ceph_hosts": ("cephhost", "cephnode"),
 }
 
 

@@ -33,8 +33,9 @@ __kvm_node_tpm:
 
 # By default libvirt tells the source to connect to this host's FQDN, which often exists only in the installer's 127.0.1.1 line.
 __kvm_node_migration:
-  migration_host: '"{{ inventory_hostname | nebula.ha.host_address(hostvars) }}"'
-  migration_address: '"{{ inventory_hostname | nebula.ha.host_address(hostvars) }}"'
+  migration_host: '"{{ __kvm_node_migration_address }}"'
+  migration_address: '"{{ __kvm_node_migration_address }}"'
+__kvm_node_migration_address: "{{ inventory_hostname | nebula.ha.host_address(hostvars, 'migration') }}"
 
 # Paths that OpenNebula expects, each with the file to link to if no package provides it.
 __kvm_node_links: >-

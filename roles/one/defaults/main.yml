@@ -26,6 +26,18 @@ one_address: "{{ ansible_host | default(inventory_hostname) }}"
 # The network (CIDR) that contains every one_address.
 one_subnet: ""
 
+# A dedicated network (CIDR) for all traffic of the cloud's own Ceph. If empty, Ceph uses one_subnet.
+one_storage_subnet: ""
+
+# This host's address in one_storage_subnet. If empty, the host has the same number as in one_subnet.
+one_storage_address: ""
+
+# A dedicated network (CIDR) for live migration. If empty, VMs migrate over one_subnet.
+one_migration_subnet: ""
+
+# This node's address in one_migration_subnet. If empty, the node has the same number as in one_subnet.
+one_migration_address: ""
+
 # Port of oned. Must be 2633, which OpenNebula's own programs expect.
 one_rpc_port: 2633
 

@@ -42,6 +42,22 @@ argument_specs:
         description: The network (CIDR) that contains every one_address.
         type: str
         default: ""
+      one_storage_subnet:
+        description: A dedicated network (CIDR) for all traffic of the cloud's own Ceph. If empty, Ceph uses one_subnet.
+        type: str
+        default: ""
+      one_storage_address:
+        description: This host's address in one_storage_subnet. If empty, the host has the same number as in one_subnet.
+        type: str
+        default: ""
+      one_migration_subnet:
+        description: A dedicated network (CIDR) for live migration. If empty, VMs migrate over one_subnet.
+        type: str
+        default: ""
+      one_migration_address:
+        description: This node's address in one_migration_subnet. If empty, the node has the same number as in one_subnet.
+        type: str
+        default: ""
       one_rpc_port:
         description: Port of oned. Must be 2633, which OpenNebula's own programs expect.
         type: int
