@@ -1,0 +1,62 @@
+"""Spare disks of a lab host: sparse files that it sees as /dev/disk/by-id/virtio-spare1 and so on."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+from lab.hosts.plan import Host
+from lab.hosts.run import run
+
+SIZE = 12 * 1024**3
+BY_ID = "/dev/disk/by-id"
+
+
+def path_of(number: int) -> str:
+    """Return the name by which a host knows a spare disk."""
+    return f"{BY_ID}/virtio-spare{number}"
+
+
+def create(host: Host) -> None:
+    """Create the host's missing disks. They are in the directory that snapshots keep."""
+    for number in range(1, host.spare_disks + 1):
+        host.disk.mkdir(exist_ok=True)
+        with (host.disk / f"spare{number}.img").open("ab") as file:
+            file.truncate(SIZE)
+
+
+def files(host: Host) -> list[Path]:
+    return sorted(host.disk.glob("spare*.img"))
+
+
+def detach(host: Host) -> None:
+    """Release the loop devices of a container that is off."""
+    for file in files(host):
+        for device in run(["losetup", "--noheadings", "--output=NAME", "--associated", file]).split():
+            shutil.chown(device, "root")  # an OSD has taken it
+            run(["losetup", "--detach", device])
+
+
+def nspawn_options(host: Host) -> list[str]:
+    """Attach a container's disks to free loop devices, so their names may differ from boot to boot."""
+    detach(host)
+    links = host.folder / "by-id"
+    shutil.rmtree(links, ignore_errors=True)
+    links.mkdir()
+    options = []
+    for file in files(host):
+        device = run(["losetup", "--find", "--show", file]).strip()
+        (links / f"virtio-{file.stem}").symlink_to(device)
+        options.append(f"--bind={device}")
+    return [*options, f"--bind-ro={links}:{BY_ID}"] if options else []
+
+
+def qemu_options(host: Host) -> list[str]:
+    return [
+        word
+        for file in files(host)
+        for word in (
+            *("-drive", f"file={file},format=raw,if=none,id={file.stem},cache=unsafe"),
+            *("-device", f"virtio-blk-pci,drive={file.stem},serial={file.stem}"),
+        )
+    ]

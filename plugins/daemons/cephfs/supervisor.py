@@ -1,0 +1,55 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run ceph-fuse, and end it when Ceph has evicted it, so that systemd mounts the file system again.
+
+An evicted client, as on a host that was fenced, fails all I/O for good. Its own reconnection (client_reconnect_stale)
+is tried only once in 30 minutes. A client that merely waits for Ceph is left alone.
+"""
+
+from __future__ import annotations
+
+import json
+import signal
+import socket
+import struct
+import subprocess
+from contextlib import suppress
+from typing import Any
+
+from ..journal import WARNING, log
+
+POLL_S = 2.0
+SOCKET_TIMEOUT_S = 2.0
+
+
+def ask(path: str, command: str) -> Any:
+    """Send a command to a Ceph admin socket. Return an empty dict if there is no usable response."""
+    with suppress(OSError, ValueError, struct.error), socket.socket(socket.AF_UNIX) as connection:
+        connection.settimeout(SOCKET_TIMEOUT_S)
+        connection.connect(path)
+        connection.sendall(json.dumps({"prefix": command}).encode() + b"\0")
+        with connection.makefile("rb") as stream:
+            (length,) = struct.unpack(">I", stream.read(4))
+            return json.loads(stream.read(length))
+    return {}
+
+
+def is_evicted(path: str) -> bool:
+    """Return whether the client was blocklisted, or its metadata server has rejected it."""
+    sessions = ask(path, "mds_sessions").get("sessions", ())
+    return bool(ask(path, "status").get("blocklisted")) or any(one["state"] == "rejected" for one in sessions)
+
+
+def main(arguments: list[str]) -> int:
+    """Supervise the command that follows the path of its admin socket. Return its exit status."""
+    path, *command = arguments
+    client = subprocess.Popen([*command, f"--admin-socket={path}"])
+    # systemd signals the client, which needs time to flush.
+    signal.signal(signal.SIGTERM, lambda _number, _frame: None)
+    while True:
+        with suppress(subprocess.TimeoutExpired):
+            return client.wait(POLL_S)
+        if is_evicted(path):
+            log("Ceph has evicted this client: mounting the shared storage again.", WARNING)
+            client.kill()

@@ -1,0 +1,78 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run Ceph's commands as client.admin, for the modules that manage the cluster."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from .state import ClusterState
+
+ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
+# A command for the manager waits for as long as there is none, whatever the connection timeout.
+COMMAND_TIMEOUT_S = 60.0
+CONNECT_TIMEOUT_S = 20
+POLL_S = 1.0
+
+
+class CephError(Exception):
+    """A command failed, or the cluster did not reach a state in time."""
+
+
+def run(command: Sequence[str], stdin: str = "", timeout: float = COMMAND_TIMEOUT_S) -> str:
+    """Run a program and return its output. Secrets belong in `stdin`."""
+    try:
+        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=timeout, check=False)
+    except subprocess.TimeoutExpired:
+        raise CephError(f"`{' '.join(command)}` timed out after {timeout:g} s") from None
+    except OSError as error:
+        raise CephError(f"{command[0]} cannot be run: {error.strerror}") from None
+    if done.returncode:
+        cause = " ".join((done.stderr.strip() or done.stdout.strip()).splitlines()[-3:])
+        raise CephError(f"`{' '.join(command)}` failed: {cause or f'exit status {done.returncode}'}")
+    return done.stdout
+
+
+def ceph(*words: str, stdin: str = "") -> str:
+    """Run the ceph command."""
+    return run(["ceph", f"--connect-timeout={CONNECT_TIMEOUT_S}", *words], stdin)
+
+
+def query(*words: str) -> Any:
+    """Run the ceph command and parse its output."""
+    return json.loads(ceph(*words, "--format=json"))
+
+
+def find_objection(*words: str) -> str:
+    """Run a test such as `osd ok-to-stop`. Return Ceph's objection, or an empty string."""
+    try:
+        ceph(*words)
+    except CephError as error:
+        return str(error).rpartition("Error ")[2]
+    return ""
+
+
+def read_state(usage: bool = False) -> ClusterState:
+    """Read the cluster's state. The OSDs' usage needs a manager."""
+    tree = query("osd", "df", "tree") if usage else query("osd", "tree")
+    return ClusterState.parse(query("status"), query("mon", "dump"), query("osd", "dump"), tree)
+
+
+def wait_until(goal: str, find_obstacle: Callable[[], str], timeout: float) -> None:
+    """Poll until `find_obstacle` returns an empty string. Errors count as obstacles, as during an election."""
+    deadline = time.monotonic() + timeout
+    while True:
+        try:
+            obstacle = find_obstacle()
+        except CephError as error:
+            obstacle = str(error)
+        if not obstacle:
+            return
+        if time.monotonic() >= deadline:
+            raise CephError(f"Timed out after {timeout:g} s waiting until {goal}: {obstacle}")
+        time.sleep(POLL_S)

@@ -1,0 +1,95 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compute the commands that bring the cluster's options, users and pools to their declared state. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from .identity import derive_key, render_keyring
+from .layout import REPLICAS
+
+# Writes continue with one replica missing, and stop before a single disk would hold the only copy.
+MIN_REPLICAS = 2
+
+
+@dataclass(frozen=True)
+class Change:
+    """Arguments of the ceph command. Only `stdin` may hold a secret."""
+
+    words: tuple[str, ...]
+    stdin: str = ""
+    subject: str = ""
+
+    def __str__(self) -> str:
+        return " ".join(filter(None, ("ceph", *self.words, self.subject and f"# {self.subject}")))
+
+
+def _normalize(value: Any) -> Any:
+    """Return a value in a form that compares equal to Ceph's, which stores 2 as 2.000000 in a float option."""
+    text = str(value).lower() if isinstance(value, bool) else str(value)
+    try:
+        return float(text)
+    except ValueError:
+        return text
+
+
+def plan_options(wanted: Mapping[str, Any], dump: Sequence[Mapping[str, Any]]) -> Iterator[Change]:
+    """Set the global options that differ from the output of `config dump`. Other options are kept."""
+    stored = {item["name"]: item["value"] for item in dump if item["section"] == "global" and not item.get("mask")}
+    for name, value in wanted.items():
+        if name not in stored or _normalize(stored[name]) != _normalize(value):
+            text = str(value).lower() if isinstance(value, bool) else str(value)
+            yield Change(("config", "set", "global", name, text))
+
+
+def plan_users(
+    secret: str, wanted: Mapping[str, Mapping[str, str]], dump: Sequence[Mapping[str, Any]]
+) -> Iterator[Change]:
+    """Import the users whose key or capabilities differ from the output of `auth ls`."""
+    stored = {item["entity"]: (item["key"], item["caps"]) for item in dump}
+    names = [name for name, caps in wanted.items() if stored.get(name) != (derive_key(secret, name), dict(caps))]
+    if names:
+        keyring = "".join(render_keyring(secret, name, dict(wanted[name])) for name in names)
+        yield Change(("auth", "import", "-i", "-"), keyring, ", ".join(names))
+
+
+def plan_pools(wanted: Mapping[str, Mapping[str, Any]], pools: Sequence[Mapping[str, Any]]) -> Iterator[Change]:
+    """Create missing pools, given the output of `osd pool ls detail`. Replica counts are raised but never lowered."""
+    stored = {pool["pool_name"]: pool for pool in pools}
+    for name, own in wanted.items():
+        pool, groups = stored.get(name, {}), str(own["placement_groups"])
+        if not pool:
+            bulk = ("--bulk",) if own["application"] == "rbd" else ()
+            yield Change(("osd", "pool", "create", name, groups, f"--pg-num-min={groups}", *bulk))
+        for key, least in (("size", REPLICAS), ("min_size", MIN_REPLICAS)):
+            if pool.get(key, least) < least:
+                yield Change(("osd", "pool", "set", name, key, str(least)))
+        # `fs new` assigns the pools of a file system.
+        if own["application"] == "rbd" and "rbd" not in pool.get("application_metadata", ()):
+            yield Change(("osd", "pool", "application", "enable", name, "rbd"))
+
+
+def plan_file_system(wanted: Mapping[str, Any], dump: Mapping[str, Any]) -> Iterator[Change]:
+    """Create the file system, given the output of `fs dump`."""
+    name, timeout = wanted["name"], wanted["session_timeout"]
+    stored = next((item["mdsmap"] for item in dump["filesystems"] if item["mdsmap"]["fs_name"] == name), {})
+    if not stored:
+        yield Change(("fs", "new", name, wanted["metadata_pool"], wanted["data_pool"]))
+    if stored.get("session_timeout") != timeout:
+        yield Change(("fs", "set", name, "session_timeout", str(timeout)))
+
+
+def describe_outage(status: Mapping[str, Any], needs_mds: bool) -> str:
+    """Return what keeps clients waiting, given the output of `status`; empty if the cluster serves."""
+    states = status["pgmap"].get("pgs_by_state", ())
+    if inactive := sum(item["count"] for item in states if "active" not in item["state_name"].split("+")):
+        return f"{inactive} placement groups are not active"
+    if not states:
+        return "no manager has reported the placement groups"
+    if needs_mds and not any(rank["status"] == "up:active" for rank in status["fsmap"]["by_rank"]):
+        return "no metadata server is active"
+    return ""

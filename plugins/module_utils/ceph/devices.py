@@ -1,0 +1,93 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Inspect and erase this host's block devices."""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+import stat
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+
+from .disks import Device
+from .label import parse_label
+
+BLOCK_DEVICES = Path("/sys/class/block")
+LABEL_SIZE = 4096
+# The extent at both ends of a device that must be zero. RAID and partition tables keep metadata at the end.
+EDGE = 1024 * 1024
+# Optical drives and network devices can block a read for long, and hold no OSD.
+SKIPPED = ("sr", "fd", "nbd", "rbd")
+
+
+def inspect(name: str) -> Device:
+    """Read a device's size, use and contents."""
+    path = os.path.realpath(name)
+    try:
+        if not stat.S_ISBLK(os.stat(path).st_mode):
+            return Device(path, error="it is not a block device")
+        with open(path, "rb") as device:
+            head = device.read(EDGE)
+            size = device.seek(0, os.SEEK_END)
+            device.seek(max(size - EDGE, 0))
+            blank = not (head + device.read(EDGE)).strip(b"\0")
+        contents = ", ".join(_list_signatures(path)) or ("" if blank else "data of an unknown kind")
+        return Device(path, size, contents, _is_busy(path), parse_label(head[:LABEL_SIZE]))
+    except FileNotFoundError:
+        return Device(path, error="it does not exist")
+    except (OSError, subprocess.CalledProcessError) as error:
+        return Device(path, error=f"it cannot be read ({getattr(error, 'strerror', None) or error})")
+
+
+def find_labelled() -> list[Device]:
+    """Return the devices that hold an OSD of any cluster."""
+    found = []
+    for entry in sorted(BLOCK_DEVICES.iterdir()):
+        if not entry.name.startswith(SKIPPED):
+            path = f"/dev/{entry.name.replace('!', '/')}"
+            with suppress(OSError), open(path, "rb", buffering=0) as device:
+                if label := parse_label(device.read(LABEL_SIZE)):
+                    found.append(Device(path, label=label))
+    return found
+
+
+def erase(path: str) -> None:
+    """Remove all signatures from a device and its partitions, and zero its ends. Raise OSError if it is in use."""
+    entry = BLOCK_DEVICES / Path(path).name
+    partitions = [f"/dev/{marker.parent.name}" for marker in entry.glob("*/partition")]
+    for target in (*filter(os.path.exists, partitions), path):
+        done = subprocess.run(["wipefs", "--all", target], capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise OSError(done.stderr.strip())
+    with open(os.open(path, os.O_WRONLY | os.O_EXCL), "wb") as device:
+        device.write(bytes(EDGE))
+        device.seek(-EDGE, os.SEEK_END)
+        device.write(bytes(EDGE))
+        device.flush()
+        os.fsync(device.fileno())
+
+
+def _list_signatures(path: str) -> list[str]:
+    output = subprocess.run(["wipefs", "--no-act", "--json", path], capture_output=True, text=True, check=True).stdout
+    found = []
+    for item in json.loads(output or "{}").get("signatures", ()):
+        if item["type"] in ("gpt", "dos", "PMBR"):
+            found.append("a partition table")
+        else:
+            found.append(f"{item['type']} data" + (f" labelled {item['label']}" if item.get("label") else ""))
+    return list(dict.fromkeys(found))
+
+
+def _is_busy(path: str) -> bool:
+    """Return whether the kernel or a program has claimed the device or one of its partitions."""
+    try:
+        os.close(os.open(path, os.O_RDONLY | os.O_EXCL))
+    except OSError as error:
+        if error.errno != errno.EBUSY:
+            raise
+        return True
+    return False

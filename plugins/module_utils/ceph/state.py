@@ -1,0 +1,110 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster's state as its monitors report it, and the decisions that depend on it. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from .layout import REPLICAS
+
+# Placement groups in these states have fewer than all replicas, or an unknown number.
+UNSAFE_STATES = frozenset(("degraded", "undersized", "stale", "peering", "activating", "incomplete", "down", "unknown"))
+# Ceph's default nearfull_ratio.
+NEARLY_FULL = 0.85
+
+
+@dataclass(frozen=True)
+class Osd:
+    """An OSD. `host` is empty until it has started once. Sizes are in KiB."""
+
+    id: int
+    uuid: str
+    host: str = ""
+    up: bool = False
+    # Whether Ceph places data on it.
+    is_in: bool = False
+    # Whether it has never started.
+    new: bool = False
+    size: int = 0
+    used: int = 0
+
+
+@dataclass(frozen=True)
+class ClusterState:
+    """The daemons and placement groups."""
+
+    # Each monitor's IP address, by name.
+    monitors: Mapping[str, str] = field(default_factory=dict)
+    quorum: Collection[str] = ()
+    osds: tuple[Osd, ...] = ()
+    # The number of placement groups in each state, such as active+clean.
+    groups: Mapping[str, int] = field(default_factory=dict)
+    # The hosts whose OSDs are not marked out when they are down.
+    noout: Collection[str] = ()
+
+    @classmethod
+    def parse(cls, status: Any, monitor_map: Any, osd_map: Any, usage: Any) -> ClusterState:
+        """Combine the JSON output of `status`, `mon dump`, `osd dump` and either `osd tree` or `osd df tree`."""
+        nodes = {node["id"]: node for node in usage["nodes"]}
+        hosts = {osd: node["name"] for node in nodes.values() if node["type"] == "host" for osd in node["children"]}
+        osds = tuple(
+            Osd(
+                item["osd"],
+                item["uuid"],
+                hosts.get(item["osd"], ""),
+                bool(item["up"]),
+                bool(item["in"]),
+                not item["up_from"],
+                nodes.get(item["osd"], {}).get("kb", 0),
+                nodes.get(item["osd"], {}).get("kb_used", 0),
+            )
+            for item in osd_map["osds"]
+        )
+        return cls(
+            {item["name"]: item["addr"].rpartition(":")[0] for item in monitor_map["mons"]},
+            tuple(status["quorum_names"]),
+            osds,
+            {item["state_name"]: item["count"] for item in status["pgmap"].get("pgs_by_state", ())},
+            tuple(name for name, flags in osd_map.get("crush_node_flags", {}).items() if "noout" in flags),
+        )
+
+    def osds_on(self, host: str) -> list[Osd]:
+        """Return a host's OSDs."""
+        return [osd for osd in self.osds if osd.host == host]
+
+    def describe_missing(self, host: str) -> str:
+        """Name a host's monitor and OSDs that are down. An OSD that is also out has failed before, and is ignored."""
+        names = [f"osd.{osd.id}" for osd in self.osds_on(host) if osd.is_in and not osd.up]
+        if host in self.monitors and host not in self.quorum:
+            names.insert(0, f"mon.{host}")
+        return f"{', '.join(names)} of {host} {'is' if len(names) == 1 else 'are'} down" if names else ""
+
+    def describe_unsafe(self) -> str:
+        """Describe the placement groups that lack a replica; empty if there are none."""
+        states = [
+            f"{count} placement groups are {name}"
+            for name, count in self.groups.items()
+            if "active" not in name.split("+") or UNSAFE_STATES.intersection(name.split("+"))
+        ]
+        return ", ".join(states)
+
+
+def refuse_removal(state: ClusterState, leaving: Collection[int]) -> str:
+    """Return why the cluster cannot do without some OSDs; empty if it can."""
+    sizes: dict[str, int] = {}
+    for osd in state.osds:
+        if osd.up and osd.is_in and osd.id not in leaving:
+            sizes[osd.host] = sizes.get(osd.host, 0) + osd.size
+    if len(sizes) < REPLICAS:
+        names = ", ".join(sorted(sizes)) or "no host"
+        return f"only {names} would have a working OSD, and {REPLICAS} replicas need {REPLICAS} hosts"
+    # No host takes more than one replica, so a large host cannot make up for a small one.
+    hosts = {osd.host for osd in state.osds if osd.up and osd.used}
+    replica = sum(osd.used for osd in state.osds if osd.up) / min(REPLICAS, len(hosts) or 1)
+    if sum(min(size * NEARLY_FULL, replica) for size in sizes.values()) < REPLICAS * replica - 1:
+        return f"the remaining OSDs would be more than {NEARLY_FULL:.0%} full"
+    return ""

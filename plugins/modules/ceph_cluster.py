@@ -1,0 +1,111 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Manage the options, users, pools and file system of a Ceph cluster."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ceph_cluster
+short_description: Manage the options, users, pools and file system of a Ceph cluster
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Creates or corrects what is declared, and keeps everything else. Needs the key of C(client.admin) on the host.
+  - Pools have three replicas on different hosts, and accept writes while two are available.
+extends_documentation_fragment:
+  - nebula.ha.attributes.declared
+options:
+  settings:
+    description: Global options for the monitors' configuration database.
+    type: dict
+    default: {}
+  secret:
+    description: The secret from which the keys of O(users) are derived.
+    type: str
+    default: ""
+  users:
+    description: Each user's capabilities by daemon type.
+    type: dict
+    default: {}
+  pools:
+    description: Each pool's C(application) and its least number of C(placement_groups).
+    type: dict
+    default: {}
+  file_system:
+    description: The C(name), C(metadata_pool), C(data_pool) and C(session_timeout) of a CephFS. Empty means none.
+    type: dict
+    default: {}
+  wait:
+    description: Seconds to wait until O(pools) are active and O(file_system) has an active metadata server.
+    type: float
+    default: 300
+"""
+
+EXAMPLES = r"""
+- name: Create a pool for VM disks
+  nebula.ha.ceph_cluster:
+    pools:
+      one: {application: rbd, placement_groups: 32}
+"""
+
+RETURN = r"""
+commands:
+  description: The commands that were run, or would be.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.ceph import cluster
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError, ceph, query, wait_until
+
+
+def plan(params: Mapping[str, Any]) -> Iterator[cluster.Change]:
+    """Yield the changes in the order in which they must be made."""
+    if params["settings"]:
+        yield from cluster.plan_options(params["settings"], query("config", "dump"))
+    if params["users"]:
+        yield from cluster.plan_users(params["secret"], params["users"], query("auth", "ls")["auth_dump"])
+    if params["pools"]:
+        yield from cluster.plan_pools(params["pools"], query("osd", "pool", "ls", "detail"))
+    if params["file_system"]:
+        yield from cluster.plan_file_system(params["file_system"], query("fs", "dump"))
+
+
+def main() -> None:
+    """Make the changes, and wait until the cluster serves."""
+    module = AnsibleModule(
+        argument_spec={
+            "settings": {"type": "dict", "default": {}},
+            "secret": {"type": "str", "default": "", "no_log": True},
+            "users": {"type": "dict", "default": {}},
+            "pools": {"type": "dict", "default": {}},
+            "file_system": {"type": "dict", "default": {}},
+            "wait": {"type": "float", "default": 300},
+        },
+        supports_check_mode=True,
+    )
+    params, commands = module.params, []
+    if params["users"] and not params["secret"]:
+        module.fail_json(msg="The option users needs the option secret.")
+    try:
+        for change in plan(params):
+            commands.append(str(change))
+            if not module.check_mode:
+                ceph(*change.words, stdin=change.stdin)
+        if params["pools"] and not module.check_mode:
+            needs_mds = bool(params["file_system"])
+            wait_until("Ceph serves", lambda: cluster.describe_outage(query("status"), needs_mds), params["wait"])
+    except CephError as error:
+        module.fail_json(msg=f"{error}. See `ceph health detail` on this host, then run this again.")
+    module.exit_json(changed=bool(commands), commands=commands, diff={"prepared": "\n".join(commands)})
+
+
+if __name__ == "__main__":
+    main()

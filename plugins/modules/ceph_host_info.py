@@ -1,0 +1,82 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report a host's Ceph monitor and disks."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ceph_host_info
+short_description: Report a host's Ceph monitor and disks
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Reads the host's disks and files only, so it needs neither Ceph's packages nor a running cluster.
+extends_documentation_fragment:
+  - nebula.ha.attributes.read_only
+options:
+  name:
+    description: The host's name in the cluster.
+    type: str
+    required: true
+  disks:
+    description: The devices to inspect.
+    type: list
+    elements: str
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Inspect a spare disk
+  nebula.ha.ceph_host_info:
+    name: one1
+    disks: [/dev/sdb]
+"""
+
+RETURN = r"""
+fsid:
+  description: The cluster ID in C(/etc/ceph/ceph.conf), or an empty string.
+  returned: success
+  type: str
+monitor:
+  description: The address of the host's monitor, or an empty string if it has no monitor database.
+  returned: success
+  type: str
+named:
+  description: For each of O(disks) its C(path), C(size), C(contents), C(busy), C(label) and C(error).
+  returned: success
+  type: dict
+labelled:
+  description: The C(path) and C(label) of every device that holds an OSD.
+  returned: success
+  type: list
+  elements: dict
+"""
+
+from dataclasses import asdict
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.ceph import devices, monitor
+
+
+def main() -> None:
+    """Inspect the host and exit."""
+    module = AnsibleModule(
+        argument_spec={
+            "name": {"type": "str", "required": True},
+            "disks": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    module.exit_json(
+        changed=False,
+        fsid=monitor.read_fsid(),
+        monitor=monitor.read_address(module.params["name"]),
+        named={name: asdict(devices.inspect(name)) for name in module.params["disks"]},
+        labelled=[asdict(device) for device in devices.find_labelled()],
+    )
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,96 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prepare Ceph for the outage of a host, or end that."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ceph_maintenance
+short_description: Prepare Ceph for the planned outage of a host, or wait for its recovery
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Sets and clears the flag C(noout) of one host, with which Ceph does not move the host's data while it is down.
+extends_documentation_fragment:
+  - nebula.ha.attributes.declared
+options:
+  name:
+    description: The host's name in the cluster.
+    type: str
+    required: true
+  state:
+    description:
+      - V(expendable) waits until the monitors keep their quorum and all data stays writable without the host.
+      - V(entered) does the same, and then sets the flag.
+      - V(left) waits for the host's daemons, clears the flag, and waits until all data has all replicas.
+    type: str
+    choices: [expendable, entered, left]
+    required: true
+  wait:
+    description: Seconds to wait for each condition.
+    type: float
+    default: 300
+"""
+
+EXAMPLES = r"""
+- name: Wait until Ceph can do without one1
+  nebula.ha.ceph_maintenance:
+    name: one1
+    state: entered
+"""
+
+RETURN = r""" # """
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+    CephError,
+    ceph,
+    find_objection,
+    read_state,
+    wait_until,
+)
+
+
+def describe_need(name: str) -> str:
+    """Return why the cluster needs a host now; empty if it does not."""
+    state = read_state()
+    osds = [str(osd.id) for osd in state.osds_on(name) if osd.up]
+    return (
+        state.describe_quorum_without([name])
+        or state.describe_other_outages(name)
+        or (find_objection("osd", "ok-to-stop", *osds) if osds else "")
+    )
+
+
+def main() -> None:
+    """Wait for the cluster, and set or clear the flag."""
+    module = AnsibleModule(
+        argument_spec={
+            "name": {"type": "str", "required": True},
+            "state": {"type": "str", "choices": ["expendable", "entered", "left"], "required": True},
+            "wait": {"type": "float", "default": 300},
+        },
+        supports_check_mode=True,
+    )
+    name, wanted, timeout = (module.params[key] for key in ("name", "state", "wait"))
+    try:
+        if wanted != "left":
+            wait_until(f"Ceph can do without {name}", lambda: describe_need(name), timeout)
+        elif not module.check_mode:
+            wait_until(f"Ceph runs on {name}", lambda: read_state().describe_missing(name), timeout)
+        state = read_state()
+        before = name in state.noout
+        after = {"expendable": before, "entered": bool(state.osds_on(name)), "left": False}[wanted]
+        if before != after and not module.check_mode:
+            ceph("osd", "set-group" if after else "unset-group", "noout", name)
+        if wanted == "left" and not module.check_mode:
+            wait_until("all data in Ceph has all replicas", lambda: read_state().describe_unsafe(), timeout)
+    except CephError as error:
+        module.fail_json(msg=f"{error}. Run nebula.ha.health, or wait if Ceph is recovering, then run this again.")
+    module.exit_json(changed=before != after, diff={"before": f"noout: {before}\n", "after": f"noout: {after}\n"})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,185 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Create and run the OSDs of a host."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ceph_osds
+short_description: Create OSDs on a host's disks, and run all of its OSDs
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Creates an OSD with C(ceph-volume raw) on each blank disk in O(disks). If any of them holds other data, the module
+    fails before it changes anything.
+  - Runs every OSD of the cluster that it finds on the host, whatever the device is called now. It never removes one.
+extends_documentation_fragment:
+  - nebula.ha.attributes.declared
+options:
+  name:
+    description: The host's name in the cluster.
+    type: str
+    required: true
+  fsid:
+    description: The cluster's ID.
+    type: str
+    required: true
+  disks:
+    description: The devices for OSDs.
+    type: list
+    elements: str
+    default: []
+  wipe:
+    description: Entries of the form C(HOST:DISK), for disks to erase first. A disk that is in use is never erased.
+    type: list
+    elements: str
+    default: []
+  wait:
+    description: Seconds to wait until the OSDs are up.
+    type: float
+    default: 300
+"""
+
+EXAMPLES = r"""
+- name: Create an OSD
+  nebula.ha.ceph_osds:
+    name: one1
+    fsid: 5b3c1a52-7b1e-4c55-9d0e-2f6f6c1d8a10
+    disks: [/dev/sdb]
+"""
+
+RETURN = r"""
+actions:
+  description: The plan for the disks.
+  returned: success
+  type: list
+  elements: str
+"""
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.ceph import devices
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+    ADMIN_KEYRING,
+    CephError,
+    ceph,
+    query,
+    run,
+    wait_until,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import (
+    GIB,
+    Cluster,
+    Device,
+    Plan,
+    plan_disks,
+    select_wipes,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import enable_unit, start_unit, unit_states
+
+DATA = Path("/var/lib/ceph/osd")
+PREPARE_TIMEOUT_S = 600.0
+
+
+def read_cluster(module: AnsibleModule) -> Cluster:
+    """Read the cluster's OSDs. In check mode, the host may have no access yet."""
+    if module.check_mode and not os.path.exists(ADMIN_KEYRING):
+        return Cluster(module.params["fsid"])
+    osds = query("osd", "dump")["osds"]
+    new = {osd["uuid"] for osd in osds if not osd["up_from"]}
+    return Cluster(module.params["fsid"], {osd["uuid"] for osd in osds}, new)
+
+
+def describe(plan: Plan, named: dict[str, Device]) -> Iterator[str]:
+    """Yield a line for each disk that changes."""
+    for name in plan.create:
+        erased = f", erasing {named[name].contents}" if name in plan.wipe else ""
+        yield f"Create an OSD on {name} ({named[name].size / GIB:.0f} GiB){erased}"
+
+
+def purge_interrupted(cluster: Cluster, found: list[Device]) -> bool:
+    """Delete the IDs that interrupted runs on this host have reserved for OSDs that were never completed."""
+    complete = {device.label.uuid for device in found if device.label and device.label.fsid}
+    purged = False
+    for osd in query("osd", "dump")["osds"] if set(cluster.new) - complete else ():
+        directory = DATA / f"ceph-{osd['osd']}"
+        if not osd["up_from"] and osd["uuid"] not in complete and directory.exists():
+            ceph("osd", "purge-new", str(osd["osd"]), "--yes-i-really-mean-it")
+            run(["rm", "-rf", "--one-file-system", str(directory)])
+            purged = True
+    return purged
+
+
+def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
+    """Enable and start an OSD. nebula-ceph-activate@.service finds its device by the UUID in the file fsid."""
+    unit, marker = f"ceph-osd@{osd}.service", DATA / f"ceph-{osd}" / "fsid"
+    unmarked = not marker.exists() or marker.read_text(encoding="utf-8").strip() != uuid
+    if module.check_mode and unmarked:
+        return True
+    if unmarked:
+        marker.parent.mkdir(mode=0o750, exist_ok=True)
+        marker.write_text(f"{uuid}\n", encoding="utf-8")
+    state = unit_states(module, [unit])[unit]
+    enabled = enable_unit(module, unit, state, wanted=True)
+    return start_unit(module, unit, state, module.params["wait"]) or enabled or unmarked
+
+
+def describe_down(numbers: set[int]) -> str:
+    """Name the OSDs that are not up."""
+    down = [f"osd.{osd['osd']}" for osd in query("osd", "dump")["osds"] if osd["osd"] in numbers and not osd["up"]]
+    return f"{', '.join(down)} is down (journalctl -u 'ceph-osd@*' -u 'nebula-ceph-activate@*')" if down else ""
+
+
+def reconcile(module: AnsibleModule) -> None:
+    """Plan, carry out the plan, and exit."""
+    host, cluster = module.params["name"], read_cluster(module)
+    named = {name: devices.inspect(name) for name in module.params["disks"]}
+    plan = plan_disks(host, named, devices.find_labelled(), cluster, select_wipes(host, module.params["wipe"]))
+    if plan.refusals:
+        module.fail_json(msg=" ".join(f"Cannot use {one.name}: {one.problem}; {one.fix}." for one in plan.refusals))
+    for warning in plan.warnings:
+        module.warn(warning)
+    actions, keep = list(describe(plan, named)), plan.keep
+    changed = bool(actions)
+    if not module.check_mode:
+        # The disk goes first: once its ID is purged, nothing shows that its label is a leftover.
+        for name in plan.wipe:
+            devices.erase(named[name].path)
+        changed |= purge_interrupted(cluster, list(keep))
+        for name in plan.create:
+            prepare = ["ceph-volume", "raw", "prepare", "--bluestore", "--no-tmpfs", "--data", named[name].path]
+            run(prepare, timeout=PREPARE_TIMEOUT_S)
+            keep += (devices.inspect(name),)
+    osds = {one.label.osd: one.label.uuid for one in keep if one.label and one.label.osd is not None}
+    for number, uuid in osds.items():
+        changed |= start(module, number, uuid)
+    if osds and not module.check_mode:
+        wait_until(f"the OSDs of {host} are up", lambda: describe_down(set(osds)), module.params["wait"])
+    module.exit_json(changed=changed, actions=actions, diff={"prepared": "\n".join(actions)})
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(
+        argument_spec={
+            "name": {"type": "str", "required": True},
+            "fsid": {"type": "str", "required": True},
+            "disks": {"type": "list", "elements": "str", "default": []},
+            "wipe": {"type": "list", "elements": "str", "default": []},
+            "wait": {"type": "float", "default": 300},
+        },
+        supports_check_mode=True,
+    )
+    try:
+        reconcile(module)
+    except (CephError, OSError) as error:
+        module.fail_json(msg=f"{error}. Fix the cause, then run this again.")
+
+
+if __name__ == "__main__":
+    main()

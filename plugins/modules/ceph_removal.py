@@ -1,0 +1,137 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remove hosts or OSDs from a Ceph cluster."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ceph_removal
+short_description: Remove hosts or OSDs from a Ceph cluster without losing a replica
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Fails without a change if fewer than three hosts would have a working OSD, or if those would be nearly full.
+  - Each state is one step of a removal. The hosts that leave may be down.
+extends_documentation_fragment:
+  - nebula.ha.attributes.declared
+options:
+  hosts:
+    description: The hosts to remove, with their OSDs.
+    type: list
+    elements: str
+    default: []
+  osds:
+    description: The IDs of further OSDs to remove. Unknown IDs count as removed.
+    type: list
+    elements: int
+    default: []
+  state:
+    description:
+      - V(removable) only checks.
+      - V(drained) marks the OSDs out, waits until the others have all their data, and removes the hosts' monitors.
+      - V(absent) deletes the OSDs, which must be stopped, and the hosts' keys and CRUSH entries.
+    type: str
+    choices: [removable, drained, absent]
+    required: true
+  wait:
+    description: Seconds to wait for Ceph to move the data.
+    type: float
+    default: 3600
+"""
+
+EXAMPLES = r"""
+- name: Move all data off one4
+  nebula.ha.ceph_removal:
+    hosts: [one4]
+    state: drained
+"""
+
+RETURN = r"""
+osds:
+  description: The C(id), C(uuid) and C(host) of each OSD that is being removed.
+  returned: success
+  type: list
+  elements: dict
+"""
+
+from collections.abc import Iterator, Sequence
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+    CephError,
+    ceph,
+    find_objection,
+    query,
+    read_state,
+    wait_until,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.state import ClusterState, Osd, refuse_removal
+
+Command = Sequence[str]
+
+
+def wait_until_unneeded(module: AnsibleModule, osds: Sequence[Osd]) -> None:
+    """Wait until destroying the OSDs would lose no replica."""
+    if osds and not module.check_mode:
+        numbers = [str(osd.id) for osd in osds]
+        goal = f"the data of osd.{', osd.'.join(numbers)} has moved"
+        wait_until(goal, lambda: find_objection("osd", "safe-to-destroy", *numbers), module.params["wait"])
+
+
+def drain(module: AnsibleModule, state: ClusterState, osds: Sequence[Osd]) -> Iterator[Command]:
+    """Yield the commands that take the OSDs and monitors out of service."""
+    for osd in osds:
+        if osd.is_in:
+            yield "osd", "out", str(osd.id)
+    wait_until_unneeded(module, osds)
+    # Monitors that are down go first, so that each step keeps the quorum.
+    for name in sorted(set(module.params["hosts"]) & set(state.monitors), key=lambda one: one in state.quorum):
+        yield "mon", "remove", name
+
+
+def delete(module: AnsibleModule, osds: Sequence[Osd]) -> Iterator[Command]:
+    """Yield the commands that delete what remains of the OSDs and hosts."""
+    wait_until_unneeded(module, osds)
+    for osd in osds:
+        if osd.up:
+            yield "osd", "down", str(osd.id)
+        yield "osd", "purge", str(osd.id), "--yes-i-really-mean-it"
+    buckets = {node["name"] for node in query("osd", "tree")["nodes"] if node["type"] == "host"}
+    users = {item["entity"] for item in query("auth", "ls")["auth_dump"]}
+    for name in module.params["hosts"]:
+        if name in buckets:
+            yield "osd", "crush", "remove", name
+        yield from (("auth", "rm", user) for user in (f"mgr.{name}", f"mds.{name}") if user in users)
+
+
+def main() -> None:
+    """Check the removal, and carry out one step."""
+    module = AnsibleModule(
+        argument_spec={
+            "hosts": {"type": "list", "elements": "str", "default": []},
+            "osds": {"type": "list", "elements": "int", "default": []},
+            "state": {"type": "str", "choices": ["removable", "drained", "absent"], "required": True},
+            "wait": {"type": "float", "default": 3600},
+        },
+        supports_check_mode=True,
+    )
+    hosts, step, commands = module.params["hosts"], module.params["state"], []
+    try:
+        state = read_state(usage=True)
+        osds = [osd for osd in state.osds if osd.host in hosts or osd.id in module.params["osds"]]
+        if refusal := refuse_removal(state, [osd.id for osd in osds]) if osds else "":
+            module.fail_json(msg=f"Ceph refuses the removal: {refusal}. First add a disk or a host with site.yml.")
+        for words in {"removable": (), "drained": drain(module, state, osds), "absent": delete(module, osds)}[step]:
+            commands.append(" ".join(("ceph", *words)))
+            if not module.check_mode:
+                ceph(*words)
+    except CephError as error:
+        module.fail_json(msg=f"{error}. Watch `ceph status`, then run this again to continue.")
+    found = [{"id": osd.id, "uuid": osd.uuid, "host": osd.host} for osd in osds]
+    module.exit_json(changed=bool(commands), osds=found, diff={"prepared": "\n".join(commands)})
+
+
+if __name__ == "__main__":
+    main()

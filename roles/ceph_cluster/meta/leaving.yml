@@ -1,0 +1,5 @@
+---
+- ceph-mds@*.service
+- ceph-mgr@*.service
+- ceph-osd@*.service
+- ceph-mon@*.service

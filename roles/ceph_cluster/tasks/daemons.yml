@@ -1,0 +1,69 @@
+---
+- name: Find the host's monitor
+  nebula.ha.ceph_host_info:
+    name: "{{ inventory_hostname }}"
+  register: __ceph_cluster_info
+
+# All at once, because none has a quorum alone.
+- name: Start the existing monitors
+  nebula.ha.service:
+    units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} }}"
+  when: __ceph_cluster_info.monitor | length > 0
+
+- name: Create the first monitor
+  nebula.ha.ceph_monitor:
+    name: "{{ inventory_hostname }}"
+    secret: "{{ __ceph_cluster_secret }}"
+    members: "{{ {inventory_hostname: __ceph_cluster.monitors[inventory_hostname]} }}"
+    wait: "{{ ceph_cluster_wait_s }}"
+  when: __ceph_cluster_founds
+
+- name: Add the other monitors one at a time
+  nebula.ha.ceph_monitor:
+    name: "{{ inventory_hostname }}"
+    secret: "{{ __ceph_cluster_secret }}"
+    members: "{{ __ceph_cluster.monitors }}"
+    wait: "{{ ceph_cluster_wait_s }}"
+  throttle: 1
+  when:
+    - __ceph_cluster_monitors_here
+    - not __ceph_cluster_info.monitor
+    - not __ceph_cluster_founds
+
+- name: Set Ceph's options and create its users
+  nebula.ha.ceph_cluster:
+    settings: "{{ __ceph_cluster_options }}"
+    secret: "{{ __ceph_cluster_secret }}"
+    users: "{{ __ceph_cluster_users }}"
+  when: inventory_hostname == __ceph_cluster_admin
+
+# A manager's restart does not affect VMs.
+- name: Start the manager and the metadata server
+  nebula.ha.service:
+    units: >-
+      {{ {'ceph-mgr@' ~ inventory_hostname ~ '.service': {'at_once': true, 'restart': [__ceph_cluster_drop_in % 'mgr']}}
+      | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': {}} if __one_cephfs else {}) }}
+  when:
+    - __ceph_cluster_monitors_here
+    - not ansible_check_mode or __ceph_cluster_info.monitor | length > 0
+
+- name: Create and start the OSDs
+  nebula.ha.ceph_osds:
+    name: "{{ inventory_hostname }}"
+    fsid: "{{ __ceph_cluster.fsid }}"
+    disks: "{{ 'one_ceph_disks' | nebula.ha.setting }}"
+    wipe: "{{ 'one_ceph_wipe' | nebula.ha.setting }}"
+    wait: "{{ ceph_cluster_wait_s }}"
+  register: __ceph_cluster_osds
+
+- name: Show the plan for the disks
+  ansible.builtin.debug:
+    msg: "{{ [inventory_hostname ~ ': '] | product(__ceph_cluster_osds.actions) | map('join') | list }}"
+  when: ansible_check_mode and __ceph_cluster_osds.actions | length > 0
+
+- name: Create the pools and the file system
+  nebula.ha.ceph_cluster:
+    pools: "{{ __ceph_cluster_pools }}"
+    file_system: "{{ __ceph_cluster_file_system }}"
+    wait: "{{ ceph_cluster_wait_s }}"
+  when: inventory_hostname == __ceph_cluster_admin

@@ -1,0 +1,19 @@
+---
+- name: Fetch the signing key of the Ceph repository
+  ansible.builtin.get_url:
+    url: "{{ 'one_ceph_repository_key' | nebula.ha.setting }}"
+    dest: /usr/share/keyrings/nebula-ha-ceph.asc
+    mode: "0644"
+
+- name: Write the source of the Ceph repository
+  ansible.builtin.template:
+    src: ceph.sources.j2
+    dest: /etc/apt/sources.list.d/nebula-ha-ceph.sources
+    mode: "0644"
+
+# On every run, because an interrupted one may have written the source without reading it.
+- name: Update apt's package lists
+  nebula.ha.packages:
+    update_cache: true
+  changed_when: false
+  when: not ansible_check_mode

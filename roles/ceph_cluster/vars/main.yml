@@ -1,0 +1,86 @@
+---
+__ceph_cluster: "{{ inventory_hostname | nebula.ha.ceph_layout }}"
+__ceph_cluster_secret: "{{ 'one_ceph_secret' | nebula.ha.setting }}"
+__ceph_cluster_repository: "{{ 'one_ceph_repository' | nebula.ha.setting }}"
+__ceph_cluster_monitors_here: "{{ inventory_hostname in __ceph_cluster.monitors }}"
+__ceph_cluster_pool: "{{ 'one_ceph_pool' | nebula.ha.setting }}"
+
+# A new cluster is founded only if no host has a monitor, which a run without some of the hosts cannot know.
+__ceph_cluster_founds: >-
+  {{ inventory_hostname == __ceph_cluster.monitors | first and ceph_cluster_hosts is subset ansible_play_hosts
+  and ceph_cluster_hosts | map('extract', hostvars, ['__ceph_cluster_info', 'monitor']) | select | list | length == 0 }}
+# The host that runs commands for the whole cluster. In check mode, only a host with a monitor has access to it.
+__ceph_cluster_admin: >-
+  {{ ansible_play_hosts | select('in', ceph_cluster_hosts) | map('extract', hostvars)
+  | selectattr('__ceph_cluster_info.monitor' if ansible_check_mode else 'inventory_hostname')
+  | map(attribute='inventory_hostname') | first | default('') }}
+
+__ceph_cluster_packages: >-
+  {{ ceph_cluster_packages + (['ceph-volume'] if __ceph_cluster_repository or 'ceph_volume_packaged' | nebula.ha.of_system else []) }}
+
+# https://github.com/pyca/bcrypt/issues/694: bcrypt 4.2.0 does not load in the subinterpreters of Ceph 18.2.7's manager.
+__ceph_cluster_hides_bcrypt: "{{ ceph_cluster_hide_bcrypt | bool and 'bcrypt_breaks_ceph' | nebula.ha.of_system }}"
+__ceph_cluster_overrides: /usr/local/lib/nebula-ha/ceph-mgr
+__ceph_cluster_drop_in: /etc/systemd/system/ceph-%s@.service.d/nebula-ha.conf
+__ceph_cluster_files: >-
+  {{ {'/etc/systemd/system/nebula-ceph-activate@.service': lookup('ansible.builtin.file', 'nebula-ceph-activate@.service', rstrip=false),
+  '/etc/udev/rules.d/95-nebula-ha-ceph.rules': lookup('ansible.builtin.file', 'udev.rules', rstrip=false),
+  __ceph_cluster_drop_in % 'mon': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),
+  __ceph_cluster_drop_in % 'mgr': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mgr'}),
+  __ceph_cluster_drop_in % 'mds': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mds'}),
+  __ceph_cluster_drop_in % 'osd': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})}
+  | combine({__ceph_cluster_overrides ~ '/bcrypt.py': '# Written by nebula.ha.ceph_cluster\n'} if __ceph_cluster_hides_bcrypt else {}) }}
+
+# The users of a host's daemons, by the directory of their keyring.
+__ceph_cluster_daemon_users: >-
+  {{ {'/var/lib/ceph/mgr/ceph-' ~ inventory_hostname: 'mgr.' ~ inventory_hostname,
+  '/var/lib/ceph/mds/ceph-' ~ inventory_hostname: 'mds.' ~ inventory_hostname} if __ceph_cluster_monitors_here else {} }}
+__ceph_cluster_keyrings: >-
+  {{ dict(__ceph_cluster_daemon_users | map('regex_replace', '$', '/keyring') | zip(__ceph_cluster_daemon_users.values()))
+  | combine({'/var/lib/ceph/bootstrap-osd/ceph.keyring': 'client.bootstrap-osd', '/etc/ceph/ceph.client.admin.keyring': 'client.admin'}) }}
+
+__ceph_cluster_capabilities:
+  mgr: {mon: allow profile mgr, osd: allow *, mds: allow *}
+  mds: {mon: allow profile mds, mgr: allow profile mds, osd: allow rw tag cephfs *=*, mds: allow}
+  bootstrap: {mon: allow profile bootstrap-osd}
+  # The blocklist is for fencing.
+  cloud:
+    mon: profile rbd, allow r, allow command "osd blocklist"
+    mgr: profile rbd pool={{ __ceph_cluster_pool }}
+    mds: allow rw
+    osd: profile rbd pool={{ __ceph_cluster_pool }}, allow rw pool={{ __ceph_cluster_pool }}-fs-data
+__ceph_cluster_users: >-
+  {{ {'client.bootstrap-osd': __ceph_cluster_capabilities.bootstrap,
+  'client.' ~ 'one_ceph_user' | nebula.ha.setting: __ceph_cluster_capabilities.cloud}
+  | combine(dict(__ceph_cluster.monitors | map('regex_replace', '^', 'mgr.') | product([__ceph_cluster_capabilities.mgr])),
+  dict(__ceph_cluster.monitors | map('regex_replace', '^', 'mds.') | product([__ceph_cluster_capabilities.mds]))) }}
+
+# Each timer's value for fast failover, and Ceph's default.
+__ceph_cluster_timers:
+  osd_heartbeat_grace: [6, 20]
+  osd_heartbeat_interval: [1, 6]
+  osd_mon_report_interval: [1, 5]
+  mon_osd_adjust_heartbeat_grace: [false, true]
+  mon_lease: [2, 5]
+  mon_election_timeout: [2, 5]
+  mon_client_ping_interval: [2, 10]
+  mon_client_ping_timeout: [5, 30]
+  mon_client_hunt_interval: [1, 3]
+  mon_tick_interval: [1, 5]
+  mon_mgr_beacon_grace: [10, 30]
+  mds_beacon_interval: [1, 4]
+  mds_beacon_grace: [8, 15]
+  mds_reconnect_timeout: [15, 45]
+__ceph_cluster_options: >-
+  {{ dict(__ceph_cluster_timers | zip(__ceph_cluster_timers.values() | map('first' if ceph_cluster_fast_failover | bool else 'last')))
+  | combine({'auth_allow_insecure_global_id_reclaim': false, 'osd_memory_target': 'one_ceph_osd_memory_mb' | nebula.ha.setting * 1048576},
+  ceph_cluster_options) }}
+
+# The file system holds only the VMs' small files. It is not needed beside other shared storage.
+__ceph_cluster_file_system: >-
+  {{ {'name': __ceph_cluster_pool, 'metadata_pool': __ceph_cluster_pool ~ '-fs-metadata', 'data_pool': __ceph_cluster_pool ~ '-fs-data',
+  'session_timeout': 30} if __one_cephfs else {} }}
+__ceph_cluster_pools: >-
+  {{ {__ceph_cluster_pool: {'application': 'rbd', 'placement_groups': 32}}
+  | combine(dict([__ceph_cluster_file_system.metadata_pool, __ceph_cluster_file_system.data_pool]
+  | product([{'application': 'cephfs', 'placement_groups': 8}])) if __one_cephfs else {}) }}
