@@ -53,7 +53,7 @@ def interfaces(lab: Lab, host: Host) -> str:
     nics = qemu.nics(host)
     head = "source /etc/network/interfaces.d/*\n\nauto lo\niface lo inet loopback\n\n"
     address = f"inet static\n    address {host.address}/{lab.subnet.prefixlen}\n    gateway {lab.gateway}\n"
-    if NODE not in host.groups:
+    if NODE not in host.groups or host.plain:
         return f"{head}allow-hotplug {nics[0]}\niface {nics[0]} {address}"
     return (
         f"{head}auto bond0\niface bond0 inet manual\n"

@@ -15,7 +15,7 @@ from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
 from lab.hosts import state
-from lab.hosts.plan import SHARED_KERNEL, Lab, LabError, make_lab
+from lab.hosts.plan import BRIDGED, SHARED_KERNEL, Lab, LabError, make_lab
 
 
 @functools.cache
@@ -50,6 +50,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
     groups: dict[str, list[str]] = {}
     debian: dict[str, str] = {}
     kernels: dict[str, str] = {}
+    networks: dict[str, str] = {}
     for host in manager.hosts.values():  # as the file names them; get_hosts() sorts by the depth of groups
         known = variables.get_vars(host=host, include_hostvars=True)
         templar = Templar(loader=loader, variables=known)
@@ -65,6 +66,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         addresses[str(host.name)] = str(templar.template(known["ansible_host"]))
         groups[str(host.name)] = [str(group.name) for group in host.get_groups()]
         kernels[str(host.name)] = str(templar.template(known.get("lab_kernel", SHARED_KERNEL)))
+        networks[str(host.name)] = str(templar.template(known.get("lab_network", BRIDGED)))
         asked = os.environ.get("LAB_DEBIAN") or str(templar.template(known.get("lab_debian", "")))
         # What was asked for when it was made holds until it is destroyed.
         debian[str(host.name)] = asked or state.debian(str(templar.template(known["lab_name"])), str(host.name))
@@ -83,4 +85,4 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
                 f"{variable} differs between hosts ({', '.join(sorted(values))}): set it once, in group_vars/all."
             )
     wanted = os.environ.get("ONE_SOURCE") or sources.pop()
-    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), debian, kernels)
+    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), debian, kernels, networks)

@@ -42,7 +42,7 @@ def network_files(lab: Lab, host: Host) -> dict[str, str]:
         f"ConfigureWithoutCarrier=yes\nIgnoreCarrierLoss=yes\n{quiet}"
     )
     card = "[Match]\nName=host0\n\n"
-    if NODE not in host.groups:
+    if NODE not in host.groups or host.plain:
         return {"10-host0.network": card + address}
     return {
         "10-host0.network": f"{card}[Network]\nBridge={BRIDGE}\n{quiet}",

@@ -21,6 +21,7 @@ STORAGE = {SHARE, CEPH}
 NFS = "nfs_servers"  # a NAS; the kernel's NFS server needs a host with its own kernel
 SHARED_KERNEL, OWN_KERNEL = "shared", "own"  # the values of lab_kernel
 NODE, BRIDGE = "nodes", "br0"  # those with guests, and what these join there
+BRIDGED, PLAIN = "bridged", "plain"  # the values of lab_network
 SUITES = {"12": "bookworm", "13": "trixie"}  # of the Debian that a host can have
 DEBIAN = "12"
 # The kernel cuts interface names at 15 characters, and nspawn puts "vb-" before the machine's name.
@@ -49,6 +50,7 @@ class Host:
     groups: frozenset[str] = field(default=frozenset(), compare=False)  # in the inventory; the state keeps none
     debian: str = DEBIAN
     own_kernel: bool = False  # a QEMU VM instead of a container
+    plain: bool = field(default=False, compare=False)  # a node starts with its address on the NIC, without a bridge
 
     @property
     def machine(self) -> str:
@@ -153,6 +155,7 @@ def make_lab(
     floating: str = "",
     debian: Mapping[str, str] | None = None,
     kernels: Mapping[str, str] | None = None,
+    networks: Mapping[str, str] | None = None,
 ) -> Lab:
     """The lab that an inventory describes, or a sentence about the first thing wrong with it."""
     if not NAME.fullmatch(name):
@@ -188,7 +191,8 @@ def make_lab(
             raise LabError(f"lab_debian of {host} is {release!r}: the lab makes Debian {' and '.join(SUITES)}.")
         member = frozenset((groups or {}).get(host, ()))
         own_kernel = _own_kernel(host, (kernels or {}).get(host, SHARED_KERNEL), member)
-        hosts.append(Host(host, address, name, member, release, own_kernel))
+        plain = _is_plain(host, (networks or {}).get(host, BRIDGED))
+        hosts.append(Host(host, address, name, member, release, own_kernel, plain=plain))
     if not hosts:
         raise LabError("The inventory names no host for the lab: add hosts with an ansible_host inside lab_subnet.")
     links: dict[str, str] = {}
@@ -207,6 +211,12 @@ def _own_kernel(host: str, value: str, groups: frozenset[str]) -> bool:
     if value == OWN_KERNEL and groups & STORAGE:
         raise LabError(f"{host} is a GlusterFS or Ceph server, which is a container: set its lab_kernel to shared.")
     return value == OWN_KERNEL or NFS in groups
+
+
+def _is_plain(host: str, value: str) -> bool:
+    if value not in (BRIDGED, PLAIN):
+        raise LabError(f"lab_network of {host} is {value!r}: set it to {BRIDGED} or {PLAIN}.")
+    return value == PLAIN
 
 
 def _address(text: str, what: str, network: ipaddress.IPv4Network) -> ipaddress.IPv4Address:
