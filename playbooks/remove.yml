@@ -13,7 +13,7 @@
         rolespec_validate: false
 
 - name: Check the remaining hosts
-  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts:!leaving
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -25,6 +25,12 @@
       vars:
         preflight_of: machines
         preflight_ask_repository: false
+    - name: Run the role remove (ceph_check)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
+      vars:
+        remove_of: ceph_check
 
 # This is the first change, because it fails if a node still has VMs.
 - name: Delete leaving nodes from the zone
@@ -39,6 +45,38 @@
         rolespec_validate: false
       vars:
         kvm_node_of: leave
+
+# Another host takes over a leaving monitor, and the clients learn of it.
+- name: Update Ceph's monitors
+  hosts: ~^(ceph_hosts|frontends|nodes)$,!leaving
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+  tasks:
+    - name: Run the role ceph_cluster
+      ansible.builtin.import_role:
+        name: nebula.ha.ceph_cluster
+        rolespec_validate: false
+    - name: Run the role ceph
+      ansible.builtin.import_role:
+        name: nebula.ha.ceph
+        rolespec_validate: false
+      when: "'ceph_hosts' in groups and group_names | intersect(['frontends', 'nodes']) | length > 0"
+
+- name: Remove leaving hosts from Ceph
+  hosts: ~^(ceph_hosts|frontends)$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the role remove (ceph)
+      ansible.builtin.import_role:
+        name: nebula.ha.remove
+        rolespec_validate: false
+      vars:
+        remove_of: ceph
 
 - name: Drain leaving web hosts
   hosts: balancers:!leaving
@@ -189,7 +227,7 @@
         rolespec_validate: false
 
 - name: Close firewalls to leaving hosts
-  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts:!leaving
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true

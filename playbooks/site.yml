@@ -5,11 +5,12 @@
 # because a partial result would be harmful.
 #
 # Roles are imported without Ansible's argument validation, a task per role and host, because preflight validates all variables once.
+# A regular expression selects hosts without a warning if the inventory omits the group ceph_hosts.
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
 
 - name: Install base packages and chrony
-  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -24,13 +25,24 @@
         rolespec_validate: false
 
 - name: Configure the firewalls
-  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
     - name: Run the role firewall
       ansible.builtin.import_role:
         name: nebula.ha.firewall
+        rolespec_validate: false
+
+- name: Deploy Ceph
+  hosts: ~^(ceph_hosts|frontends|nodes)$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the role ceph_cluster
+      ansible.builtin.import_role:
+        name: nebula.ha.ceph_cluster
         rolespec_validate: false
 
 - name: Install OpenNebula and dependencies
@@ -143,16 +155,6 @@
         name: nebula.ha.kvm_node
         rolespec_validate: false
 
-- name: Mount the shared storage
-  hosts: frontends:nodes
-  become: true
-  gather_facts: false
-  tasks:
-    - name: Run the role datastore
-      ansible.builtin.import_role:
-        name: nebula.ha.datastore
-        rolespec_validate: false
-
 - name: Install the Ceph clients
   hosts: frontends:nodes
   become: true
@@ -161,6 +163,16 @@
     - name: Run the role ceph
       ansible.builtin.import_role:
         name: nebula.ha.ceph
+        rolespec_validate: false
+
+- name: Mount the shared storage
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role datastore
+      ansible.builtin.import_role:
+        name: nebula.ha.datastore
         rolespec_validate: false
 
 - name: Set the zone's datastore drivers
@@ -250,7 +262,7 @@
 
 # With -e maintain_update=true, each node is evacuated, gets its system updates, reboots and returns to service.
 - name: Update the nodes one at a time
-  hosts: nodes
+  hosts: ~^(nodes|ceph_hosts)$
   become: true
   gather_facts: false
   serial: "{{ 1 if maintain_update | default(false) | bool else '100%' }}"

@@ -51,6 +51,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
     debian: dict[str, str] = {}
     kernels: dict[str, str] = {}
     networks: dict[str, str] = {}
+    disks: dict[str, str] = {}
     for host in manager.hosts.values():  # as the file names them; get_hosts() sorts by the depth of groups
         known = variables.get_vars(host=host, include_hostvars=True)
         templar = Templar(loader=loader, variables=known)
@@ -66,6 +67,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         addresses[str(host.name)] = str(templar.template(known["ansible_host"]))
         groups[str(host.name)] = [str(group.name) for group in host.get_groups()]
         kernels[str(host.name)] = str(templar.template(known.get("lab_kernel", SHARED_KERNEL)))
+        disks[str(host.name)] = str(templar.template(known.get("lab_disks", 0)))
         networks[str(host.name)] = str(templar.template(known.get("lab_network", BRIDGED)))
         asked = os.environ.get("LAB_DEBIAN") or str(templar.template(known.get("lab_debian", "")))
         # What was asked for when it was made holds until it is destroyed.
@@ -85,4 +87,5 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
                 f"{variable} differs between hosts ({', '.join(sorted(values))}): set it once, in group_vars/all."
             )
     wanted = os.environ.get("ONE_SOURCE") or sources.pop()
-    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), debian, kernels, networks)
+    per_host = (debian, kernels, networks, disks)
+    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), *per_host)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lab.hosts import access, image, installer, kernel, layers, network, qemu, state
+from lab.hosts import access, disks, image, installer, kernel, layers, network, qemu, state
 from lab.hosts.cgroups import Groups, groups, nspawn
 from lab.hosts.plan import BRIDGE, NFS, NODE, STATE, STORAGE, SUITES, Host, Lab, LabError
 from lab.hosts.run import locked, run
@@ -89,10 +89,10 @@ def start(lab: Lab, host: Host, ways: Groups) -> None:
     network.unplug(host)
     if host.own_kernel:
         network.add_taps(lab, host)
-        command = qemu.command(host, lab.repository)
+        command = [*qemu.command(host, lab.repository), *disks.qemu_options(host)]
     else:
         layers.mount(host, known.layers)
-        command = [*nspawn(host, lab.repository), f"--network-bridge={lab.bridge}"]
+        command = [*nspawn(host, lab.repository), f"--network-bridge={lab.bridge}", *disks.nspawn_options(host)]
     ways.launch(host, command)
 
 
@@ -132,6 +132,7 @@ def make(lab: Lab, missing: list[Host]) -> None:
         for group in host.groups & STORAGE:
             stack = image.storage(apt, mirrors, group)
             host.disk.mkdir(exist_ok=True)
+        disks.create(host)
         layers.mount(host, stack)
         furnish(lab, host, mirrors)
         access.keep_public(host)
@@ -171,6 +172,7 @@ def raze(host: Host, ways: Groups) -> None:
     ways.clear(host)
     network.unplug(host)
     layers.unmount(host)
+    disks.detach(host)
     run(["rm", "-rf", "--one-file-system", host.folder])
 
 

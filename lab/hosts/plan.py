@@ -51,6 +51,7 @@ class Host:
     debian: str = DEBIAN
     own_kernel: bool = False  # a QEMU VM instead of a container
     plain: bool = field(default=False, compare=False)  # a node starts with its address on the NIC, without a bridge
+    spare_disks: int = field(default=0, compare=False)
 
     @property
     def machine(self) -> str:
@@ -156,6 +157,7 @@ def make_lab(
     debian: Mapping[str, str] | None = None,
     kernels: Mapping[str, str] | None = None,
     networks: Mapping[str, str] | None = None,
+    disks: Mapping[str, str] | None = None,
 ) -> Lab:
     """The lab that an inventory describes, or a sentence about the first thing wrong with it."""
     if not NAME.fullmatch(name):
@@ -192,7 +194,10 @@ def make_lab(
         member = frozenset((groups or {}).get(host, ()))
         own_kernel = _own_kernel(host, (kernels or {}).get(host, SHARED_KERNEL), member)
         plain = _is_plain(host, (networks or {}).get(host, BRIDGED))
-        hosts.append(Host(host, address, name, member, release, own_kernel, plain=plain))
+        spare = (disks or {}).get(host, "0")
+        if not spare.isdecimal():
+            raise LabError(f"lab_disks of {host} is {spare!r}: set it to the number of spare disks.")
+        hosts.append(Host(host, address, name, member, release, own_kernel, plain=plain, spare_disks=int(spare)))
     if not hosts:
         raise LabError("The inventory names no host for the lab: add hosts with an ansible_host inside lab_subnet.")
     links: dict[str, str] = {}

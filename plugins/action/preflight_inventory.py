@@ -62,8 +62,9 @@ class ActionModule(ActionBase):
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
         faults += bmc.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
         members = dict.fromkeys((*groups.get("frontends", ()), *nodes))
+        shared = build_cloud(groups, hosts)[0].has_shared_storage
         watchdogs = {
-            name: self._read_watchdog(variables["hostvars"][name], hosts[name])
+            name: self._read_watchdog(variables["hostvars"][name], shared)
             for name in members
             if name in hosts and name not in groups.get("leaving", ())
         }
@@ -96,10 +97,10 @@ class ActionModule(ActionBase):
         except AnsibleError:
             return Unrenderable("")
 
-    def _read_watchdog(self, own: Mapping[str, Any], settings: Mapping[str, Any]) -> watchdog.Settings:
+    def _read_watchdog(self, own: Mapping[str, Any], has_storage: bool) -> watchdog.Settings:
         """Read a host's settings for watchdog fencing. Other checks and the role report invalid values."""
         try:
-            shared = own.get("vm_failover_shared_storage", bool(settings.get("one_datastore_source")))
+            shared = own.get("vm_failover_shared_storage", has_storage)
             return watchdog.Settings(
                 boolean(own.get(watchdog.VARIABLE, False), strict=False),
                 boolean(shared, strict=False),

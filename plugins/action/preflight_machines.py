@@ -11,10 +11,13 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS, map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting, report
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.ceph import CephSettings, check_ceph_hosts
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, report
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     DISK_MB,
     MEMORY_MB,
@@ -41,7 +44,7 @@ class ActionModule(ActionBase):
 
     TRANSFERS_FILES = False
     _requires_connection = False
-    _VALID_ARGS = frozenset(("found", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance"))
+    _VALID_ARGS = frozenset(("found", "ceph", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance"))
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}
@@ -49,6 +52,7 @@ class ActionModule(ActionBase):
         _spec, args = self.validate_argument_spec(
             {
                 "found": {"type": "dict", "required": True},
+                "ceph": {"type": "dict", "default": {}},
                 "offers": {"type": "dict", "default": {}},
                 "elsewhere": {"type": "dict", "default": {}},
                 "silent": {"type": "list", "elements": "str", "default": []},
@@ -71,6 +75,8 @@ class ActionModule(ActionBase):
         faults = [*check_hosts(found, settings, limits), *choice.faults]
         faults += check_networks(self._value(variables, "one_networks", {}), found, settings.addresses, settings.parts)
         faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
+        ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
+        faults += ceph_faults
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         faults = [fault.redacted(()) for fault in faults]
         result.update(
@@ -78,7 +84,7 @@ class ActionModule(ActionBase):
             faults=[fault.as_dict() for fault in faults],
             advice=[]
             if faults
-            else [redact(text) for text in (*collect_host_warnings(found, settings), *choice.advice)],
+            else [redact(text) for text in (*collect_host_warnings(found, settings), *choice.advice, *ceph_advice)],
             outdated=choice.outdated,
             ansible_facts={"one_release": str(choice.release or "")},
         )
@@ -96,6 +102,26 @@ class ActionModule(ActionBase):
                 return {what: words.partition("via ssh: ")[2] or words}
         facts = response.get("facts")
         return facts if isinstance(facts, Mapping) else None
+
+    def _check_ceph(
+        self,
+        responses: Mapping[str, Any],
+        found: Mapping[str, Mapping[str, Any]],
+        settings: Settings,
+        variables: dict[str, Any],
+    ) -> tuple[list[Finding], list[str]]:
+        """Check the hosts of the cloud's own Ceph. Unreachable and skipped hosts have no results."""
+        results = {name: one for name, one in responses.items() if isinstance(one, Mapping) and "named" in one}
+        if not results:
+            return [], []
+        hosts = [name for name in variables["groups"][CEPH_HOSTS] if name not in variables["groups"].get("leaving", ())]
+        wanted = CephSettings(
+            {name: address_on(STORAGE, name, variables["hostvars"][name]) for name in hosts},
+            self._value(variables, "one_ceph_secret", ""),
+            self._value(variables, "one_ceph_osd_memory_mb", 0),
+            self._value(variables, "one_ceph_wipe", ()),
+        )
+        return check_ceph_hosts(results, found, settings.parts, wanted)
 
     def _choice(
         self,
@@ -143,7 +169,7 @@ class ActionModule(ActionBase):
             database_user=value("one_db_user", Settings.database_user),
             database=value("one_db_name", Settings.database),
             floating=value("one_floating_address", ""),
-            share=value("one_datastore_source", ""),
+            share=value("one_datastore_source", "") or (CEPHFS_SOURCE if variables["groups"].get(CEPH_HOSTS) else ""),
             share_options=value("one_datastore_options", ""),
             images_without_share=value("one_images_without_share", False),
             addresses={name: host_address(name, variables["hostvars"][name]) for name in parts},

@@ -29,8 +29,8 @@ EXAMPLES = r"""
 RETURN = r"""
 _value:
   description:
-    - The cluster's C(fsid) and C(subnet), the addresses of its C(monitors) by name, and the C(reserved_memory_mb) of
-      the host. Empty if the group C(ceph_hosts) is.
+    - The cluster's C(fsid) and C(subnet), the addresses of its C(monitors) by name, the C(reserved_ports) that VM
+      consoles must avoid, and the C(reserved_memory_mb) of the host. Empty if the group C(ceph_hosts) is.
   type: dict
 """
 
@@ -41,7 +41,12 @@ from ansible_collections.nebula.ha.plugins.filter.staying import staying
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import reserve_memory, select_monitors
 from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS, map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import (
+    CEPH_HOSTS,
+    map_host_groups,
+    reserve_console_ports,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
 from jinja2 import pass_context
 
@@ -56,10 +61,13 @@ def ceph_layout(context: Any, name: str) -> dict[str, Any]:
     disks = SETTINGS["one_ceph_disks"].read(hostvars[name].get("one_ceph_disks")) if name in hosts else ()
     groups = map_host_groups(context["groups"]).get(name, ())
     osd_memory = setting(context, "one_ceph_osd_memory_mb")
+    table = of_every("ports")
+    ports = {port.variable: setting(context, port.variable) for port in table if port.variable}
     return {
         "fsid": derive_fsid(setting(context, "one_ceph_secret")),
         "subnet": setting(context, "one_storage_subnet") or setting(context, "one_subnet"),
         "monitors": {one: address_on(STORAGE, one, hostvars[one]) for one in monitors},
+        "reserved_ports": reserve_console_ports(table, ports),
         "reserved_memory_mb": reserve_memory(groups, name in monitors, len(disks), osd_memory),
     }
 

@@ -15,6 +15,7 @@ description:
   - Extra variables are strings, INI inventories quote values, and a list of one item is often written without brackets.
     The roles read every C(one_*) variable through this filter to get the declared type in all these cases.
   - An empty value selects the default of the role P(nebula.ha.one#role).
+  - If the group C(ceph_hosts) has hosts, the settings for Ceph and the shared storage are those of that cluster.
   - An invalid value fails the task with the same error and suggested fix that M(nebula.ha.preflight_inventory) reports.
 options:
   _input:
@@ -38,15 +39,28 @@ _value:
 from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read
+from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read, read_implied
 from jinja2 import is_undefined, pass_context
 
 
 @pass_context
 def setting(context: Any, name: str) -> Any:
     """Return the normalized value of the named variable."""
+    hosts = context.get("groups", {}).get(CEPH_HOSTS) if name in IMPLIED else None
+    if hosts:
+        leaving = _read_given(context, "one_leaving")
+        staying = [host for host in hosts if host not in leaving]
+        implied = read_implied(staying, context["hostvars"], lambda other: _read_given(context, other))
+        if name in implied:
+            return implied[name]
+    return _read_given(context, name)
+
+
+def _read_given(context: Any, name: str) -> Any:
     if name not in SETTINGS:
         raise AnsibleFilterError(f"The role one has no variable {name}.")
     value = context.resolve(name)

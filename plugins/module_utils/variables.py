@@ -217,6 +217,22 @@ def ceph_user(value: Any) -> str:
     return re.sub(r"^client\.(?=.)", "", text(value).strip("[]"))
 
 
+def disks(value: Any) -> List[str]:
+    """Read device paths. A name as lsblk prints it, such as sdb, is completed."""
+    found = [name if "/" in name else f"/dev/{name}" for name in texts(value)]
+    for name in found:
+        if not re.fullmatch(r"/dev/[^*?\[\]{}]+", name):
+            raise InvalidValueError(f"{name} is not the path of one device", "name each disk, such as /dev/sdb")
+    return list(dict.fromkeys(found))
+
+
+def host_disks(value: Any) -> List[str]:
+    """Read entries of the form HOST:DISK."""
+    if isinstance(value, bool) or not all(re.fullmatch(r"[^:/]+:.+", entry) for entry in texts(value)):
+        raise InvalidValueError("it does not name hosts and disks", "write HOST:DISK, such as one1:/dev/sdb")
+    return [f"{host}:{disks(disk)[0]}" for host, _, disk in (entry.partition(":") for entry in texts(value))]
+
+
 def mount_source(value: Any) -> str:
     """Read the source of a mount. Spaces may be escaped as in fstab or a shell."""
     return re.sub(r"\\(040| )", " ", text(value))
@@ -282,6 +298,9 @@ BY_NAME: Mapping[str, Reader] = {
     "one_ntp_servers": servers,
     "one_ceph_monitors": monitors,
     "one_ceph_user": ceph_user,
+    "one_ceph_disks": disks,
+    "one_ceph_wipe": host_disks,
+    "one_ceph_secret": keep_unchanged,
     "one_datastore_source": mount_source,
     "one_workarounds_off": workarounds,
     "one_networks": declared,

@@ -56,6 +56,11 @@ actions:
   returned: success
   type: list
   elements: str
+lost:
+  description: The IDs of the host's OSDs whose disks are no longer there. Empty in check mode.
+  returned: success
+  type: list
+  elements: int
 """
 
 import os
@@ -69,6 +74,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
     CephError,
     ceph,
     query,
+    read_state,
     run,
     wait_until,
 )
@@ -80,7 +86,13 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import (
     plan_disks,
     select_wipes,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import enable_unit, start_unit, unit_states
+from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+    enable_unit,
+    expand_patterns,
+    start_unit,
+    stop_unit,
+    unit_states,
+)
 
 DATA = Path("/var/lib/ceph/osd")
 PREPARE_TIMEOUT_S = 600.0
@@ -129,6 +141,11 @@ def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
     return start_unit(module, unit, state, module.params["wait"]) or enabled or unmarked
 
 
+def is_up(unit: str) -> bool:
+    """Return whether an OSD is up, as one that was created by hand on a device that this module cannot read."""
+    return any(osd["up"] for osd in query("osd", "dump")["osds"] if unit == f"ceph-osd@{osd['osd']}.service")
+
+
 def describe_down(numbers: set[int]) -> str:
     """Name the OSDs that are not up."""
     down = [f"osd.{osd['osd']}" for osd in query("osd", "dump")["osds"] if osd["osd"] in numbers and not osd["up"]]
@@ -156,11 +173,17 @@ def reconcile(module: AnsibleModule) -> None:
             run(prepare, timeout=PREPARE_TIMEOUT_S)
             keep += (devices.inspect(name),)
     osds = {one.label.osd: one.label.uuid for one in keep if one.label and one.label.osd is not None}
+    for name in expand_patterns(module, ["ceph-osd@*.service"]):
+        # systemd would restart the OSD of a disk that is gone for ever.
+        if name not in {f"ceph-osd@{number}.service" for number in osds} and not is_up(name):
+            changed |= stop_unit(module, name, unit_states(module, [name])[name])
     for number, uuid in osds.items():
         changed |= start(module, number, uuid)
-    if osds and not module.check_mode:
+    lost = []
+    if not module.check_mode:
         wait_until(f"the OSDs of {host} are up", lambda: describe_down(set(osds)), module.params["wait"])
-    module.exit_json(changed=changed, actions=actions, diff={"prepared": "\n".join(actions)})
+        lost = [osd.id for osd in read_state().osds_on(host) if osd.id not in osds]
+    module.exit_json(changed=changed, actions=actions, lost=lost, diff={"prepared": "\n".join(actions)})
 
 
 def main() -> None:

@@ -23,7 +23,7 @@ options:
     elements: str
     default: []
   osds:
-    description: The IDs of further OSDs to remove. Unknown IDs count as removed.
+    description: The IDs of OSDs whose disks are gone, for V(retired).
     type: list
     elements: int
     default: []
@@ -32,8 +32,10 @@ options:
       - V(removable) only checks.
       - V(drained) marks the OSDs out, waits until the others have all their data, and removes the hosts' monitors.
       - V(absent) deletes the OSDs, which must be stopped, and the hosts' keys and CRUSH entries.
+      - V(retired) marks those of O(osds) out that are down, and deletes them once Ceph has restored their replicas. If
+        that takes longer than O(wait), the module only warns.
     type: str
-    choices: [removable, drained, absent]
+    choices: [removable, drained, absent, retired]
     required: true
   wait:
     description: Seconds to wait for Ceph to move the data.
@@ -48,13 +50,7 @@ EXAMPLES = r"""
     state: drained
 """
 
-RETURN = r"""
-osds:
-  description: The C(id), C(uuid) and C(host) of each OSD that is being removed.
-  returned: success
-  type: list
-  elements: dict
-"""
+RETURN = r""" # """
 
 from collections.abc import Iterator, Sequence
 
@@ -106,31 +102,52 @@ def delete(module: AnsibleModule, osds: Sequence[Osd]) -> Iterator[Command]:
         yield from (("auth", "rm", user) for user in (f"mgr.{name}", f"mds.{name}") if user in users)
 
 
+def retire(module: AnsibleModule, osds: Sequence[Osd]) -> Iterator[Command]:
+    """Yield the commands that delete OSDs whose disks are gone."""
+    yield from (("osd", "out", str(osd.id)) for osd in osds if osd.is_in)
+    try:
+        wait_until_unneeded(module, osds)
+    except CephError as error:
+        module.warn(f"{error}. Ceph continues; run site.yml again when it has finished.")
+    else:
+        yield from (("osd", "purge", str(osd.id), "--yes-i-really-mean-it") for osd in osds)
+
+
+def plan(module: AnsibleModule) -> Iterator[Command]:
+    """Yield the commands of the requested step, or fail if the cluster needs the hosts."""
+    state, step = read_state(usage=True), module.params["state"]
+    if step == "retired":
+        yield from retire(module, [osd for osd in state.osds if osd.id in module.params["osds"] and not osd.up])
+        return
+    osds = [osd for osd in state.osds if osd.host in module.params["hosts"]]
+    if refusal := refuse_removal(state, [osd.id for osd in osds]) if osds else "":
+        module.fail_json(msg=f"Ceph refuses the removal: {refusal}. First add a disk or a host with site.yml.")
+    if step == "drained":
+        yield from drain(module, state, osds)
+    elif step == "absent":
+        yield from delete(module, osds)
+
+
 def main() -> None:
     """Check the removal, and carry out one step."""
     module = AnsibleModule(
         argument_spec={
             "hosts": {"type": "list", "elements": "str", "default": []},
             "osds": {"type": "list", "elements": "int", "default": []},
-            "state": {"type": "str", "choices": ["removable", "drained", "absent"], "required": True},
+            "state": {"type": "str", "choices": ["removable", "drained", "absent", "retired"], "required": True},
             "wait": {"type": "float", "default": 3600},
         },
         supports_check_mode=True,
     )
-    hosts, step, commands = module.params["hosts"], module.params["state"], []
+    commands = []
     try:
-        state = read_state(usage=True)
-        osds = [osd for osd in state.osds if osd.host in hosts or osd.id in module.params["osds"]]
-        if refusal := refuse_removal(state, [osd.id for osd in osds]) if osds else "":
-            module.fail_json(msg=f"Ceph refuses the removal: {refusal}. First add a disk or a host with site.yml.")
-        for words in {"removable": (), "drained": drain(module, state, osds), "absent": delete(module, osds)}[step]:
+        for words in plan(module):
             commands.append(" ".join(("ceph", *words)))
             if not module.check_mode:
                 ceph(*words)
     except CephError as error:
         module.fail_json(msg=f"{error}. Watch `ceph status`, then run this again to continue.")
-    found = [{"id": osd.id, "uuid": osd.uuid, "host": osd.host} for osd in osds]
-    module.exit_json(changed=bool(commands), osds=found, diff={"prepared": "\n".join(commands)})
+    module.exit_json(changed=bool(commands), diff={"prepared": "\n".join(commands)})
 
 
 if __name__ == "__main__":

@@ -58,6 +58,11 @@ options:
     description:
       - Name of the host's cluster. If omitted, a new host joins the default cluster and an existing host is not moved.
     type: str
+  reserved_memory_mb:
+    description:
+      - Memory in MiB that VMs may not use. If omitted, the host's C(RESERVED_MEM) is not changed.
+    type: int
+    version_added: 0.5.0
   wait:
     description:
       - Seconds to wait for oned to respond, for each change to become visible, and for the host to be MONITORED.
@@ -95,7 +100,8 @@ host:
 
 import time
 from dataclasses import replace
-from typing import Any, Callable, Dict, Optional
+from typing import Any, Callable, Dict, Optional, Tuple
+from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
@@ -136,16 +142,20 @@ class HostTask:
     def run(self) -> None:
         """Apply the `state` option and exit the module."""
         before = first_look(self.module, self.find, self.timeout)
+        reserved = ("", "")
         if self.params["state"] == "absent":
             after = None
             if before is not None:
                 self.delete(before)
         else:
-            after = self.wait_until_monitored(self.ensure_present(before), before is not None)
+            present = self.ensure_present(before)
+            reserved = self.reserve_memory(present)
+            after = self.wait_until_monitored(present, before is not None)
+        diff = {"before": format_host(before) + reserved[0], "after": format_host(after) + reserved[1]}
         self.module.exit_json(
-            changed=format_host(before) != format_host(after) or self.probed,
+            changed=diff["before"] != diff["after"] or self.probed,
             host=None if after is None else host_dict(after),
-            diff={"before": format_host(before), "after": format_host(after)},
+            diff=diff,
         )
 
     def find(self) -> Optional[Host]:
@@ -210,6 +220,26 @@ class HostTask:
                 replace(host, state=HostState.DISABLED),
             )
         return host
+
+    def reserve_memory(self, host: Host) -> Tuple[str, str]:
+        """Set RESERVED_MEM, which is in KiB. Return its old and new value as lines of a diff."""
+        if self.params["reserved_memory_mb"] is None:
+            return "", ""
+        wanted = str(self.params["reserved_memory_mb"] * 1024)
+
+        def read() -> str:
+            document = self.client.info(ElementTree.fromstring, "one.host.info", host.id)
+            return document.findtext("TEMPLATE/RESERVED_MEM") or ""
+
+        old = "" if host.id == NO_ID else first_look(self.module, read, self.timeout)
+        if old != wanted:
+            self.apply_change(
+                "reserving memory on",
+                lambda: self.client.update_host(host.id, {"RESERVED_MEM": wanted}),
+                lambda _now: read() == wanted,
+                host,
+            )
+        return f"RESERVED_MEM {old}\n", f"RESERVED_MEM {wanted}\n"
 
     def register(self) -> Host:
         """Register the host."""
@@ -296,6 +326,7 @@ def main() -> None:
             "im_mad": {"type": "str", "default": "kvm"},
             "vm_mad": {"type": "str", "default": "kvm"},
             "cluster": {"type": "str"},
+            "reserved_memory_mb": {"type": "int"},
             "wait": {"type": "float", "default": 60},
         },
         supports_check_mode=True,

@@ -199,6 +199,17 @@ options:
         description: The pool with images and disks.
         type: str
         required: true
+  ceph_cluster:
+    description:
+      - Probe the cloud's own Ceph cluster from one of its hosts.
+    type: dict
+    version_added: 0.5.0
+    suboptions:
+      monitors:
+        description: The hosts that should run a monitor, a manager and, for a file system, a metadata server.
+        type: list
+        elements: str
+        default: []
   node:
     description:
       - Probe the host as a hypervisor node.
@@ -229,7 +240,7 @@ looks:
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
       login, failover, bmcs, ha_manager and protection (front-end), libvirt (node),
-      and share, ceph and blocklist (storage).
+      and share, ceph, blocklist and ceph_cluster (storage).
   returned: always
   type: dict
   sample:
@@ -283,6 +294,7 @@ def spec() -> Dict[str, Any]:
             owner={"type": "int", "default": 9869},
         ),
         "ceph": part(conf=path, user=text, pool=text),
+        "ceph_cluster": part(monitors={"type": "list", "elements": "str", "default": []}),
         "node": part(uri={"type": "str", "default": "qemu:///system"}),
     }
 

@@ -26,6 +26,11 @@ options:
       - The results of M(nebula.ha.preflight_facts), by host. An unreachable or failed host is an error.
     type: dict
     required: true
+  ceph:
+    description:
+      - The result of M(nebula.ha.ceph_host_info) for each host of the group C(ceph_hosts), by host name.
+    type: dict
+    default: {}
   offers:
     description:
       - The results of M(nebula.ha.repository_offer), by host. They determine the release for all hosts.

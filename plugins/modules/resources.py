@@ -57,6 +57,10 @@ options:
     description: Seconds to wait for oned to respond, and again for each change to become visible.
     type: float
     default: 30
+  default_datastore:
+    description: The datastore of new images that do not name one.
+    type: str
+    default: default
   image_wait:
     description: Seconds to wait for new images to become ready, which may include a download.
     type: float
@@ -100,6 +104,7 @@ updated:
 
 import time
 from typing import Any, Callable, Dict, List, Optional
+from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes import get_string
@@ -215,12 +220,27 @@ class Reconciler:
         self.write(name, "allocate", [text, *place], lambda: "" if name in self.read_pool() else "does not list it")
 
     def find_datastore(self, image: Attributes) -> int:
-        """Return the ID of an image's datastore."""
-        name = get_string(image, DATASTORE) or DEFAULT_DATASTORE
+        """Return the ID of an image's datastore, once oned knows its capacity and so accepts images."""
+        name = get_string(image, DATASTORE) or self.module.params["default_datastore"]
         datastores = {datastore.name: datastore.id for datastore in self.client.datastores()}
         if name not in datastores:
             raise ChangeError(f"The zone has no datastore {name} (it has: {', '.join(datastores)}): correct DATASTORE.")
+        deadline = time.monotonic() + self.timeout
+        while self.read_datastore(datastores[name]).findtext("TOTAL_MB") == "0" and time.monotonic() < deadline:
+            time.sleep(PAUSE)
         return datastores[name]
+
+    def read_datastore(self, datastore_id: int) -> ElementTree.Element:
+        """Fetch a datastore's document."""
+        return self.client.info(ElementTree.fromstring, "one.datastore.info", datastore_id)
+
+    def require_empty(self, datastore: Resource) -> None:
+        """Refuse to change the driver of a datastore that has images, which the new driver would not find."""
+        if images := [item.text or "" for item in self.read_datastore(datastore.id).iterfind("IMAGES/ID")]:
+            raise ChangeError(
+                f"Cannot change the driver of the datastore {datastore.name}, which has the images "
+                f"{', '.join(images)}. Declare a datastore with another name; for Ceph, set one_ceph_datastore."
+            )
 
     def update(self, resource_id: int, wanted: Attributes) -> None:
         """Apply all differences. Permissions come last, so that users get access to a finished resource."""
@@ -256,6 +276,8 @@ class Reconciler:
             advice = "If oned derives the value from oned.conf or discards it, remove it from the declaration"
             return f"stores {', '.join(values)}. {advice}" if values else ""
 
+        if self.kind is KINDS["datastores"] and "DS_MAD" in changes:
+            self.require_empty(found)
         if changes:
             self.record(found, "", {key: found.attributes.get(key, []) for key in changes}, changes)
             self.write(found.name, "update", [found.id, template(changes), MERGE], verify)
@@ -410,6 +432,7 @@ def main() -> None:
             **connection_spec(),
             **{name: {"type": "dict", "default": {}} for name in KINDS},
             "wait": {"type": "float", "default": 30},
+            "default_datastore": {"type": "str", "default": DEFAULT_DATASTORE},
             "image_wait": {"type": "float", "default": 3600},
         },
         supports_check_mode=True,

@@ -8,6 +8,7 @@ Each role lists its units in meta/leaving.yml, and site.yml maps groups to roles
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
@@ -20,7 +21,7 @@ COLLECTION = Path(__file__).parents[2]
 def roles_of(groups: Collection[str]) -> Iterator[str]:
     """Yield the roles of a host in the given groups, in the order in which site.yml applies them."""
     for play in yaml_load((COLLECTION / "playbooks" / "site.yml").read_text(encoding="utf-8")):
-        if set(str(play.get("hosts", "")).split(":")) & set(groups):
+        if set(re.findall(r"\w+", str(play.get("hosts", "")))) & set(groups):
             for task in play["tasks"]:
                 name = task["ansible.builtin.import_role"]["name"].rsplit(".", 1)[-1]
                 yield name

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from typing import Any, Callable, Mapping, Sequence
 
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import INPUTS, imply_settings, select_monitors
 from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, format_value
 from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting
 from ansible_collections.nebula.ha.plugins.plugin_utils.role_specs import ROLES, load_options
@@ -25,3 +27,11 @@ def read(name: str, value: Any) -> Any:
         return SETTINGS[name].read(value)
     except InvalidValueError as error:
         return InvalidSetting(Finding(name, format_value(name, value), None, error.problem, error.fix))
+
+
+def read_implied(
+    hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]], read_given: Callable[[str], Any]
+) -> dict[str, Any]:
+    """Return the settings that the cloud's own Ceph on `hosts` provides. `read_given` reads the inventory's."""
+    monitors = [address_on(STORAGE, name, hostvars[name]) for name in select_monitors(hosts)]
+    return imply_settings({name: read_given(name) for name in INPUTS}, monitors) if hosts else {}

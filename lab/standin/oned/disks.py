@@ -110,7 +110,7 @@ def libvirt(disk: Disk, folder: str) -> str:
     driver = f"<driver name='qemu' type='{disk.get('DRIVER', 'raw')}' cache='none'/>"
     if not in_ceph(disk):
         return f"<disk type='file' device='{device}'>{driver}<source file='{own(disk, folder)}'/>{target}</disk>"
-    hosts = "".join(f"<host name='{host}'/>" for host in disk["CEPH_HOST"].split())
+    hosts = "".join(f"<host name='{host}'/>" for host in disk.get("CEPH_HOST", "").split())
     return (
         f"<disk type='network' device='{device}'>{driver}"
         f"<source protocol='rbd' name='{own(disk, folder)}'>{hosts}</source>"

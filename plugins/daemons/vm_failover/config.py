@@ -47,6 +47,9 @@ class Config:
     share: str = ""
     agent_port: int = PORT
     watchdog: bool = False
+    # Whether Ceph is the cloud's own cluster, and whether the shared storage is that cluster's CephFS.
+    own_ceph: bool = False
+    cephfs: bool = False
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -69,6 +72,8 @@ class Config:
             values.get("share", ""),
             values.get("agent_port", PORT),
             values.get("watchdog", False),
+            values.get("own_ceph", False),
+            values.get("cephfs", False),
         )
 
     @property

@@ -155,7 +155,7 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
     if node.name in state.bmcs:
         return perform(Step(Action.FENCE, node, message=f"{failure}: fencing it through its BMC"))
     # Blocklisting is faster than the watchdog, but stops neither a VM nor its writes outside Ceph.
-    if state.ceph and unresponsive and not (lease and any(guest.has_other_disks for guest in own)):
+    if state.ceph and unresponsive and not (lease and any(map(state.has_disks_outside_ceph, own))):
         return perform(Step(Action.BLOCKLIST, node, message=f"{failure}: blocklisting it in Ceph"))
     if lease and not lease.revoked:
         return perform(Step(Action.REVOKE, node, message=f"{failure}: revoking its watchdog lease"))
@@ -184,8 +184,8 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
     waiting, wanted = state.waiting.get(node.name, ()), _wanted(node, state)
     if mark == BLOCKLISTED and not unresponsive:
         # VMs with disks in Ceph need a restart even if failover is disabled for them. The others can resume.
-        lost = (*waiting, *(guest.id for guest in wanted if guest.images))
-        stay = tuple(guest.id for guest in state.guests_by_node[node.id] if not guest.images)
+        lost = (*waiting, *(guest.id for guest in wanted if state.has_disks_in_ceph(guest)))
+        stay = tuple(guest.id for guest in state.guests_by_node[node.id] if not state.has_disks_in_ceph(guest))
         message = f"{node.name} is back: destroying its stale VMs"
         return perform(Step(Action.CLEAR, node, waiting=lost, stay=stay, message=message))
     # A node that responds is no longer off, so VMs that have not moved yet restart there.

@@ -75,7 +75,9 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
     if guest.vm_state != ACTIVE and guest.system_driver == "ceph":
         # Without the old node, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
         return "is off and in a Ceph system datastore, from which only its own node can move it"
-    return "has disks outside Ceph, to which that node may still write" if blocklisted and guest.has_other_disks else ""
+    if blocklisted and state.has_disks_outside_ceph(guest):
+        return "has disks outside Ceph, to which that node may still write"
+    return ""
 
 
 def is_stuck(guest: Guest, state: ClusterState) -> bool:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils.zone.client import ENABLE, OFFLINE, Client
@@ -16,7 +17,7 @@ from ..journal import ERROR, WARNING, log
 from . import hosts, ssh, writers
 from .addresses import AddressBook
 from .bmc import PowerFence
-from .ceph import CephError
+from .ceph import Ceph, CephError
 from .config import Config
 from .fencing import manual_fencing_hint
 from .hosts import EMPTY_POOL, HostPool
@@ -26,6 +27,7 @@ from .state import BLOCKLISTED, BLOCKLISTING, CEPH_ACTIONS, OFF, ON, Action, Clu
 # Minimum intervals between forced probes of a host, and between attempts on a failing BMC.
 PROBE_INTERVAL_S = 20.0
 BMC_RETRY_S = 30.0
+CEPH_PROBE_S = 3.0
 # The time that a busy node gets to finish its probes, because forcing another would abort them.
 PROBE_TIMEOUT_S = 180.0
 # The failed action, for error messages.
@@ -138,6 +140,17 @@ class NodeSteps:
     def _mark_off(self, node: Node) -> None:
         hosts.mark_off(self._oned, node, self._pool)
         self._last_forced_probe.pop(node.name, None)
+        if self._config.own_ceph and self._config.ceph:
+            self._release_locks(node, self._config.ceph)
+
+    def _release_locks(self, node: Node, ceph: Ceph) -> None:
+        """Blocklist a node that is off, because Ceph would keep its locks on disks and files for another 30 s."""
+        addresses = dict.fromkeys((*self._pool.blocklisted.get(node.name, ()), *self.book.exclusive_to(node.name)))
+        with suppress(CephError):
+            # A Ceph without quorum may need this node, which is not powered on until its recorded entries are removed.
+            ceph.blocklist(CEPH_PROBE_S)
+            hosts.mark(self._oned, node, OFF, *addresses, *self._pool.waiting.get(node.name, ()))
+            ceph.add_to_blocklist(addresses)
 
     def _force_probe(self, node: Node) -> None:
         now = time.monotonic()

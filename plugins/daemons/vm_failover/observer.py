@@ -144,6 +144,7 @@ class Observer:
             frozen=seen.hung,
             bmcs=frozenset(self._config.bmcs),
             ceph=self._config.ceph is not None,
+            cephfs=self._config.cephfs,
             clock=time.time(),
             reports=seen.reports,
             last_reports=seen.last_reports,

@@ -96,7 +96,7 @@ def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
         for guest in state.guests_by_node[node.id]:
             if guest.id in found or not should_run(guest, state):
                 continue
-            if state.marks.get(node.name, ON) != ON and (guest.images or guest.id not in state.running):
+            if state.marks.get(node.name, ON) != ON and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
                 found[guest.id] = f"is on {node.name}, which is fenced"
             elif guest.vm_state == ACTIVE and guest.state in FAILED:
                 found[guest.id] = "failed to start"
@@ -148,7 +148,7 @@ class _Failure:
         works = {
             BMC: name in state.bmcs,
             WATCHDOG: self.setup.watchdog and _is_armed(name, state),
-            CEPH: state.ceph and not guest.has_other_disks,
+            CEPH: state.ceph and not state.has_disks_outside_ceph(guest),
         }
         return [way for way, available in works.items() if available]
 

@@ -29,6 +29,7 @@ from .observer import Observer
 from .restarts import RESTARTING
 from .rules import decide
 from .state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
+from .step_down import StepDown
 from .stops import StopTracker
 from .vm_steps import CLAIMS, VmSteps
 
@@ -85,6 +86,9 @@ class HaManager:
         threading.Thread(target=self._leases.run, daemon=True).start()
         if self._config.ceph:
             threading.Thread(target=self._nodes.book.poll_forever, args=(self._config.ceph,), daemon=True).start()
+            if self._config.own_ceph and not self._config.policy.reports:
+                step_down = StepDown(self._config, self._config.ceph, self._nodes.book, lambda: self._oned.session)
+                threading.Thread(target=step_down.run, daemon=True).start()
         while True:
             began = time.monotonic()
             self.poll()

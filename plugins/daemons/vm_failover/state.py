@@ -23,6 +23,7 @@ START_TIMEOUT_S = 180
 BOOT_TIMEOUT_S = 900
 # The user ID that stands for the manager's account before that exists. History records without a user have -1.
 NO_ACCOUNT = -2
+DEFAULT_SYSTEM_DATASTORE = 0
 
 
 class Action(Enum):
@@ -145,6 +146,8 @@ class ClusterState:
     bmcs: frozenset[str] = frozenset()
     # Whether nodes can be blocklisted in Ceph.
     ceph: bool = False
+    # Whether the shared storage is a CephFS of the same cluster, which blocklisting therefore protects too.
+    cephfs: bool = False
     # Unix time.
     clock: float = 0.0
     # Why VMs must not restart although they are down, by VM ID: another client may write to their disks.
@@ -199,6 +202,18 @@ class ClusterState:
     def is_fenced(self, node: Node) -> bool:
         """Return whether a node is certainly off, or cannot write to Ceph."""
         return node.name in self.unresponsive and self.marks.get(node.name) in (OFF, BLOCKLISTED)
+
+    def has_disks_outside_ceph(self, guest: Guest) -> bool:
+        """Return whether a VM has disks to which a blocklisted node can still write."""
+        return guest.has_other_disks and not self._has_disks_in_cephfs(guest)
+
+    def has_disks_in_ceph(self, guest: Guest) -> bool:
+        """Return whether a VM has disks that it loses when its node is blocklisted."""
+        return bool(guest.images) or self._has_disks_in_cephfs(guest)
+
+    def _has_disks_in_cephfs(self, guest: Guest) -> bool:
+        # The directory of another system datastore may be a mount of its own.
+        return self.cephfs and guest.has_only_volatile_files and guest.datastore == DEFAULT_SYSTEM_DATASTORE
 
     def is_revoked(self, node: Node) -> bool:
         """Return whether a node's watchdog lease is revoked."""

@@ -83,6 +83,18 @@ class ClusterState:
             names.insert(0, f"mon.{host}")
         return f"{', '.join(names)} of {host} {'is' if len(names) == 1 else 'are'} down" if names else ""
 
+    def describe_quorum_without(self, hosts: Collection[str]) -> str:
+        """Return why the monitors would lose their quorum without some hosts; empty if they would keep it."""
+        left = [name for name in self.quorum if name not in hosts]
+        if 2 * len(left) > len(self.monitors):
+            return ""
+        return f"only {len(left)} of {len(self.monitors)} monitors would be left, which is no quorum"
+
+    def describe_other_outages(self, host: str) -> str:
+        """Name the OSDs of other hosts that are down. Ceph's own test relies on statistics that lag by seconds."""
+        down = [f"osd.{osd.id} of {osd.host}" for osd in self.osds if osd.is_in and not osd.up and osd.host != host]
+        return f"{', '.join(down)} {'is' if len(down) == 1 else 'are'} down" if down else ""
+
     def describe_unsafe(self) -> str:
         """Describe the placement groups that lack a replica; empty if there are none."""
         states = [

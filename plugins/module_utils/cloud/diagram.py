@@ -53,6 +53,7 @@ TIERS = {
     "caches": ("Sessions", "memcached"),
     "frontends": ("Front-ends", "oned, each with its own MariaDB"),
     "nodes": ("Nodes", "libvirt, qemu"),
+    "ceph_hosts": ("Ceph", "three replicas of images and disks"),
 }
 BADGES = {"balancers": "active", "frontends": "leader"}
 
@@ -187,7 +188,11 @@ class _Drawing:
             self._line([(x, web_bottom), (x, begin - 3)], tip=True)
             self._note(x + 12, web_bottom + BETWEEN / 2 + 4, ["preferred oned, with failover"], anchor="start")
         self._raft(zone_bottom)
-        return self._below(zone_bottom)
+        bottom = self._below(zone_bottom)
+        if self.cards["ceph_hosts"]:
+            self._line([(CENTER, bottom), (CENTER, bottom + BETWEEN - 3)], tip=True)
+            bottom = self._tier("ceph_hosts", MARGIN, bottom + BETWEEN, wide)
+        return bottom
 
     def _raft(self, bottom: float) -> None:
         """Draw the Raft link below the front-ends' cards."""

@@ -16,6 +16,7 @@ PARTS: dict[str, str] = {
     "caches": "cache",
     "frontends": "front-end",
     "nodes": "node",
+    "ceph_hosts": "Ceph",
 }
 
 

@@ -268,6 +268,15 @@ def claims(
     return found
 
 
+def reserve_console_ports(table: Sequence[Port], values: Mapping[str, Any]) -> str:
+    """Return oned's VNC_PORTS/RESERVED: the other services' ports in the console range, and all above that range."""
+    consoles = next(port for port in table if port.purpose == "VM consoles" and port.role == "kvm_node")
+    first, last = consoles.number or 0, consoles.last or 0
+    others = {(number_of(port, values) or 0, port.last) for port in table if port is not consoles}
+    taken = sorted((low, high or low) for low, high in others if first <= low <= last)
+    return ",".join([*(f"{low}:{high}" if high > low else str(low) for low, high in taken), f"{last + 1}:65536"])
+
+
 def collisions(all_claims: List[Claim]) -> List[Tuple[Claim, Claim]]:
     """Return the pairs of conflicting bindings."""
     return [

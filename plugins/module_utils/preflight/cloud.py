@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
-from ..network.ports import FLOATING, GROUPS, Claim, claims, collisions, map_host_groups
+from ..network.ports import CEPH_HOSTS, FLOATING, GROUPS, Claim, claims, collisions, map_host_groups
 from ..opennebula.series import NEWEST, series_of
 from .findings import Finding, format_value
 
@@ -52,6 +52,11 @@ class Cloud:
         """Return a shared variable if it is a string, otherwise an empty string."""
         value = self.values.get(variable)
         return value if isinstance(value, str) else ""
+
+    @property
+    def has_shared_storage(self) -> bool:
+        """Whether the inventory names shared storage, or the cloud's own Ceph provides it."""
+        return bool(self.text("one_datastore_source") or self.staying(CEPH_HOSTS))
 
 
 def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Finding]:
@@ -189,7 +194,7 @@ def _check_shared_storage(cloud: Cloud) -> List[Finding]:
 
 
 def _check_ceph(cloud: Cloud) -> List[Finding]:
-    if not cloud.values.get("one_ceph_monitors"):
+    if not cloud.values.get("one_ceph_monitors") and not cloud.staying(CEPH_HOSTS):
         return []
     findings = []
     for variable in ("one_ceph_pool", "one_ceph_user"):
@@ -197,6 +202,8 @@ def _check_ceph(cloud: Cloud) -> List[Finding]:
         if name is not None and not re.fullmatch(CEPH_NAME, str(name)):
             problem, fix = "it is not a valid Ceph name", "use only letters, digits, periods, hyphens and underscores"
             findings.append(Finding(variable, format_value("", name), None, problem, fix))
+    if cloud.staying(CEPH_HOSTS):
+        return findings
     user = cloud.text("one_ceph_user") or "one"
     if not re.fullmatch(CEPH_KEY, cloud.text("one_ceph_key")):
         problem = "it is not a valid Ceph key" if cloud.values.get("one_ceph_key") else "it is not set"
@@ -231,7 +238,7 @@ def _check_mount_options(options: Optional[Any]) -> List[Finding]:
 def warn_about_topology(cloud: Cloud) -> List[str]:
     """Return warnings about configurations that work but are less safe or less available."""
     found = []
-    if cloud.staying("nodes") and not cloud.text("one_datastore_source"):
+    if cloud.staying("nodes") and not cloud.has_shared_storage:
         found.append(
             "The nodes have no shared storage (one_datastore_source): a VM is lost with its node, and an image "
             "with the front-end that was the leader when the image was created."

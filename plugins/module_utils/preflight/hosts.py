@@ -427,7 +427,10 @@ def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Setti
     if settings.share or settings.images_without_share:
         return []
     problem = "without shared storage, each image is stored on only one front-end and is lost if that host fails"
-    fix = "set it to storage for all front-ends and nodes, or accept the risk with one_images_without_share: true"
+    fix = (
+        "set it to storage for all front-ends and nodes, add the group ceph_hosts, or accept the risk with "
+        "one_images_without_share: true"
+    )
     return [Finding("one_datastore_source", "", None, problem, fix)]
 
 

@@ -46,6 +46,7 @@ RANGES: Mapping[str, Range] = {
     "health_agent_services_grace_s": NON_NEGATIVE,
     "health_console_port": OPTIONAL_PORT,
     "health_wait": NON_NEGATIVE,
+    "kvm_node_reserved_memory_mb": NON_NEGATIVE,
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_kept": NON_NEGATIVE,
     "maintain_wait_s": NON_NEGATIVE,

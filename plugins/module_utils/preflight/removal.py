@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import List, Mapping, Sequence
 
-from ..network.ports import map_host_groups
+from ..ceph.layout import REPLICAS
+from ..network.ports import CEPH_HOSTS, map_host_groups
 from .findings import Finding
 
 VARIABLE = "remove_host"
@@ -39,6 +40,11 @@ def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], las
             problem = f"the group {group} would be empty, and {consequence}"
             fix = "add another host first, or pass -e remove_last=true"
             findings.append(Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
+    storing = groups.get(CEPH_HOSTS, ())
+    if (leaving := [host for host in hosts if host in storing]) and len(storing) - len(leaving) < REPLICAS:
+        problem = f"{len(storing) - len(leaving)} Ceph hosts would remain, and {REPLICAS} replicas need {REPLICAS}"
+        fix = "add another host first; to replace a host, reinstall it and run site.yml"
+        findings.append(Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
     return findings + _check_remaining_frontends(groups.get("frontends", ()), hosts)
 
 

@@ -17,12 +17,17 @@ from typing import Mapping, Tuple
 class System:
     """One release of a distribution."""
 
+    codename: str
     # The file for local rules that libvirt includes in every VM's AppArmor profile.
     apparmor_vm_rules: str
     # Firmware paths that OpenNebula uses and the ovmf package lacks, each with the file that replaces it.
     firmware_links: Mapping[str, str]
     # The packages that provide the fence agents.
     fence_packages: Tuple[str, ...]
+    # Whether ceph-volume is a package of its own, as from Ceph 17.
+    ceph_volume_packaged: bool = True
+    # Whether the system's bcrypt keeps the modules of Ceph's manager from loading.
+    bcrypt_breaks_ceph: bool = False
 
 
 # edk2 2023.11-2 dropped the 2 MB images. OpenNebula 7.4.0 still copies OVMF_VARS.fd for every VM that names a firmware
@@ -37,16 +42,21 @@ _APPARMOR_DROP_IN = "/etc/apparmor.d/abstractions/libvirt-qemu.d/nebula-ha"
 # Keyed by ID and VERSION_ID of os-release.
 SYSTEMS = {
     ("debian", "12"): System(
+        codename="bookworm",
+        ceph_volume_packaged=False,
         apparmor_vm_rules="/etc/apparmor.d/local/abstractions/libvirt-qemu",
         firmware_links={},
         fence_packages=("fence-agents",),
     ),
     ("debian", "13"): System(
+        codename="trixie",
+        bcrypt_breaks_ceph=True,
         apparmor_vm_rules=_APPARMOR_DROP_IN,
         firmware_links=_OVMF_4M,
         fence_packages=("fence-agents",),
     ),
     ("ubuntu", "24.04"): System(
+        codename="noble",
         apparmor_vm_rules=_APPARMOR_DROP_IN,
         firmware_links=_OVMF_4M,
         fence_packages=("fence-agents-base", "fence-agents-extra"),

@@ -88,6 +88,8 @@ class Guest:
     # The latest history records, oldest first. A pool reports only the last.
     history: Tuple[HistoryRecord, ...] = field(default=(), compare=False)
     priority: int = 0
+    # Whether its other disks are all volatile ones in its directory.
+    has_only_volatile_files: bool = field(default=False, compare=False)
     # The transfer driver (TM_MAD) of the system datastore.
     system_driver: str = field(default="", compare=False)
     uefi: bool = field(default=False, compare=False)
@@ -179,6 +181,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         since=records[-1].began,
         images=images,
         has_other_disks=has_other_disks,
+        has_only_volatile_files=has_other_disks and _has_only_volatile_files(item),
         lock=parse_lock(item),
         own_images=_drop_read_only(item, images),
         vm_state=int(item.findtext("STATE", "")),
@@ -256,6 +259,15 @@ def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
         else:
             found.append(source if disk.findtext("CLONE") == "NO" else f"{source}-{own}")
     return tuple(found), has_other_disks
+
+
+def _has_only_volatile_files(item: ElementTree.Element) -> bool:
+    """Return whether all of a VM's disks that are not its own Ceph images are volatile, and so in its directory."""
+    return all(
+        (disk.findtext("TYPE") or "").lower() in ("fs", "swap")
+        or (disk.findtext("TM_MAD") == "ceph" and (disk.findtext("SHAREABLE") or "").upper() != "YES")
+        for disk in item.findall("TEMPLATE/DISK")
+    )
 
 
 def _find_constraint(template: ElementTree.Element, topology: ElementTree.Element) -> str:

@@ -15,7 +15,7 @@ argument_specs:
         description: Packages to install on the cluster's hosts. C(ceph-volume) is added where it is a package of its own.
         type: list
         elements: str
-        default: [ceph-mds, ceph-mgr, ceph-mon, ceph-osd]
+        default: [ceph-mds, ceph-mgr, ceph-mon, ceph-osd, udev]
       ceph_cluster_options:
         description: Global Ceph options, which add to or override the role's. Removing one here does not reset it.
         type: dict

@@ -61,6 +61,13 @@
     msg: "{{ [inventory_hostname ~ ': '] | product(__ceph_cluster_osds.actions) | map('join') | list }}"
   when: ansible_check_mode and __ceph_cluster_osds.actions | length > 0
 
+- name: Retire the OSDs whose disks were removed or replaced
+  nebula.ha.ceph_removal:
+    osds: "{{ __ceph_cluster_osds.lost }}"
+    state: retired
+    wait: "{{ ceph_cluster_wait_s }}"
+  when: __ceph_cluster_osds.lost | length > 0
+
 - name: Create the pools and the file system
   nebula.ha.ceph_cluster:
     pools: "{{ __ceph_cluster_pools }}"

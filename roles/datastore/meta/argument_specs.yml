@@ -41,10 +41,10 @@ argument_specs:
         type: str
         default: shared
       datastore_ids:
-        description: IDs of the datastores that get the driver. Defaults to OpenNebula's system, default and files datastores.
+        description: IDs of the datastores that get the driver. Defaults to OpenNebula's system, default and files datastores, unless in Ceph.
         type: list
         elements: int
-        default: [0, 1, 2]
+        default: !unsafe "{{ [0, 2] if 'one_ceph_datastore' | nebula.ha.setting == 'default' else [0, 1, 2] }}"
       datastore_address:
         description: Address of the local oned.
         type: str

@@ -1,2 +1,3 @@
 ---
 - nebula-ha-datastores
+- nebula-cephfs

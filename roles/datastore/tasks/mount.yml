@@ -12,7 +12,7 @@
       {{ inventory_hostname }} has {{ __datastore_mounted.source }} mounted at {{ __datastore_path }}, but the inventory specifies
       {{ datastore_source }} (one_datastore_source). Correct the inventory, or move the images and VMs and unmount it first.
   # A local device may be named by its label, and mount resolves the names of Ceph monitors.
-  when: __datastore_was_mounted and datastore_fstype is match('nfs|glusterfs')
+  when: __datastore_was_mounted and (datastore_fstype is match('nfs|glusterfs') or __one_cephfs)
 
 - name: Mount the shared storage within a time limit
   timeout: "{{ datastore_timeout_s }}"
@@ -34,6 +34,11 @@
         opts_no_log: "{{ datastore_options is search('(secret|pass|password)=') }}"
         state: "{{ 'present' if __datastore_was_mounted else 'mounted' }}"
       register: __datastore_fstab
+      when: not __one_cephfs
+
+    - name: Mount the cloud's CephFS
+      ansible.builtin.import_tasks: cephfs.yml
+      when: __one_cephfs
   rescue:
     - name: Report why the shared storage is unavailable
       ansible.builtin.fail:
@@ -82,7 +87,7 @@
         state: "{{ item }}"
       loop: [unmounted, absent_from_fstab]
       timeout: "{{ datastore_timeout_s }}"
-      when: not __datastore_was_mounted and ansible_failed_result.rejected | default(false)
+      when: not __datastore_was_mounted and not __one_cephfs and ansible_failed_result.rejected | default(false)
 
     - name: Report why the shared storage cannot be used
       ansible.builtin.fail:
@@ -94,3 +99,4 @@
       /etc/systemd/system/nebula-ha-datastores.service: "{{ lookup('ansible.builtin.template', 'nebula-ha-datastores.service.j2') }}"
     units:
       nebula-ha-datastores: {started: false}
+  when: not __one_cephfs

@@ -12,7 +12,14 @@ __datastore_options: >-
 # The kernel names only one of several GlusterFS servers, and may drop trailing slashes.
 __datastore_trailing_slashes: (?<=[^:/])/+$
 __datastore_parts: "{{ (datastore_source | regex_replace(__datastore_trailing_slashes, '')).split(':/', 1) }}"
-__datastore_names: "{{ __datastore_parts[0].split(',') | product(__datastore_parts[1:]) | map('join', ':/') }}"
+__datastore_names: >-
+  {{ ['ceph-fuse'] if __one_cephfs else __datastore_parts[0].split(',') | product(__datastore_parts[1:]) | map('join', ':/') }}
+
+__datastore_cephfs_directory: /usr/local/lib/nebula-ha/cephfs
+__datastore_cephfs_files: >-
+  {{ lookup('nebula.ha.program', 'cephfs', directory=__datastore_cephfs_directory,
+  launchers={__datastore_cephfs_directory ~ '/__main__.py': 'supervisor'})
+  | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('ansible.builtin.template', 'nebula-cephfs.service.j2')}) }}
 
 __datastore_was_mounted: "{{ __datastore_mounted.source | length > 0 }}"
 

@@ -25,7 +25,7 @@
   nebula.ha.oned_conf:
     files:
       - path: /etc/one/oned.conf
-        settings: "{{ __frontend_settings | combine(__frontend_grpc_settings) }}"
+        settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings) }}"
         sections: "{{ (__frontend_restricted if frontend_restrict_vlan_trunks else []) + [__frontend_qemu_driver] }}"
         rebalancing: "{{ __frontend_rebalances }}"
       - path: /etc/one/monitord.conf

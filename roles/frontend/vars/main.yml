@@ -36,6 +36,10 @@ __frontend_grpc_settings: >-
   {{ {'GRPC_LISTEN_ADDRESS': '[' ~ frontend_listen_address ~ ']' if ':' in frontend_listen_address else frontend_listen_address}
   if 'grpc' in 'api_protocols' | nebula.ha.of_series(unknown=[]) else {} }}
 
+# A VM's console port is 5900 plus its ID, so on a host that also runs Ceph, VM 889 would get the monitor's port.
+__frontend_console_settings: >-
+  {{ {'VNC_PORTS': {'RESERVED': (inventory_hostname | nebula.ha.ceph_layout).reserved_ports}} if __one_own_ceph else {} }}
+
 __frontend_rebalances: "{{ 'one_rebalance' | nebula.ha.setting != 'off' }}"
 __frontend_schedulers: /var/lib/one/remotes/scheduler
 

@@ -16,6 +16,7 @@
     share: >-
       {{ __health_share if health_cloud.share and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else omit }}
     ceph: "{{ health_ceph if health_ceph and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else omit }}"
+    ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else omit }}"
   register: __health_machine
   failed_when: false
   ignore_unreachable: true

@@ -31,6 +31,8 @@ __health_login:
   name: "{{ health_cloud.service_name or __health_login_address }}"
   ca: "{{ health_ca_certificate }}"
 
+__health_ceph_cluster:
+  monitors: "{{ (inventory_hostname | nebula.ha.ceph_layout).monitors | list }}"
 __health_share:
   sentinel: "{{ health_share_sentinel }}"
   belongs_to: "{{ health_share_belongs_to }}"

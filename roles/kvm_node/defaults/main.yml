@@ -19,6 +19,10 @@ kvm_node_name: "{{ inventory_hostname }}"
 # Name of the host's cluster. Empty means the default cluster.
 kvm_node_cluster: ""
 
+# Memory in MiB that VMs may not use. With the cloud's own Ceph, it defaults to the needs of the host's services. 0 leaves the host's
+# setting in OpenNebula unchanged.
+kvm_node_reserved_memory_mb: "{{ (inventory_hostname | nebula.ha.ceph_layout).reserved_memory_mb | default(0) }}"
+
 # Whether the host accepts new VMs, enabled or disabled. present leaves that unchanged.
 kvm_node_state: present
 

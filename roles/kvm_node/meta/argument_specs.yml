@@ -33,6 +33,12 @@ argument_specs:
         description: Name of the host's cluster. Empty means the default cluster.
         type: str
         default: ""
+      kvm_node_reserved_memory_mb:
+        description: >-
+          Memory in MiB that VMs may not use. With the cloud's own Ceph, it defaults to the needs of the host's services. 0 leaves the
+          host's setting in OpenNebula unchanged.
+        type: int
+        default: !unsafe "{{ (inventory_hostname | nebula.ha.ceph_layout).reserved_memory_mb | default(0) }}"
       kvm_node_state:
         description: Whether the host accepts new VMs, C(enabled) or C(disabled). C(present) leaves that unchanged.
         type: str

@@ -15,6 +15,7 @@
     vm_mad: "{{ __kvm_node_vm_mad }}"
     cluster: "{{ kvm_node_cluster | default(none, true) }}"
     state: "{{ kvm_node_state }}"
+    reserved_memory_mb: "{{ kvm_node_reserved_memory_mb or omit }}"
     wait: "{{ kvm_node_wait_s }}"
   vars:
     __kvm_node_vm_mad: "{{ kvm_node_emulation if kvm_node_emulation != 'auto' else 'kvm' if __kvm_node_kvm.stat.exists else 'qemu' }}"

@@ -8,6 +8,13 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
+- name: Wait until Ceph can do without the host
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: expendable
+    wait: "{{ maintain_wait_s }}"
+  when: __maintain_ceph
+
 - name: Migrate VMs off the node
   nebula.ha.evacuation:
     host: "{{ __maintain_address }}"
@@ -25,6 +32,14 @@
       {{ (__maintain_evacuation.moved.items() | map('join', ' to ') | list + __maintain_evacuation.stays.items() | map('join', ' ') | list)
       | join('; ') or 'No VMs run on ' ~ inventory_hostname ~ '.' }}
   when: inventory_hostname in maintain_nodes
+
+# This checks again, because the migrations may have taken long.
+- name: Keep Ceph from moving the host's data
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: entered
+    wait: "{{ maintain_wait_s }}"
+  when: __maintain_ceph
 
 - name: Stop the services that fail over to other hosts
   ansible.builtin.systemd_service:

@@ -16,6 +16,13 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
+- name: Wait until Ceph has recovered
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: left
+    wait: "{{ maintain_wait_s }}"
+  when: __maintain_ceph
+
 - name: Enable the node and wait until the zone monitors it
   ansible.builtin.include_role:
     name: nebula.ha.kvm_node

@@ -1,7 +1,8 @@
 ---
 # "all" means the cloud's hosts. The inventory may also list others, such as the storage server, whose reboot would stall every VM.
-__maintain_cloud: "{{ ['frontends', 'sunstones', 'balancers', 'caches', 'nodes'] | map('nebula.ha.staying') | flatten }}"
+__maintain_cloud: "{{ ['frontends', 'sunstones', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
 __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups, scope=__maintain_cloud) }}"
+__maintain_ceph: "{{ inventory_hostname in 'ceph_hosts' | nebula.ha.staying }}"
 __maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"
 # This marker exists from the start of an update until the host is back in service. After an interruption, there may be no pending updates
 # left to show that work remains.

@@ -183,6 +183,27 @@ one_ceph_user: one
 # The Ceph user's key, as printed by ceph auth print-key. Keep it in the vault.
 one_ceph_key: ""
 
+# Name of the image datastore in Ceph. If empty, it is default in a cloud whose only storage is its own Ceph, and ceph otherwise.
+one_ceph_datastore: ""
+
+# This host's disks for the cloud's own Ceph, best by their names in /dev/disk/by-id. They must be blank.
+one_ceph_disks: []
+
+# Disks of one_ceph_disks to erase first, each as HOST:DISK. Pass it with -e for one run.
+one_ceph_wipe: []
+
+# The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault. Without a default.
+# one_ceph_secret:
+
+# Memory target of each OSD in MiB. VMs cannot use that memory.
+one_ceph_osd_memory_mb: 4096
+
+# URL of an apt repository for the cloud's own Ceph. If empty, the distribution's packages are used.
+one_ceph_repository: ""
+
+# URL of the ASCII-armored signing key of one_ceph_repository.
+one_ceph_repository_key: https://download.ceph.com/keys/release.asc
+
 # Workarounds for OpenNebula defects to disable, by their names in docs/upstream.md.
 one_workarounds_off: []
 

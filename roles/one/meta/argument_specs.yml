@@ -270,6 +270,38 @@ argument_specs:
         type: str
         no_log: true
         default: ""
+      one_ceph_datastore:
+        description: >-
+          Name of the image datastore in Ceph. If empty, it is C(default) in a cloud whose only storage is its own Ceph, and C(ceph)
+          otherwise.
+        type: str
+        default: ""
+      one_ceph_disks:
+        description: This host's disks for the cloud's own Ceph, best by their names in C(/dev/disk/by-id). They must be blank.
+        type: list
+        elements: str
+        default: []
+      one_ceph_wipe:
+        description: Disks of one_ceph_disks to erase first, each as C(HOST:DISK). Pass it with C(-e) for one run.
+        type: list
+        elements: str
+        default: []
+      one_ceph_secret:
+        description: The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault. Without a default.
+        type: str
+        no_log: true
+      one_ceph_osd_memory_mb:
+        description: Memory target of each OSD in MiB. VMs cannot use that memory.
+        type: int
+        default: 4096
+      one_ceph_repository:
+        description: URL of an apt repository for the cloud's own Ceph. If empty, the distribution's packages are used.
+        type: str
+        default: ""
+      one_ceph_repository_key:
+        description: URL of the ASCII-armored signing key of one_ceph_repository.
+        type: str
+        default: https://download.ceph.com/keys/release.asc
       one_workarounds_off:
         description: Workarounds for OpenNebula defects to disable, by their names in C(docs/upstream.md).
         type: list

@@ -2,9 +2,14 @@
 # Client packages for the shared storage, by one_datastore_fstype.
 __one_share_packages:
   ceph: [ceph-common]
+  fuse.ceph-fuse: [ceph-fuse]
   glusterfs: [glusterfs-client]
   nfs: [nfs-common]
   nfs4: [nfs-common]
+
+# Whether the cloud runs its own Ceph, and whether that also provides the shared storage.
+__one_own_ceph: "{{ 'ceph_hosts' | nebula.ha.staying | length > 0 }}"
+__one_cephfs: "{{ __one_own_ceph and 'one_datastore_source' | nebula.ha.setting == 'CephFS' }}"
 
 # The hosts' Ceph client settings, and the UUID of the libvirt secret that holds the key.
 __one_ceph_conf: /etc/ceph/nebula-ha.conf

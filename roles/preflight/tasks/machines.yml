@@ -51,9 +51,17 @@
     __repository_directories: "{{ __preflight_queries[inventory_hostname] }}"
   when: inventory_hostname in __preflight_queries
 
+- name: Inspect the disks for Ceph
+  nebula.ha.ceph_host_info:
+    name: "{{ inventory_hostname }}"
+    disks: "{{ 'one_ceph_disks' | nebula.ha.setting }}"
+  register: __preflight_ceph
+  when: "'ceph_hosts' in group_names and __preflight_facts.facts is defined"
+
 - name: Check that the hosts meet the requirements
   nebula.ha.preflight_machines:
     found: "{{ __preflight_all }}"
+    ceph: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['__preflight_ceph']))) }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
     silent: "{{ __preflight_unreachable }}"

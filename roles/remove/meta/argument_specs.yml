@@ -18,10 +18,14 @@ argument_specs:
         description: Whether the last host of a group may be removed.
         type: bool
         default: false
+      remove_ceph_wait_s:
+        description: Seconds to wait for Ceph to move the data off the leaving hosts. After a timeout, run the playbook again.
+        type: int
+        default: 3600
       remove_of:
         description: The stage of remove.yml to run. The choices are listed in order.
         type: str
-        choices: [ask, drain, zone, address, machine, farewell]
+        choices: [ask, ceph_check, ceph, drain, zone, address, machine, farewell]
         default: ask
       remove_frontends:
         description: Hosts that run oned.

@@ -6,4 +6,6 @@
       + (['Cloud credentials are still stored on ' ~ __remove_trusted | join(', ') ~ ': wipe the disks before reuse.']
       if __remove_trusted | length > 0 else []) }}
   vars:
-    __remove_trusted: "{{ __remove_hosts | intersect(remove_frontends + remove_web_servers + remove_nodes + remove_balancers) }}"
+    __remove_trusted: >-
+      {{ __remove_hosts | intersect(remove_frontends + remove_web_servers + remove_nodes + remove_balancers
+      + __remove_ceph_hosts) }}

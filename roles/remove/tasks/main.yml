@@ -9,6 +9,16 @@
     msg: "--limit excludes the play that asks for confirmation: add localhost to the limit, as in --limit 'all,localhost,!node3'."
   when: remove_of != 'ask' and 'leaving' not in groups
 
+- name: Check that Ceph can do without the leaving hosts
+  nebula.ha.ceph_removal:
+    hosts: "{{ __remove_ceph_hosts }}"
+    state: removable
+  when: remove_of == 'ceph_check' and __remove_ceph_hosts | length > 0 and inventory_hostname == __remove_ceph_admin
+
+- name: Remove leaving hosts from Ceph
+  ansible.builtin.include_tasks: ceph.yml
+  when: remove_of == 'ceph' and __remove_ceph_hosts | length > 0
+
 - name: Drain leaving web hosts
   ansible.builtin.include_tasks: drain.yml
   when: remove_of == 'drain'

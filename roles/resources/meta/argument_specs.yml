@@ -8,7 +8,7 @@ argument_specs:
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
-        default: !unsafe "{{ {'ceph': __resources_ceph} if 'one_ceph_monitors' | nebula.ha.setting else {} }}"
+        default: !unsafe "{{ {__resources_ceph_name: __resources_ceph} if 'one_ceph_monitors' | nebula.ha.setting else {} }}"
       resources_networks:
         description: Virtual networks by name, with their attributes.
         type: dict

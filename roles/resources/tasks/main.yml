@@ -8,6 +8,7 @@
     images: "{{ resources_images }}"
     vm_groups: "{{ resources_vm_groups }}"
     templates: "{{ resources_templates }}"
+    default_datastore: "{{ __resources_ceph_name if __one_own_ceph else omit }}"
     image_wait: "{{ resources_image_wait_s }}"
   run_once: true
   when: (resources_datastores | combine(resources_networks, resources_images, resources_vm_groups, resources_templates)) | length > 0

@@ -1,13 +1,17 @@
 ---
-# Attributes for OpenNebula's Ceph driver. It copies images through the nodes in BRIDGE_LIST and skips those that are down.
-__resources_ceph:
+__resources_ceph_name: "{{ 'one_ceph_datastore' | nebula.ha.setting or 'ceph' }}"
+
+# OpenNebula's Ceph driver copies images through a host in BRIDGE_LIST, and takes minutes to skip one that is down. With the cloud's own
+# Ceph, the leader does that work itself. A VM keeps the CEPH_HOST of its creation for good; without it, QEMU reads /etc/ceph/ceph.conf.
+__resources_ceph: >-
+  {{ __resources_ceph_driver | combine({'BRIDGE_LIST': 'localhost'} if __one_own_ceph
+  else {'BRIDGE_LIST': 'nodes' | nebula.ha.staying | join(' '), 'CEPH_HOST': 'one_ceph_monitors' | nebula.ha.setting | join(' ')}) }}
+__resources_ceph_driver:
   TYPE: IMAGE_DS
   DS_MAD: ceph
   TM_MAD: ceph
   DISK_TYPE: RBD
-  BRIDGE_LIST: "{{ 'nodes' | nebula.ha.staying | join(' ') }}"
   CEPH_CONF: "{{ __one_ceph_conf }}"
-  CEPH_HOST: "{{ 'one_ceph_monitors' | nebula.ha.setting | join(' ') }}"
   CEPH_SECRET: "{{ __one_ceph_secret }}"
   CEPH_USER: "{{ 'one_ceph_user' | nebula.ha.setting }}"
   POOL_NAME: "{{ 'one_ceph_pool' | nebula.ha.setting }}"

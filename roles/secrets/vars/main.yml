@@ -1,7 +1,9 @@
 ---
 __secrets_password: "{{ lookup('ansible.builtin.file', secrets_password_file) }}"
 __secrets_stored: "{{ __secrets_plain | from_yaml | default({}, true) }}"
-__secrets_missing: "{{ secrets_names | difference(__secrets_stored.keys()) }}"
+__secrets_missing: "{{ (secrets_names + __secrets_ceph) | difference(__secrets_stored.keys()) }}"
+# Not in secrets_names, which passwords.yml rotates: the cluster's ID depends on it.
+__secrets_ceph: "{{ ['one_ceph_secret'] if groups['ceph_hosts'] | default([]) else [] }}"
 __secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_stored.keys()) | length == 0 }}"
 
 # The passwords being rotated. During a rotation, the vault keeps the old value as NAME_before.

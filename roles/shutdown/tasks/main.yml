@@ -69,6 +69,6 @@
 
 - name: Power off the hosts in stages
   ansible.builtin.include_tasks: stage.yml
-  loop: [nodes, other hosts, front-ends]
+  loop: [nodes, other hosts, front-ends, Ceph hosts]
   loop_control:
     loop_var: __shutdown_current

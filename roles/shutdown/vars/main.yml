@@ -12,6 +12,7 @@ __shutdown_reachable: >-
 __shutdown_frontends: "{{ __shutdown_reachable | select('in', groups['frontends']) | list }}"
 # A host in several groups goes with the last of them. A host outside the collection's groups has no stage.
 __shutdown_stage: >-
-  {{ 'front-ends' if 'frontends' in group_names
+  {{ 'Ceph hosts' if 'ceph_hosts' in group_names
+  else 'front-ends' if 'frontends' in group_names
   else 'other hosts' if group_names | intersect(['balancers', 'sunstones', 'caches']) | length > 0
   else 'nodes' if 'nodes' in group_names else '' }}

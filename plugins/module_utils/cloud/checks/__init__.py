@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from ..probes import Probes
-from . import balancer, bmc, cache, ceph, certificate, frontend, host, node, storage, vms, web, zone
+from . import balancer, bmc, cache, ceph, ceph_cluster, certificate, frontend, host, node, storage, vms, web, zone
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
@@ -24,6 +24,7 @@ CHECKS = (
     certificate.CHECKS,
     cache.CHECKS,
     web.CHECKS,
+    ceph_cluster.CHECKS,
     storage.CHECKS,
     ceph.CHECKS,
     node.CHECKS,

@@ -1,0 +1,18 @@
+---
+ansible_user: admin
+ansible_ssh_private_key_file: ~/.ssh/id_ed25519
+one_subnet: 192.0.2.0/24
+one_floating_address: 192.0.2.10
+one_bridge: br0
+vm_failover_mode: act
+one_networks:
+  lan: {VN_MAD: bridge, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, NETWORK_MASK: 255.255.255.0, GATEWAY: 192.0.2.1}
+one_images:
+  debian: {PATH: "https://cloud.debian.org/images/cloud/bookworm/latest/debian-12-generic-amd64.qcow2"}
+one_templates:
+  small:
+    CPU: 1
+    MEMORY: 1024
+    DISK: {IMAGE: debian}
+    NIC: {NETWORK: lan}
+    CONTEXT: {NETWORK: true, SSH_PUBLIC_KEY: "{{ lookup('ansible.builtin.file', ansible_ssh_private_key_file ~ '.pub') }}"}

@@ -1,0 +1,1 @@
+../../../../../inventories/hyperconverged/group_vars/all/cloud.yml

@@ -1,0 +1,21 @@
+---
+# inventories/hyperconverged on lab hosts, which start with a plain NIC and two blank disks.
+lab_name: hci
+lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_HCI_SUBNET', default='10.213.88.0/24') }}"
+lab_source: standin
+lab_disks: 2
+
+one_allow_standin: true
+one_subnet: "{{ lab_subnet }}"
+one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+
+# The tests declare a network and an image that the lab can serve.
+one_networks: {}
+one_images: {}
+one_templates: {}
+
+kvm_node_qemu_conf:
+  cgroup_controllers: '[ "cpu" ]'
+  security_driver: '"none"'
+# The hosts share the lab machine's disk, which may be fuller than Ceph likes.
+ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}

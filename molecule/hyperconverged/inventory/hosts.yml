@@ -1,0 +1,1 @@
+../../../inventories/hyperconverged/hosts.yml

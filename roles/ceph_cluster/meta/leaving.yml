@@ -1,5 +1,0 @@
----
-- ceph-mds@*.service
-- ceph-mgr@*.service
-- ceph-osd@*.service
-- ceph-mon@*.service
