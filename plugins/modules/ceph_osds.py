@@ -89,6 +89,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import (
 from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     enable_unit,
     expand_patterns,
+    needs_daemon_reload,
+    run_systemctl,
     start_unit,
     stop_unit,
     unit_states,
@@ -136,7 +138,10 @@ def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
     if unmarked:
         marker.parent.mkdir(mode=0o750, exist_ok=True)
         marker.write_text(f"{uuid}\n", encoding="utf-8")
-    state = unit_states(module, [unit])[unit]
+    states = unit_states(module, [unit, f"nebula-ceph-activate@{osd}.service"])
+    if any(map(needs_daemon_reload, states.values())):
+        run_systemctl(module, "daemon-reload")
+    state = states[unit]
     enabled = enable_unit(module, unit, state, wanted=True)
     return start_unit(module, unit, state, module.params["wait"]) or enabled or unmarked
 

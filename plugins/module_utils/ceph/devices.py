@@ -36,7 +36,7 @@ def inspect(name: str) -> Device:
             device.seek(max(size - EDGE, 0))
             blank = not (head + device.read(EDGE)).strip(b"\0")
         contents = ", ".join(_list_signatures(path)) or ("" if blank else "data of an unknown kind")
-        return Device(path, size, contents, _is_busy(path), parse_label(head[:LABEL_SIZE]))
+        return Device(path, size, contents, is_busy(path), parse_label(head[:LABEL_SIZE]))
     except FileNotFoundError:
         return Device(path, error="it does not exist")
     except (OSError, subprocess.CalledProcessError) as error:
@@ -82,7 +82,7 @@ def _list_signatures(path: str) -> list[str]:
     return list(dict.fromkeys(found))
 
 
-def _is_busy(path: str) -> bool:
+def is_busy(path: str) -> bool:
     """Return whether the kernel or a program has claimed the device or one of its partitions."""
     try:
         os.close(os.open(path, os.O_RDONLY | os.O_EXCL))

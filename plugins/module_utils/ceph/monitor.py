@@ -58,7 +58,9 @@ def create(name: str, secret: str, members: Mapping[str, str]) -> None:
         )
         entries = [word for one, ip in members.items() for word in ("--addv", one, f"[v2:{ip}:3300,v1:{ip}:6789]")]
         run(["monmaptool", "--create", "--fsid", derive_fsid(secret), *entries, monitor_map])
-        run(["ceph-mon", "--mkfs", "-i", name, f"--mon-data={draft}", f"--monmap={monitor_map}", f"--keyring={keyring}"])
+        files = [f"--mon-data={draft}", f"--monmap={monitor_map}", f"--keyring={keyring}"]
+        # The monitor could not write to a log file that root has created.
+        run(["ceph-mon", "--mkfs", "-i", name, "--log-to-file=false", *files])
     (draft / MARKER).write_text(f"{members[name]}\n", encoding="utf-8")
     run(["chown", "--recursive", "ceph:ceph", str(draft)])
     run(["sync", "--file-system", str(draft)])

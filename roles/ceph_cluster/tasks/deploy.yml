@@ -11,6 +11,7 @@
     files: >-
       {{ {'/etc/ceph/ceph.conf': lookup('ansible.builtin.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
+    obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
   register: __ceph_cluster_installed
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 

@@ -21,14 +21,17 @@ __ceph_cluster_packages: >-
 # https://github.com/pyca/bcrypt/issues/694: bcrypt 4.2.0 does not load in the subinterpreters of Ceph 18.2.7's manager.
 __ceph_cluster_hides_bcrypt: "{{ ceph_cluster_hide_bcrypt | bool and 'bcrypt_breaks_ceph' | nebula.ha.of_system }}"
 __ceph_cluster_overrides: /usr/local/lib/nebula-ha/ceph-mgr
+__ceph_cluster_program: /usr/local/lib/nebula-ha/ceph-osd
 __ceph_cluster_drop_in: /etc/systemd/system/ceph-%s@.service.d/nebula-ha.conf
 __ceph_cluster_files: >-
-  {{ {'/etc/systemd/system/nebula-ceph-activate@.service': lookup('ansible.builtin.file', 'nebula-ceph-activate@.service', rstrip=false),
+  {{ lookup('nebula.ha.program', 'ceph_osd', directory=__ceph_cluster_program,
+  launchers={__ceph_cluster_program ~ '/__main__.py': 'activate'})
+  | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('ansible.builtin.template', 'activate.service.j2'),
   '/etc/udev/rules.d/95-nebula-ha-ceph.rules': lookup('ansible.builtin.file', 'udev.rules', rstrip=false),
   __ceph_cluster_drop_in % 'mon': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),
   __ceph_cluster_drop_in % 'mgr': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mgr'}),
   __ceph_cluster_drop_in % 'mds': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mds'}),
-  __ceph_cluster_drop_in % 'osd': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})}
+  __ceph_cluster_drop_in % 'osd': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})})
   | combine({__ceph_cluster_overrides ~ '/bcrypt.py': '# Written by nebula.ha.ceph_cluster\n'} if __ceph_cluster_hides_bcrypt else {}) }}
 
 # The users of a host's daemons, by the directory of their keyring.

@@ -1,0 +1,42 @@
+"""Fixtures of the cloud whose three hosts run everything."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.hosts.plan import Lab
+from tests.drift.play import run
+from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
+
+
+@pytest.fixture(scope="session")
+def inventory() -> Path:
+    """inventories/hyperconverged with the lab's addresses and disks."""
+    return Path(__file__).resolve().parent / "inventory"
+
+
+@pytest.fixture(scope="session")
+def site(
+    lab: Lab,
+    inventory: Path,
+    cloud: Any,
+    session: str,
+    endpoints: Mapping[str, str],
+    machines: Mapping[str, Machine],
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Site:
+    """Declare an image that names no datastore, and a template with a context CD, as the example has them."""
+    declared = resources(lab)
+    del declared["one_images"][IMAGE]["DATASTORE"]
+    declared["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    given = tmp_path_factory.mktemp("resources") / "variables.json"
+    given.write_text(json.dumps(declared))
+    provide(lab)
+    run("molecule/default/resources.yml", inventory, "-e", f"@{given}").must_succeed()
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)

@@ -1,0 +1,48 @@
+"""What one run of site.yml leaves on three hosts with a blank disk each."""
+
+from __future__ import annotations
+
+import socket
+import xml.etree.ElementTree as ET
+
+import pytest
+
+from tests.guests import hyperconverged
+from tests.guests.cloud import Site
+from tests.guests.hyperconverged import ceph
+
+
+def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
+    pools = {pool["pool_name"]: (pool["size"], pool["min_size"]) for pool in ceph(site, "osd pool ls detail")}
+    assert {"one", "one-fs-data", "one-fs-metadata"} <= set(pools)
+    assert set(pools.values()) == {(3, 2)}
+    hosts = {node["name"]: len(node["children"]) for node in ceph(site, "osd tree")["nodes"] if node["type"] == "host"}
+    assert hosts == {"one1": 1, "one2": 1, "one3": 1}
+    assert {rule["steps"][1]["type"] for rule in ceph(site, "osd crush rule dump")} == {"host"}
+
+
+def test_images_and_disks_are_in_ceph_by_default(site: Site) -> None:
+    guests = hyperconverged.spread(site)
+    disks = {name.rsplit("-", 2)[1] for name in site.shell("one2", "rbd ls one").split() if name.count("-") == 3}
+    assert {str(guest.number) for guest in guests} <= disks
+    for host in site.lab.hosts:
+        assert site.shell(host.name, "findmnt --noheadings --output FSTYPE /var/lib/one/datastores") == "fuse.ceph-fuse\n"
+
+
+def test_memory_is_reserved_from_vms(site: Site) -> None:
+    """At least the OSD's 4 GiB, the monitor's and the front-end's."""
+    pool = ET.fromstring(site.call("one.hostpool.info"))
+    assert [int(host.findtext("TEMPLATE/RESERVED_MEM", "0")) // 1024**2 >= 8 for host in pool] == [True] * 3
+
+
+@pytest.mark.parametrize("port", [3300, 6789, 6800])
+def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
+    address = str(site.lab.host("one1").address)
+    site.shell("one2", f"python3 -c 'import socket; socket.create_connection((\"{address}\", {port}), 5)'")
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection((address, port), 5)
+
+
+def test_no_key_is_world_readable(site: Site) -> None:
+    search = "find /etc/ceph /var/lib/ceph -type f -perm -o=r -size -9k -exec grep -lE 'AQ[A-Za-z0-9+/]{36}==' {} +"
+    assert site.shell("one1", f"{search} || true") == ""

@@ -1,0 +1,138 @@
+"""Day two of the cloud's own Ceph: updates, disks and hosts."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+from lab.hosts import disks, machines
+from lab.hosts.inventory import read_lab
+from tests.drift.play import ROOT, Run, run
+from tests.guests import hyperconverged, trial
+from tests.guests.client import Client, pause
+from tests.guests.cloud import Site
+from tests.guests.hyperconverged import ceph, health, whole
+from tests.zone.ask import wait_for
+
+pytestmark = whole
+CEPH = "molecule/hyperconverged/ceph.yml"
+FIRST, SECOND = disks.path_of(1), disks.path_of(2)
+
+
+def name_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
+    """Run the Ceph part of site.yml with other disks for one2."""
+    named = f"{{{{ {on_one2} if inventory_hostname == 'one2' else ['{FIRST}'] }}}}"
+    return run(CEPH, inventory, "-e", f'{{"one_ceph_disks": "{named}"}}', *options, seconds=900)
+
+
+def osds_by_host(site: Site) -> dict[str, list[int]]:
+    return {node["name"]: sorted(node["children"]) for node in ceph(site, "osd tree")["nodes"] if node["type"] == "host"}
+
+
+def test_a_rolling_reboot_restarts_no_vm(site: Site, inventory: Path, figures: list[str]) -> None:
+    with contextlib.ExitStack() as stack:
+        guests = hyperconverged.spread(site)
+        clients = [stack.enter_context(Client(one.address, trial.PATIENCE_S, 1.0)) for one in guests]
+        options = ("-e", "maintain_host=ceph_hosts", "-e", "maintain_reboot=true")
+        done = run("playbooks/maintain.yml", inventory, *options, seconds=1500).must_succeed()
+        assert [client.end() for client in clients] == [[]] * len(guests)
+    figures.append(f"rolling reboot: VMs pause for at most {max(pause(one.answers) for one in clients):.1f} s")
+    assert [len({answer.record.boot for answer in client.answers}) for client in clients] == [1] * len(guests)
+    assert len([one for one in done.changes if one.action.endswith("ceph_maintenance")]) == 2 * len(guests)
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
+def test_maintenance_is_refused_while_another_osd_is_down(site: Site, inventory: Path) -> None:
+    site.shell("one3", "systemctl stop 'ceph-osd@*'")
+    assert not wait_for(lambda: all(osd["up"] for osd in ceph(site, "osd dump")["osds"]), False.__eq__, 30)
+    options = ("-e", "maintain_host=one2", "-e", "maintain_reboot=true", "-e", "maintain_wait_s=5")
+    refused = run("playbooks/maintain.yml", inventory, *options)
+    assert "of one3 is down" in " ".join(refused.failures)
+    assert [change.host for change in refused.changes] == []
+    assert {"ceph_osd_down", "ceph_degraded"} <= set(health(inventory)["codes"])
+    run(CEPH, inventory).must_succeed()
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
+def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
+    for ratio, default, code in (("nearfull", 0.85, "ceph_nearly_full"), ("full", 0.95, "ceph_osd_full")):
+        site.shell("one1", f"ceph osd set-{ratio}-ratio 0.0001")
+        try:
+            assert f"OSD_{ratio.upper()}" in wait_for(
+                lambda: ceph(site, "health")["checks"], lambda checks, name=f"OSD_{ratio.upper()}": name in checks, 60
+            )
+            assert code in health(inventory)["codes"]
+        finally:
+            site.shell("one1", f"ceph osd set-{ratio}-ratio {default}")
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
+def test_a_disk_with_data_is_added_only_after_a_wipe(site: Site, inventory: Path) -> None:
+    site.shell("one2", f"mkfs.ext4 -q -L photos {SECOND}")
+    wipe = f"one_ceph_wipe=one2:{SECOND}"
+    refusal = " ".join(name_disks(inventory, [FIRST, SECOND]).failures)
+    assert f"it holds ext4 data labelled photos; to erase it, run once with -e {wipe}" in refusal
+    plan = name_disks(inventory, [FIRST, SECOND], "-e", wipe, "--check", "--diff").must_succeed()
+    assert f"one2: Create an OSD on {SECOND} (12 GiB), erasing ext4 data labelled photos" in plan.said
+    assert "photos" in site.shell("one2", f"blkid --probe {SECOND}")
+    name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
+    assert len(osds_by_host(site)["one2"]) == 2
+    # The option may be left in place: it never erases an OSD.
+    assert name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed().changes == ()
+
+
+def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inventory: Path) -> None:
+    """Both disks of one2 are swapped for blank ones, of which the inventory names one."""
+    host, old = site.lab.host("one2"), osds_by_host(site)["one2"]
+    uuids = {osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["osd"] in old}
+    assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"
+    trial.off(host)
+    disks.detach(host)
+    for file in disks.files(host):
+        file.unlink()
+    disks.create(host)
+    trial.heal(site)
+    command = ["ansible-playbook", f"--inventory={inventory}", CEPH]
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
+        # The module dies with ceph-volume while the disk has a label, but no complete OSD.
+        wait = f"until head -c 9 {FIRST} | grep -q bluestore; do sleep 0.02; done"
+        site.shell("one2", f"{wait}; v=$(pgrep -f 'ceph-volume [r]aw'); kill -9 $(ps -o ppid= $v) $v $(pgrep -P $v)", 300)
+        os.killpg(playbook.pid, signal.SIGKILL)
+    run(CEPH, inventory, seconds=900).must_succeed()
+    osds = ceph(site, "osd dump")["osds"]
+    assert [(osd["up"], osd["uuid"] in uuids) for osd in osds] == [(1, False)] * 3
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
+def test_a_host_that_lost_its_ceph_files_keeps_its_osd(site: Site, inventory: Path) -> None:
+    """A reinstallation leaves nothing of Ceph but the OSD's disk."""
+    before = {osd["osd"]: osd["uuid"] for osd in ceph(site, "osd dump")["osds"]}
+    script = """
+        systemctl stop 'ceph-*@*'
+        rm -r /var/lib/ceph/*/ceph* /etc/ceph/ceph.c* /etc/systemd/system/ceph-*.target.wants
+        systemctl daemon-reload
+    """
+    site.shell("one3", script)
+    run(CEPH, inventory, seconds=900).must_succeed()
+    assert {osd["osd"]: osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["up"]} == before
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
+def test_a_fourth_host_is_added_and_removed(site: Site, inventory: Path) -> None:
+    addition = inventory.parent / "fourth.yml"
+    larger, option = read_lab(inventory, addition), f"--inventory={addition}"
+    machines.create(larger, inventory)
+    run("playbooks/site.yml", inventory, option, "--skip-tags=health", seconds=1500)
+    assert len(osds_by_host(site)["store4"]) == 1
+    removal = ("playbooks/remove.yml", inventory, option, "-e", "remove_confirmed=true", "-e", "remove_host=store4")
+    site.shell("one3", "systemctl stop 'ceph-osd@*'")
+    assert "3 replicas need 3 hosts" in " ".join(run(*removal).failures)
+    site.shell("one3", "systemctl start ceph-osd.target ceph-osd@$(ls /var/lib/ceph/osd | cut -d- -f2)")
+    assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"
+    run(*removal, seconds=1500).must_succeed()
+    assert set(osds_by_host(site)) == {"one1", "one2", "one3"}
+    machines.power_cut(larger.host("store4"))
+    hyperconverged.wait_until_healthy(site, inventory)
