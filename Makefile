@@ -35,7 +35,7 @@ lock: ## renew the locked Python requirements
 QUICK = images unit lint lab molecule
 
 .PHONY: test
-test: test-tools ## lint, unit tests, a 7.4 deployment, a lost leader, a VM failover, a host with its own kernel
+test: test-tools ## lint, unit tests, a hyperconverged 7.4 deployment, a lost leader, a VM failover, a host with its own kernel
 	@python tools/test.py $(QUICK)
 
 .PHONY: lint
@@ -63,7 +63,7 @@ test-all: test-tools ## every test and scenario; skips steps that have passed on
 	@python tools/test.py --resume contract daemons standin $(QUICK) slow
 
 .PHONY: bench
-bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests or ceph for nodes that die, ROUNDS=scale for the HA manager's load, ROUNDS=suite for make test, ROUNDS=site for site.yml
+bench: test-tools ## the figures of docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests, ceph or hyperconverged for nodes that die, ROUNDS=scale for the HA manager's load, ROUNDS=suite for make test, ROUNDS=site for site.yml
 	@python tools/bench.py $(ROUNDS)
 
 .PHONY: docs

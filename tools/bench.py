@@ -5,6 +5,7 @@
     python tools/bench.py planned       planned restarts, PLANNED_TRIALS of each: ten where it says nothing
     python tools/bench.py guests        nodes that die with virtual machines on them; one that was interrupted goes on
     python tools/bench.py ceph          the same with disks in Ceph, and without management boards
+    python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog      a node without a BMC is cut off, and its watchdog fences it
     python tools/bench.py scale         the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py suite         make test, beside that of the commit from which it was shortened
@@ -186,6 +187,18 @@ def guests(scenario: str) -> bool:
     return held
 
 
+def hyperconverged() -> bool:
+    """Measure what the VMs and the API notice when a host with Ceph fails. Return whether all tests passed."""
+    passed, records = trials("hyperconverged", {"HCI_WHOLE": "1"})
+    rows = [["FAULT", "TRIALS", "SURVIVORS STALL S", "LOST VMS RESPOND S", "API WRITES PAUSE S", "WRONG"]]
+    for fault in dict.fromkeys(record["fault"] for record in records):
+        found = [record for record in records if record["fault"] == fault]
+        times = (spread([record[key] for record in found]) for key in ("stall", "back", "api_pause"))
+        rows.append([fault, str(len(found)), *times, str(sum(len(record["wrong"]) for record in found))])
+    print("\nA host fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
+    return passed
+
+
 def scale() -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m tests.failover.scale'
@@ -267,6 +280,8 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if planned() else 1
     if list(arguments) in (["guests"], ["ceph"]):
         return 0 if guests(arguments[0]) else 1
+    if list(arguments) == ["hyperconverged"]:
+        return 0 if hyperconverged() else 1
     if list(arguments) == ["watchdog"]:
         return 0 if guests("kernel") else 1
     if list(arguments) == ["site"]:

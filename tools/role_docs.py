@@ -39,7 +39,8 @@ INSTALL = ROOT / "docs" / "install.md"
 UPSTREAM = ROOT / "docs" / "upstream.md"
 # Each inventory that users start from has its picture in docs/layouts.md.
 LAYOUTS = {
-    ROOT / "inventories" / name: ROOT / "docs" / f"layout-{name}.svg" for name in ("compact", "example", "study")
+    ROOT / "inventories" / name: ROOT / "docs" / f"layout-{name}.svg"
+    for name in ("compact", "example", "hyperconverged", "study")
 }
 LISTENS = {
     ports.ALL: "all addresses",

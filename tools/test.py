@@ -116,7 +116,7 @@ CLOCKED = ("tests/client", "tests/unit/plugins/module_utils/zone", "tests/unit/p
 # Scenarios without machines.
 BARE = {"preflight"}
 # The scenarios of make test. All others run in make test-all.
-QUICK = {"default", "drill", "guests", "kernel"}
+QUICK = {"hyperconverged", "kernel"}
 # For make bench alone: `rolls` has one trial of each.
 MEASURED = {"planned"}
 
@@ -156,6 +156,7 @@ def slow() -> Iterator[Step]:
     yield variant("killed", "often", "KILLED_TRIALS=20")
     yield variant("drill", "often", "DRILL_WHOLE=1", "DRILL_PROFILES=default,fast")
     yield variant("guests", "often", "GUESTS_WHOLE=1")
+    yield variant("hyperconverged", "whole", "HCI_WHOLE=1")
     yield variant("kernel", "whole", "KERNEL_WHOLE=1")
     yield Step("sanity", python("-m", "tools.sanity"))
 

@@ -117,7 +117,7 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
     writes = [call for call in calls if call.kind == "write"]
     moments = [*(call.done for call in writes if call.outcome == "acknowledged"), writes[-1].done]
     return Outage(
-        f"{fault} of {', '.join(sorted(names))}",
+        f"{fault} of {'one host' if survivors else 'all hosts'}",
         max((pause(clients[guest].answers) for guest in survivors), default=0.0),
         back,
         max(later - earlier for earlier, later in zip(moments, moments[1:], strict=False)),
