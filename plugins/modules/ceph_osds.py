@@ -64,7 +64,7 @@ lost:
 """
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
@@ -116,23 +116,50 @@ def describe(plan: Plan, named: dict[str, Device]) -> Iterator[str]:
         yield f"Create an OSD on {name} ({named[name].size / GIB:.0f} GiB){erased}"
 
 
-def purge_interrupted(cluster: Cluster, found: list[Device]) -> bool:
-    """Delete the IDs that interrupted runs on this host have reserved for OSDs that were never completed."""
-    complete = {device.label.uuid for device in found if device.label and device.label.fsid}
-    purged = False
-    for osd in query("osd", "dump")["osds"] if set(cluster.new) - complete else ():
-        directory = DATA / f"ceph-{osd['osd']}"
-        if not osd["up_from"] and osd["uuid"] not in complete and directory.exists():
+def read_file(path: Path) -> str:
+    """Return a value from an OSD's directory; empty if the file does not exist."""
+    return path.read_text(encoding="utf-8").strip() if path.exists() else ""
+
+
+def remove_leftovers(fsid: str, keep: Sequence[Device], creating: bool) -> bool:
+    """Delete the IDs that interrupted runs on this host have reserved, and the directories of OSDs that are gone.
+
+    Ceph reuses IDs, also on other hosts, and ceph-volume fails in a directory that has been used before.
+    """
+    complete = {device.label.uuid for device in keep if device.label}
+    osds = {f"ceph-{osd['osd']}": osd for osd in query("osd", "dump")["osds"]}
+    changed = False
+    for directory in sorted(DATA.glob("ceph-*")):
+        if directory.is_mount() or read_file(directory / "ceph_fsid") not in ("", fsid):
+            continue
+        osd = osds.get(directory.name)
+        if osd and osd["uuid"] in complete:
+            continue
+        if osd and read_file(directory / "fsid") in ("", osd["uuid"]):
+            if osd["up_from"]:
+                continue
             ceph("osd", "purge-new", str(osd["osd"]), "--yes-i-really-mean-it")
-            run(["rm", "-rf", "--one-file-system", str(directory)])
-            purged = True
-    return purged
+        elif not creating:
+            continue
+        run(["rm", "-rf", "--one-file-system", str(directory)])
+        changed = True
+    return changed
+
+
+def create(name: str, path: str) -> Device:
+    """Create an OSD on a blank disk, and return the disk with its label."""
+    run(["ceph-volume", "raw", "prepare", "--bluestore", "--no-tmpfs", "--data", path], timeout=PREPARE_TIMEOUT_S)
+    device = devices.inspect(name)
+    # ceph-volume also exits with status 0 when it skips a disk.
+    if not (device.label and device.label.fsid):
+        raise CephError(f"ceph-volume has created no OSD on {name}: see /var/log/ceph/ceph-volume.log")
+    return device
 
 
 def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
     """Enable and start an OSD. nebula-ceph-activate@.service finds its device by the UUID in the file fsid."""
     unit, marker = f"ceph-osd@{osd}.service", DATA / f"ceph-{osd}" / "fsid"
-    unmarked = not marker.exists() or marker.read_text(encoding="utf-8").strip() != uuid
+    unmarked = read_file(marker) != uuid
     if module.check_mode and unmarked:
         return True
     if unmarked:
@@ -172,11 +199,8 @@ def reconcile(module: AnsibleModule) -> None:
         # The disk goes first: once its ID is purged, nothing shows that its label is a leftover.
         for name in plan.wipe:
             devices.erase(named[name].path)
-        changed |= purge_interrupted(cluster, list(keep))
-        for name in plan.create:
-            prepare = ["ceph-volume", "raw", "prepare", "--bluestore", "--no-tmpfs", "--data", named[name].path]
-            run(prepare, timeout=PREPARE_TIMEOUT_S)
-            keep += (devices.inspect(name),)
+        changed |= remove_leftovers(cluster.fsid, keep, bool(plan.create))
+        keep += tuple(create(name, named[name].path) for name in plan.create)
     osds = {one.label.osd: one.label.uuid for one in keep if one.label and one.label.osd is not None}
     for name in expand_patterns(module, ["ceph-osd@*.service"]):
         # systemd would restart the OSD of a disk that is gone for ever.
