@@ -13,7 +13,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - Creates the host's monitor unless it exists. The monitor joins the others in O(members), or founds a new cluster if
-    it is the only one there.
+    it is the only one there. To join, one of the others must be running.
   - Run this on one host at a time. Two empty monitors that start together could outvote the one that has the data.
   - If the cluster lists a monitor of this name at another address, that entry is replaced.
 extends_documentation_fragment:
@@ -48,12 +48,25 @@ EXAMPLES = r"""
 RETURN = r""" # """
 
 import json
+import socket
+from collections.abc import Collection
 from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.ceph import monitor
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError, ceph, query, run, wait_until
 from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import enable_unit, start_unit, unit_states
+
+MONITOR_PORT = 3300
+CONNECT_TIMEOUT_S = 3.0
+
+
+def describe_unreachable(peers: Collection[str]) -> str:
+    """Return an empty string if a monitor runs at one of the addresses."""
+    for address in peers:
+        with suppress(OSError), socket.create_connection((address, MONITOR_PORT), CONNECT_TIMEOUT_S):
+            return ""
+    return f"none responds at {', '.join(peers)}"
 
 
 def forget_old_address(name: str, address: str) -> None:
@@ -88,7 +101,9 @@ def main() -> None:
         module.exit_json(changed=True, diff=diff)
     try:
         if missing:
-            if len(members) > 1:
+            if peers := [address for other, address in members.items() if other != name]:
+                # Otherwise this monitor and the next empty one would have a quorum, and found a second cluster.
+                wait_until("another monitor runs", lambda: describe_unreachable(peers), module.params["wait"])
                 forget_old_address(name, members[name])
             monitor.create(name, module.params["secret"], members)
         state = unit_states(module, [unit])[unit]
