@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import time
 from collections.abc import Callable, Sequence
@@ -18,6 +19,8 @@ ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
 COMMAND_TIMEOUT_S = 60.0
 CONNECT_TIMEOUT_S = 20
 POLL_S = 1.0
+# ceph-volume and `auth ls` print keys.
+KEY = re.compile(r"AQ[A-Za-z0-9+/]{36}==")
 
 
 class CephError(Exception):
@@ -33,7 +36,7 @@ def run(command: Sequence[str], stdin: str = "", timeout: float = COMMAND_TIMEOU
     except OSError as error:
         raise CephError(f"{command[0]} cannot be run: {error.strerror}") from None
     if done.returncode:
-        cause = " ".join((done.stderr.strip() or done.stdout.strip()).splitlines()[-3:])
+        cause = KEY.sub("********", " ".join((done.stderr.strip() or done.stdout.strip()).splitlines()[-3:]))
         raise CephError(f"`{' '.join(command)}` failed: {cause or f'exit status {done.returncode}'}")
     return done.stdout
 

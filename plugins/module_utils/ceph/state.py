@@ -92,7 +92,8 @@ class ClusterState:
 
     def describe_other_outages(self, host: str) -> str:
         """Name the OSDs of other hosts that are down. Ceph's own test relies on statistics that lag by seconds."""
-        down = [f"osd.{osd.id} of {osd.host}" for osd in self.osds if osd.is_in and not osd.up and osd.host != host]
+        needed = (osd for osd in self.osds if osd.is_in and not osd.new and osd.host != host)
+        down = [f"osd.{osd.id} of {osd.host}" for osd in needed if not osd.up]
         return f"{', '.join(down)} {'is' if len(down) == 1 else 'are'} down" if down else ""
 
     def describe_unsafe(self) -> str:
