@@ -145,10 +145,10 @@ class NodeSteps:
 
     def _release_locks(self, node: Node, ceph: Ceph) -> None:
         """Blocklist a node that is off, because Ceph would keep its locks on disks and files for another 30 s."""
-        addresses = dict.fromkeys((*self._pool.blocklisted.get(node.name, ()), *self.book.exclusive_to(node.name)))
         with suppress(CephError):
             # A Ceph without quorum may need this node, which is not powered on until its recorded entries are removed.
             ceph.blocklist(CEPH_PROBE_S)
+            addresses = dict.fromkeys((*self._pool.blocklisted.get(node.name, ()), *self._find_addresses(node, ceph)))
             hosts.mark(self._oned, node, OFF, *addresses, *self._pool.waiting.get(node.name, ()))
             ceph.add_to_blocklist(addresses)
 
@@ -217,14 +217,18 @@ class NodeSteps:
             log(message, ERROR)
         self._ceph_errors[node.name] = message
 
+    def _find_addresses(self, node: Node, ceph: Ceph) -> list[str]:
+        """Return the addresses that belong to a failed node alone."""
+        if len(self.book.exclusive_to(node.name)) > 1:
+            # Another host may have taken one of the additional addresses since the last poll.
+            self.book.refresh(self.book.hosts - {node.name, *self._unresponsive}, ceph)
+        return self.book.exclusive_to(node.name)
+
     def _blocklist(self, node: Node) -> None:
         """Blocklist a node's own addresses in Ceph."""
         if self._config.ceph is None:
             return
-        if len(self.book.exclusive_to(node.name)) > 1:
-            # Another host may have taken one of the additional addresses since the last poll.
-            self.book.refresh(self.book.hosts - set(self._unresponsive), self._config.ceph)
-        addresses = self.book.exclusive_to(node.name)
+        addresses = self._find_addresses(node, self._config.ceph)
         # An interrupted attempt may have listed other addresses, which the new mark would forget.
         self._unblock(node, keep=addresses)
         # Record the addresses first, so that a new leader can finish or undo the blocklisting.
