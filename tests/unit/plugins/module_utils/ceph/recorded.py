@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Responses of a healthy Ceph 16.2.15 on three hosts, trimmed, and a `ceph` command that replays them."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+FIXTURES = Path(__file__).parents[3] / "fixtures" / "ceph"
+FSID = "bf82cedb-c010-4cab-a191-bc238a54a7d7"
+# The start of osd.1's disk, with a dummy key and without the checksum.
+LABEL = bytes.fromhex((FIXTURES / "label.hex").read_text())
+UUID = "6e0d38a9-2c9f-4370-9a18-ac5ffa539a35"
+DUMMY_KEY = f"AQ{'x' * 36}=="
+COMMAND = """#!/bin/sh
+here=${0%/*} words=
+for word; do case $word in --connect-timeout=*|--format=json) ;; *) words="$words${words:+ }$word";; esac; done
+if [ -e "$here/$words.error" ]; then cat "$here/$words.error" >&2; exit 16; fi
+if [ -e "$here/$words.json" ]; then exec cat "$here/$words.json"; fi
+case $words in "osd ok-to-stop"*|"osd safe-to-destroy"*) exit;; "auth import"*) cat >"$here/stdin";; esac
+echo "$words" >>"$here/changes"
+"""
+
+
+def load() -> dict[str, Any]:
+    """Return the responses by command. one1 has osd.1, one2 has osd.2, and one3 has osd.0."""
+    responses: dict[str, Any] = json.loads((FIXTURES / "16.2.15.json").read_text())
+    return responses
+
+
+class FakeCeph:
+    """A `ceph` on PATH. It responds to queries from `responses`, and logs all other commands."""
+
+    def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.directory, self.responses = directory, load()
+        directory.mkdir(exist_ok=True)
+        self.install("ceph", COMMAND)
+        monkeypatch.setenv("PATH", f"{directory}:/usr/bin:/bin")
+        self.save()
+
+    def install(self, name: str, script: str) -> None:
+        (self.directory / name).write_text(script)
+        (self.directory / name).chmod(0o755)
+
+    def save(self) -> None:
+        for words, response in self.responses.items():
+            (self.directory / f"{words}.json").write_text(json.dumps(response))
+
+    def refuse(self, words: str, message: str) -> None:
+        (self.directory / f"{words}.error").write_text(message)
+
+    def set_osd(self, number: int, **values: Any) -> None:
+        next(osd for osd in self.responses["osd dump"]["osds"] if osd["osd"] == number).update(values)
+        self.save()
+
+    def add_osd(self, number: int, uuid: str, host: str = "", **values: Any) -> None:
+        """Add an OSD on a new host, or without a host one that has never started."""
+        started = int(bool(host))
+        self.responses["osd dump"]["osds"].append(
+            {"osd": number, "uuid": uuid, "up": started, "in": 1, "up_from": started, **values}
+        )
+        for tree in ("osd tree", "osd df tree") if host else ():
+            self.responses[tree]["nodes"] += [
+                {"id": -100 - number, "name": host, "type": "host", "children": [number]},
+                {"id": number, "type": "osd", "status": "up", "kb": 12582912, "kb_used": 297344},
+            ]
+        self.save()
+
+    @property
+    def changes(self) -> list[str]:
+        path = self.directory / "changes"
+        return path.read_text().splitlines() if path.exists() else []
