@@ -228,9 +228,10 @@ def disks(value: Any) -> List[str]:
 
 def host_disks(value: Any) -> List[str]:
     """Read entries of the form HOST:DISK."""
-    if isinstance(value, bool) or not all(re.fullmatch(r"[^:/]+:.+", entry) for entry in texts(value)):
+    entries = [] if isinstance(value, bool) else [entry.partition(":") for entry in texts(value)]
+    if isinstance(value, bool) or not all(host and "/" not in host and texts(disk) for host, _, disk in entries):
         raise InvalidValueError("it does not name hosts and disks", "write HOST:DISK, such as one1:/dev/sdb")
-    return [f"{host}:{disks(disk)[0]}" for host, _, disk in (entry.partition(":") for entry in texts(value))]
+    return [f"{host}:{disks(disk)[0]}" for host, _, disk in entries]
 
 
 def mount_source(value: Any) -> str:
