@@ -41,7 +41,12 @@ EXAMPLES = r"""
     state: entered
 """
 
-RETURN = r""" # """
+RETURN = r"""
+noout:
+  description: Whether the host has the flag C(noout) now.
+  returned: success
+  type: bool
+"""
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
@@ -89,7 +94,8 @@ def main() -> None:
             wait_until("all data in Ceph has all replicas", lambda: read_state().describe_unsafe(), timeout)
     except CephError as error:
         module.fail_json(msg=f"{error}. Run nebula.ha.health, or wait if Ceph is recovering, then run this again.")
-    module.exit_json(changed=before != after, diff={"before": f"noout: {before}\n", "after": f"noout: {after}\n"})
+    diff = {"before": f"noout: {before}\n", "after": f"noout: {after}\n"}
+    module.exit_json(changed=before != after, noout=after, diff=diff)
 
 
 if __name__ == "__main__":

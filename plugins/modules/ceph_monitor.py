@@ -45,7 +45,12 @@ EXAMPLES = r"""
     members: {one1: 192.0.2.11, one2: 192.0.2.12}
 """
 
-RETURN = r""" # """
+RETURN = r"""
+created:
+  description: Whether the monitor was created, or would be.
+  returned: success
+  type: bool
+"""
 
 import json
 import socket
@@ -98,7 +103,7 @@ def main() -> None:
     unit, missing = f"ceph-mon@{name}.service", not monitor.read_address(name)
     diff = {"prepared": f"Create the Ceph monitor {name} at {members[name]}"} if missing else {}
     if module.check_mode and missing:
-        module.exit_json(changed=True, diff=diff)
+        module.exit_json(changed=True, created=True, diff=diff)
     try:
         if missing:
             if peers := [address for other, address in members.items() if other != name]:
@@ -116,7 +121,7 @@ def main() -> None:
             msg=f"{error}. Check that most monitors run and reach each other on ports 3300 and 6789, and read "
             f"/var/log/ceph/ceph-mon.{name}.log."
         )
-    module.exit_json(changed=missing or enabled or started, diff=diff)
+    module.exit_json(changed=missing or enabled or started, created=missing, diff=diff)
 
 
 if __name__ == "__main__":

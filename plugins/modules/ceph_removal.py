@@ -50,7 +50,13 @@ EXAMPLES = r"""
     state: drained
 """
 
-RETURN = r""" # """
+RETURN = r"""
+commands:
+  description: The commands that were run, or would be.
+  returned: success
+  type: list
+  elements: str
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -147,7 +153,7 @@ def main() -> None:
                 ceph(*words)
     except CephError as error:
         module.fail_json(msg=f"{error}. Watch `ceph status`, then run this again to continue.")
-    module.exit_json(changed=bool(commands), diff={"prepared": "\n".join(commands)})
+    module.exit_json(changed=bool(commands), commands=commands, diff={"prepared": "\n".join(commands)})
 
 
 if __name__ == "__main__":

@@ -96,7 +96,8 @@ def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
         for guest in state.guests_by_node[node.id]:
             if guest.id in found or not should_run(guest, state):
                 continue
-            if state.marks.get(node.name, ON) != ON and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
+            fenced = state.marks.get(node.name, ON) != ON
+            if fenced and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
                 found[guest.id] = f"is on {node.name}, which is fenced"
             elif guest.vm_state == ACTIVE and guest.state in FAILED:
                 found[guest.id] = "failed to start"

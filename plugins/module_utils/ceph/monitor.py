@@ -18,7 +18,7 @@ CONFIGURATION = Path("/etc/ceph/ceph.conf")
 DATA = Path("/var/lib/ceph/mon")
 # Written last, so a database without it has never been started. It holds the monitor's address.
 MARKER = "nebula-ha-address"
-ADMIN_CAPABILITIES = {kind: "allow *" for kind in ("mon", "osd", "mgr", "mds")}
+ADMIN_CAPABILITIES = dict.fromkeys(("mon", "osd", "mgr", "mds"), "allow *")
 
 
 def directory_of(name: str) -> Path:

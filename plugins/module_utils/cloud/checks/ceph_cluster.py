@@ -103,7 +103,11 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
         "running": {
             "mon": quorum["quorum_names"],
             "mgr": [*active, *(one["name"] for one in managers["standbys"])],
-            **({"mds": [one["name"] for one in (*ranked, *file_systems["standbys"])]} if file_systems["filesystems"] else {}),
+            **(
+                {"mds": [one["name"] for one in (*ranked, *file_systems["standbys"])]}
+                if file_systems["filesystems"]
+                else {}
+            ),
         },
         "osds": {
             node["name"]: {str(osd): nodes[osd]["status"] == "up" for osd in sorted(node["children"])}
@@ -153,7 +157,9 @@ def daemons(view: View) -> Iterator[Problem]:
             yield view.problem("ceph_daemon_down", view.by_name.get(name), GROUP, message, name=name)
     for name, osds in cluster.get("osds", {}).items():
         if down := [osd for osd, is_up in osds.items() if not is_up]:
-            message = f"Ceph's {listed([f'osd.{osd}' for osd in down])} on {name} {'is' if len(down) == 1 else 'are'} down."
+            message = (
+                f"Ceph's {listed([f'osd.{osd}' for osd in down])} on {name} {'is' if len(down) == 1 else 'are'} down."
+            )
             yield view.problem("ceph_osd_down", view.by_name.get(name), GROUP, message, name=name)
 
 
