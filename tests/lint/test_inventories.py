@@ -61,6 +61,7 @@ def copied(inventory: str, folder: Path) -> Path:
 def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     # What a lab's inventory looks up was settled when its machines were made
     secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **authority()}
+    secrets["one_ceph_secret"] = "kX3vR8mQ2pLw9sTn" * 2
     variables = folder / "secrets.json"
     variables.write_text(json.dumps({"one_source": "upstream", **secrets}))
     return subprocess.run(

@@ -24,11 +24,13 @@ ENTRIES = {
     "leader_services": ["reconcile", "lost_uploads"],
     "vm_logs": ["forwarder"],
 }
+# These have no role of the same name.
+ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor"]}
 
 
-@pytest.mark.parametrize("name", ENTRIES)
+@pytest.mark.parametrize("name", ALL_ENTRIES)
 def test_a_program_is_complete_without_the_collection(name: str, tmp_path: Path) -> None:
-    files = program_files(name, str(tmp_path), {f"{tmp_path}/{module}": module for module in ENTRIES[name]})
+    files = program_files(name, str(tmp_path), {f"{tmp_path}/{module}": module for module in ALL_ENTRIES[name]})
     write(files)
     modules = [f"nebula_ha.daemons.{name}.{path.stem}" for path in (PLUGINS / "daemons" / name).glob("[a-z]*.py")]
     library = Path(next(iter(files))).parents[1]

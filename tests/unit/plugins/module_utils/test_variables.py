@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -162,3 +163,31 @@ def test_a_group_with_another_name(name: str, meant: str) -> None:
     assert name in sentence and f"did you mean {meant}?" in sentence
     assert warn_about_groups({"frontends": ["a"], name: ["b"], meant: ["b"]}) == []
     assert warn_about_groups({"frontends": ["a"], name: []}) == []
+
+
+@pytest.mark.parametrize(
+    ("variable", "typed", "clean"),
+    [
+        ("one_ceph_disks", "sdb, /dev/sdb nvme0n1", ["/dev/sdb", "/dev/nvme0n1"]),
+        ("one_ceph_disks", ["/dev/disk/by-path/pci-0:1.2"], ["/dev/disk/by-path/pci-0:1.2"]),
+        ("one_ceph_wipe", "one1:sdb,one2:/dev/by-path/pci-0:1", ["one1:/dev/sdb", "one2:/dev/by-path/pci-0:1"]),
+        *(("one_ceph_disks", typed, None) for typed in ("/dev/sd*", "/dev/sd[bc]1", "/srv/disk", "dev/sdb", True)),
+        *(("one_ceph_wipe", typed, None) for typed in (True, "true", "/dev/sdb", "/dev/a:b", "one1:", "one1:sd?")),
+        *(("one_ceph_wipe", typed, None) for typed in ("one1:''", "one1:[,one2:sdb")),
+    ],
+)
+def test_disks_are_named_one_by_one(variable: str, typed: Any, clean: list[str] | None) -> None:
+    found = read(variable, typed)
+    assert isinstance(found, InvalidSetting) if clean is None else found == clean
+
+
+DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"]), max_size=6).map("".join)
+
+
+@seed(1)
+@settings(max_examples=150, deadline=None, database=None)
+@given(DISK_TEXT | st.lists(DISK_TEXT | st.none() | st.integers(), max_size=3))
+def test_whatever_is_typed_names_single_devices_or_is_refused(typed: Any) -> None:
+    for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):
+        found = read(variable, typed)
+        assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)

@@ -24,6 +24,7 @@ class Node:
     cluster: str = "default"
     vms: list[int] = field(default_factory=list)
     probes: list[int] = field(default_factory=lambda: [MONITORED])
+    reserved_mem: str = ""
 
     def document(self) -> str:
         state = self.probes.pop(0) if len(self.probes) > 1 else self.probes[0]
@@ -32,7 +33,7 @@ class Node:
             f"<HOST><ID>{self.id}</ID><NAME>{escape(self.name)}</NAME><STATE>{state}</STATE>"
             f"<IM_MAD><![CDATA[{self.im_mad}]]></IM_MAD><VM_MAD><![CDATA[{self.vm_mad}]]></VM_MAD>"
             f"<CLUSTER>{self.cluster}</CLUSTER><VMS>{''.join(f'<ID>{vm}</ID>' for vm in self.vms)}</VMS>"
-            f"<TEMPLATE>{error}</TEMPLATE></HOST>"
+            f"<TEMPLATE>{error}<RESERVED_MEM>{self.reserved_mem}</RESERVED_MEM></TEMPLATE></HOST>"
         )
 
 
@@ -58,6 +59,9 @@ class Pools(Answering):
 
     def _hostpool_info(self) -> str:
         return f"<HOST_POOL>{''.join(node.document() for node in self.nodes)}</HOST_POOL>"
+
+    def _host_info(self, number: int, *_flags: bool) -> str:
+        return self._node(number).document()
 
     def _host_allocate(self, name: str, im_mad: str, vm_mad: str, cluster: int) -> int:
         assert cluster == -1

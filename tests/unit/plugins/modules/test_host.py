@@ -162,3 +162,13 @@ def test_offline_hosts_count_as_disabled(run: Run, auth: str) -> None:
         assert go(run, oned.port, auth, state="disabled")["changed"] is False
         assert go(run, oned.port, auth, state="enabled")["host"]["state"] == "MONITORED"
         assert oned.writes == ["host.status"]
+
+
+def test_memory_is_reserved_once_and_only_on_request(run: Run, auth: str) -> None:
+    with Pools(nodes=[Node(0, "kvm1", reserved_mem="5")]) as oned:
+        assert go(run, oned.port, auth)["changed"] is False
+        assert go(run, oned.port, auth, check=True, name="new", reserved_memory_mb=2)["changed"]
+        assert go(run, oned.port, auth, check=True, reserved_memory_mb=2)["changed"]
+        assert oned.nodes[0].reserved_mem == "5"
+        assert [go(run, oned.port, auth, reserved_memory_mb=2)["changed"] for _time in range(2)] == [True, False]
+        assert oned.nodes[0].reserved_mem == "2048"

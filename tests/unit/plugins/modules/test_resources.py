@@ -49,6 +49,9 @@ def read(template: str) -> list[tuple[str, str]]:
 class Zone(Answering):
     kept: dict[str, list[Kept]] = field(default_factory=lambda: {calls: [] for calls in TAGS})
     states: tuple[int, ...] = (READY,)
+    # The capacities that the datastore `default` reports, the last for good, and its images.
+    capacities: list[int] = field(default_factory=lambda: [1000])
+    stored: str = ""
 
     def _pool(self, calls: str) -> str:
         tag = TAGS[calls]
@@ -76,7 +79,15 @@ class Zone(Answering):
         return self.kept["template"][number].document(number, TAGS["template"])
 
     def _datastore_info(self, number: int, *_flags: bool) -> str:
+        if number == 1 and len(self.kept["datastore"]) < 2:
+            total = self.capacities.pop(0) if len(self.capacities) > 1 else self.capacities[0]
+            document = Kept("default", read('DS_MAD = "fs"')).document(1, "DATASTORE")
+            return document.replace("<NAME>", f"<TOTAL_MB>{total}</TOTAL_MB><IMAGES>{self.stored}</IMAGES><NAME>")
         return self.kept["datastore"][number].document(number, TAGS["datastore"])
+
+    def _datastore_update(self, number: int, template: str, merge: int) -> int:
+        self.kept["datastore"] = [Kept("other", []), Kept("default", read(template))]
+        return number
 
     def _vnpool_info(self, *_which: int) -> str:
         return self._pool("vn")
@@ -110,7 +121,7 @@ class Zone(Answering):
 
     def _datastorepool_info(self) -> str:
         """This one pool is asked without saying whose and which."""
-        first = "<DATASTORE><ID>1</ID><NAME>default</NAME><TEMPLATE/></DATASTORE>"
+        first = "<DATASTORE><ID>1</ID><UID>0</UID><NAME>default</NAME><TEMPLATE/></DATASTORE>"
         return self._pool("datastore").replace("<DATASTORE_POOL>", f"<DATASTORE_POOL>{first}")
 
     def _datastore_allocate(self, template: str, cluster: int) -> int:
@@ -242,3 +253,26 @@ def test_what_opennebula_cannot_have(run: Run, auth: str, wanted: dict[str, Any]
         result = go(run, zone, auth, **wanted)
         assert result["failed"] and words in result["msg"], result
         assert zone.writes == []
+
+
+def test_an_image_waits_for_the_capacity_of_its_datastore(run: Run, auth: str) -> None:
+    with Zone(capacities=[0, 1000, 1000]) as zone:
+        assert go(run, zone, auth, images={"debian": {"PATH": "/d.qcow2"}})["made"] == ["image debian"]
+        assert zone.calls[: zone.calls.index("image.allocate")].count("datastore.info") == 2
+
+
+def test_the_default_datastore_can_be_another(run: Run, auth: str) -> None:
+    with Zone() as zone:
+        result = go(run, zone, auth, images={"debian": {"PATH": "/d.qcow2"}}, default_datastore="ceph")
+        assert ("no datastore ceph" in result["msg"], zone.writes) == (True, [])
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_only_an_empty_datastore_changes_its_driver(run: Run, auth: str, check: bool) -> None:
+    wanted = {"default": {"DS_MAD": "ceph"}}
+    with Zone(stored="<ID>4</ID><ID>5</ID>") as zone:
+        assert "which has the images 4, 5" in go(run, zone, auth, check=check, datastores=wanted)["msg"]
+        assert zone.writes == []
+        zone.stored = ""
+        assert go(run, zone, auth, check=check, datastores=wanted)["changed"]
+        assert zone.writes == ([] if check else ["datastore.update"])

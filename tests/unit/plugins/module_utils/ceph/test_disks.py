@@ -110,7 +110,9 @@ def test_a_device_survives_its_way_to_the_controller(device: Device) -> None:
     assert Device.load(asdict(device)) == device
 
 
-KINDS = st.sampled_from([BLANK, EXT4, osd("a"), osd("b"), osd("a", "theirs"), osd("gone"), osd("new", ""), osd("x", "")])
+KINDS = st.sampled_from(
+    [BLANK, EXT4, osd("a"), osd("b"), osd("a", "theirs"), osd("gone"), osd("new", ""), osd("x", "")]
+)
 
 
 @settings(derandomize=True, deadline=None, max_examples=100)

@@ -41,7 +41,8 @@ def test_a_hosts_missing_daemons_exclude_osds_that_are_out() -> None:
 
 
 @pytest.mark.parametrize(
-    ("monitors", "quorum", "kept"), [("abc", "abc", True), ("abc", "ab", False), ("abc", "bc", True), ("abcd", "abc", False)]
+    ("monitors", "quorum", "kept"),
+    [("abc", "abc", True), ("abc", "ab", False), ("abc", "bc", True), ("abcd", "abc", False)],
 )
 def test_the_quorum_without_a_host(monitors: str, quorum: str, kept: bool) -> None:
     state = ClusterState(dict.fromkeys(monitors, ""), tuple(quorum))

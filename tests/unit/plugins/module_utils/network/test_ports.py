@@ -98,5 +98,5 @@ def test_a_machine_without_a_group_of_ours_listens_on_nothing() -> None:
 
 
 def test_a_range_is_no_claim_because_nothing_listens_there_beforehand() -> None:
-    assert {port.number for port in PORTS if port.last} == {5900, 49152}
+    assert {port.number for port in PORTS if port.last} == {5900, 6800, 49152}
     assert not {5900, 49152} & {claim.number for claim in claims("nodes")}

@@ -51,3 +51,10 @@ def test_a_machine_can_be_the_last_of_several_kinds() -> None:
     assert len(removal_faults(alone, ["x"])) == 2
     assert removal_faults(alone, ["x"], True) == []
     assert removal_faults(GROUPS, ["fe2"], True) != []
+
+
+def test_three_ceph_hosts_must_remain() -> None:
+    groups = {**GROUPS, "ceph_hosts": ["fe1", "fe2", "fe3", "n1"]}
+    assert removal_faults(groups, ["n1"]) == []
+    (fault,) = removal_faults({**groups, "ceph_hosts": ["fe1", "fe2", "n1"]}, ["n1"], True)
+    assert "2 Ceph hosts would remain" in str(fault)

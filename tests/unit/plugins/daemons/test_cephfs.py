@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+import json
+import signal
+import socket
+import struct
+import threading
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.cephfs import supervisor
+
+
+@pytest.mark.parametrize(
+    ("response", "parsed"),
+    [(struct.pack(">I", 8) + b'{"a": 1}', {"a": 1}), (struct.pack(">I", 8) + b'{"a"', {}), (b"", {})],
+)
+def test_the_admin_socket_is_queried(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, response: bytes, parsed: Any
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(supervisor, "SOCKET_TIMEOUT_S", 60)
+    assert supervisor.ask("asok", "status") == {}
+    requests = []
+    with socket.socket(socket.AF_UNIX) as server:
+        server.bind("asok")
+        server.listen()
+
+        def respond() -> None:
+            with server.accept()[0] as connection:
+                requests.append(connection.recv(100))
+                connection.sendall(response)
+
+        threading.Thread(target=respond, daemon=True).start()
+        assert supervisor.ask("asok", "status") == parsed
+    assert requests == [json.dumps({"prefix": "status"}).encode() + b"\0"]
+
+
+@pytest.mark.parametrize(
+    ("status", "session", "evicted"),
+    [
+        ({}, "", False),
+        ({"blocklisted": False}, "open", False),
+        ({"blocklisted": False}, "stale", False),
+        ({"blocklisted": False}, "rejected", True),
+        ({"blocklisted": True}, "", True),
+    ],
+)
+def test_only_an_evicted_client_is_killed(
+    monkeypatch: pytest.MonkeyPatch, status: Any, session: str, evicted: bool
+) -> None:
+    responses = {"status": status, "mds_sessions": {"sessions": [{"state": session}]} if session else {}}
+    monkeypatch.setattr(supervisor, "ask", lambda _path, command: responses[command])
+    monkeypatch.setattr(supervisor, "POLL_S", 0.01)
+    monkeypatch.setattr(signal, "signal", lambda *_arguments: None)
+    script = "exec sleep 60" if evicted else '[ "$0" = --admin-socket=asok ] && sleep 0.05; exit $((3 + $?))'
+    assert supervisor.main(["asok", "sh", "-c", script]) == (-signal.SIGKILL if evicted else 3)

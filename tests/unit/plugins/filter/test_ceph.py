@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The filters that describe the cloud's own Ceph, and the settings that it implies."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.filter.ceph_keyring import ceph_keyring
+from ansible_collections.nebula.ha.plugins.filter.ceph_layout import ceph_layout
+from ansible_collections.nebula.ha.plugins.filter.setting import setting
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid, derive_key
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
+from jinja2 import Environment
+
+NAMES = ["one1", "one2", "one3", "one4"]
+
+
+def context(groups: dict[str, list[str]] | None = None, **given: Any) -> Any:
+    common = {**dict.fromkeys(SETTINGS, ""), "one_subnet": "192.0.2.0/24", "one_ceph_secret": "secret", **given}
+    hostvars = {
+        name: {**common, "ansible_host": f"192.0.2.{number}", "one_ceph_disks": "sdb sdc"}
+        for number, name in enumerate([*NAMES, "node"], 11)
+    }
+    groups = {"ceph_hosts": NAMES, "frontends": NAMES[:3], "nodes": ["node"]} if groups is None else groups
+    return Environment(autoescape=True).from_string("").new_context({**common, "groups": groups, "hostvars": hostvars})
+
+
+def test_a_keyring() -> None:
+    assert ceph_keyring("client.admin", "secret") == f"[client.admin]\n\tkey = {derive_key('secret', 'client.admin')}\n"
+
+
+def test_the_layout_follows_from_the_inventory() -> None:
+    layout = ceph_layout(context(), "one1")
+    assert (layout["fsid"], layout["subnet"]) == (derive_fsid("secret"), "192.0.2.0/24")
+    assert layout["monitors"] == {"one1": "192.0.2.11", "one2": "192.0.2.12", "one3": "192.0.2.13"}
+    assert {"6789", "6800:7300", "32768:65536"} <= set(layout["reserved_ports"].split(","))
+
+
+@pytest.mark.parametrize(("name", "reserved"), [("one1", 1024 + 1536 + 3072 + 2400), ("one4", 3424), ("node", 1024)])
+def test_each_host_reserves_memory_for_its_own_daemons(name: str, reserved: int) -> None:
+    assert ceph_layout(context(one_ceph_osd_memory_mb="1000"), name)["reserved_memory_mb"] == reserved
+
+
+def test_the_next_host_takes_over_a_leaving_monitor_on_the_storage_network() -> None:
+    seen = context(one_leaving=["one2"], one_storage_subnet="10.0.0.0/24")
+    layout, addresses = ceph_layout(seen, "one1"), ["10.0.0.11", "10.0.0.13", "10.0.0.14"]
+    assert (layout["subnet"], list(layout["monitors"].values())) == ("10.0.0.0/24", addresses)
+    assert setting(seen, "one_ceph_monitors") == addresses
+
+
+def test_the_cluster_provides_the_storage_settings() -> None:
+    found = [setting(context(one_ceph_user="client.cloud"), name) for name in IMPLIED[1:]]
+    assert found == [derive_key("secret", "client.cloud"), "default", "CephFS", "fuse.ceph-fuse"]
+    beside = context(one_datastore_source="nas:/one")
+    assert [setting(beside, name) for name in IMPLIED[2:]] == ["ceph", "nas:/one", "nfs"]
+
+
+@pytest.mark.parametrize("groups", [{}, {"ceph_hosts": []}])
+def test_a_cloud_without_ceph_hosts_keeps_its_settings(groups: dict[str, list[str]]) -> None:
+    seen = context(groups, one_ceph_monitors="192.0.2.71", one_ceph_key="given")
+    assert [setting(seen, name) for name in IMPLIED] == [["192.0.2.71"], "given", "", "", "nfs"]
+    assert ceph_layout(seen, "one1") == {}
