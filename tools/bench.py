@@ -174,7 +174,10 @@ def guests(scenario: str) -> bool:
     """Virtual machines whose node is struck: how long a client waits for the next answer."""
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
-    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, "GUESTS_WHOLE": "1", "KERNEL_WHOLE": "1"}, anew=False)
+    whole = {"GUESTS_WHOLE": "1", "KERNEL_WHOLE": "1"}
+    if scenario == "kernel":
+        whole["NEBULA_SNAPSHOT"] = "converged"
+    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, **whole}, anew=False)
     rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]

@@ -157,7 +157,7 @@ def slow() -> Iterator[Step]:
     yield variant("drill", "often", "DRILL_WHOLE=1", "DRILL_PROFILES=default,fast")
     yield variant("guests", "often", "GUESTS_WHOLE=1")
     yield variant("hyperconverged", "whole", "HCI_WHOLE=1")
-    yield variant("kernel", "whole", "KERNEL_WHOLE=1")
+    yield variant("kernel", "whole", "KERNEL_WHOLE=1", "NEBULA_SNAPSHOT=converged")
     yield Step("sanity", python("-m", "tools.sanity"))
 
 

@@ -23,7 +23,8 @@ def lab(inventory):
 def play(lab, inventory, tmp_path_factory):
     """Run a playbook on the cloud with the new node."""
     create(lab, inventory, [lab.host(scenario.NODE)])
-    guest.provide(lab)
+    if scenario.WHOLE:
+        guest.provide(lab)
     variables = tmp_path_factory.mktemp("kernel") / "variables.json"
     failover = scenario.WATCHDOG_VARIABLES if scenario.WHOLE else {}
     variables.write_text(json.dumps({**guest.resources(lab), **failover, "one_ntp_servers": [str(lab.gateway)]}))
@@ -36,14 +37,18 @@ def play(lab, inventory, tmp_path_factory):
 
 
 @pytest.fixture(scope="session")
-def site(play, lab, cloud, session, endpoints, machines):
+def deployed(play):
     if not scenario.WHOLE:
         play("molecule/kernel/base.yml")
     elif not scenario.DEPLOYED:
         play("playbooks/site.yml")
+
+
+@pytest.fixture(scope="session")
+def site(deployed, lab, cloud, session, endpoints, machines):
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
 
 
 @pytest.fixture(scope="session")
-def node(site):
-    return site.machines[scenario.NODE]
+def node(deployed, machines):
+    return machines[scenario.NODE]
