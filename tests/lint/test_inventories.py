@@ -62,6 +62,9 @@ def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.Complet
     # What a lab's inventory looks up was settled when its machines were made
     secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **authority()}
     secrets["one_ceph_secret"] = "kX3vR8mQ2pLw9sTn" * 2
+    # An example may read the operator's public key.
+    (folder / ".ssh").mkdir(exist_ok=True)
+    (folder / ".ssh" / "id_ed25519.pub").write_text("ssh-ed25519 AAAA operator\n")
     variables = folder / "secrets.json"
     variables.write_text(json.dumps({"one_source": "upstream", **secrets}))
     return subprocess.run(
@@ -72,7 +75,7 @@ def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.Complet
             *arguments,
         ],
         cwd=ROOT,
-        env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"},
+        env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1", "HOME": str(folder)},
         capture_output=True,
         text=True,
         check=False,

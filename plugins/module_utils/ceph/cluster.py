@@ -76,7 +76,7 @@ def plan_pools(wanted: Mapping[str, Mapping[str, Any]], pools: Sequence[Mapping[
 def plan_file_system(wanted: Mapping[str, Any], dump: Mapping[str, Any]) -> Iterator[Change]:
     """Create the file system, given the output of `fs dump`."""
     name, timeout = wanted["name"], wanted["session_timeout"]
-    stored = next((item["mdsmap"] for item in dump["filesystems"] if item["mdsmap"]["fs_name"] == name), {})
+    stored = {item["mdsmap"]["fs_name"]: item["mdsmap"] for item in dump["filesystems"]}.get(name, {})
     if not stored:
         yield Change(("fs", "new", name, wanted["metadata_pool"], wanted["data_pool"]))
     if stored.get("session_timeout") != timeout:
