@@ -44,5 +44,5 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
 
 
 def test_no_key_is_world_readable(site: Site) -> None:
-    search = "find /etc/ceph /var/lib/ceph -type f -perm -o=r -size -9k -exec grep -lE 'AQ[A-Za-z0-9+/]{36}==' {} +"
-    assert site.shell("one1", f"{search} || true") == ""
+    search = "find /etc/ceph /var/lib/ceph -type f -perm -o=r -size -9k -exec grep -lE 'AQ[A-Za-z0-9+/]{36}==' {} ';'"
+    assert site.shell("one1", search) == ""

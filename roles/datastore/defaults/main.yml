@@ -25,7 +25,7 @@ datastore_timeout_s: 60
 # Transfer driver of the zone's default datastores on shared storage, shared or qcow2.
 datastore_tm_mad: shared
 
-# IDs of the datastores that get the driver. Defaults to OpenNebula's system, default and files datastores, unless in Ceph.
+# IDs of the datastores that get the driver. Defaults to the system, default and files datastores, unless in Ceph.
 datastore_ids: "{{ [0, 2] if 'one_ceph_datastore' | nebula.ha.setting == 'default' else [0, 1, 2] }}"
 
 # Address of the local oned.

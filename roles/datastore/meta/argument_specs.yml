@@ -41,7 +41,7 @@ argument_specs:
         type: str
         default: shared
       datastore_ids:
-        description: IDs of the datastores that get the driver. Defaults to OpenNebula's system, default and files datastores, unless in Ceph.
+        description: IDs of the datastores that get the driver. Defaults to the system, default and files datastores, unless in Ceph.
         type: list
         elements: int
         default: !unsafe "{{ [0, 2] if 'one_ceph_datastore' | nebula.ha.setting == 'default' else [0, 1, 2] }}"

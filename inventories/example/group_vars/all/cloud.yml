@@ -54,6 +54,20 @@ one_floating_address: 192.0.2.10
 # one_ceph_monitors: [192.0.2.71, 192.0.2.72, 192.0.2.73]
 # one_ceph_pool: one
 # one_ceph_user: one
+# Its datastore's name (example).
+# one_ceph_datastore: ceph
+
+# Or the cloud's own Ceph, on the hosts of the group ceph_hosts (docs/ceph.md). secrets.yml adds one_ceph_secret to the vault.
+# Each host's blank disks (example). To erase one that holds data, pass -e one_ceph_wipe=HOST:DISK for one run.
+# one_ceph_disks: [/dev/sdb]
+# one_ceph_osd_memory_mb: 4096
+# Other packages than the distribution's (example).
+# one_ceph_repository: https://download.ceph.com/debian-squid
+# one_ceph_repository_key: https://download.ceph.com/keys/release.asc
+
+# Dedicated networks (example). Each host keeps its number from one_subnet, unless it sets one_storage_address or one_migration_address.
+# one_storage_subnet: 198.51.100.0/24
+# one_migration_subnet: 203.0.113.0/24
 
 # --- VM high availability (docs/vm-ha.md) ---
 # act restarts VMs after a crash or a power loss, and those of a failed node once it is fenced. report only logs.
