@@ -44,7 +44,9 @@ class ActionModule(ActionBase):
 
     TRANSFERS_FILES = False
     _requires_connection = False
-    _VALID_ARGS = frozenset(("found", "ceph", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance"))
+    _VALID_ARGS = frozenset(
+        ("found", "ceph", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance")
+    )
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}

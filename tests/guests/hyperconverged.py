@@ -9,6 +9,7 @@ import math
 import os
 import time
 from collections.abc import Callable, Sequence
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -101,7 +102,9 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
                 machines.each(lambda host: machines.power_on(site.lab, host), hosts)
 
         def restarted(guest: Guest) -> float:
-            return next((one.at - struck for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf)
+            return next(
+                (one.at - struck for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf
+            )
 
         asked = api_trial.Asked(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=5)
         calls, _fault = api_trial.run(directory, prefix, asked, inject, lambda: None)
@@ -120,7 +123,7 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
         f"{fault} of {'one host' if survivors else 'all hosts'}",
         max((pause(clients[guest].answers) for guest in survivors), default=0.0),
         back,
-        max(later - earlier for earlier, later in zip(moments, moments[1:], strict=False)),
+        max(later - earlier for earlier, later in pairwise(moments)),
         sum(len(client.answers) for client in clients.values()),
         wrong,
     )

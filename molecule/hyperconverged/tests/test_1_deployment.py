@@ -26,7 +26,9 @@ def test_images_and_disks_are_in_ceph_by_default(site: Site) -> None:
     disks = {name.rsplit("-", 2)[1] for name in site.shell("one2", "rbd ls one").split() if name.count("-") == 3}
     assert {str(guest.number) for guest in guests} <= disks
     for host in site.lab.hosts:
-        assert site.shell(host.name, "findmnt --noheadings --output FSTYPE /var/lib/one/datastores") == "fuse.ceph-fuse\n"
+        assert (
+            site.shell(host.name, "findmnt --noheadings --output FSTYPE /var/lib/one/datastores") == "fuse.ceph-fuse\n"
+        )
 
 
 def test_memory_is_reserved_from_vms(site: Site) -> None:

@@ -73,7 +73,9 @@ def test_a_blocklisted_leader_steps_down(site: Site, inventory: Path) -> None:
     site.shell(other, f"ceph osd blocklist add {leader.address}")
     try:
         journal = "journalctl --unit nebula-vm-failover --since -2min --output cat"
-        assert "another one leads" in wait_for(lambda: site.shell(leader.name, journal), lambda log: "leads." in log, 90)
+        assert "another one leads" in wait_for(
+            lambda: site.shell(leader.name, journal), lambda log: "leads." in log, 90
+        )
         site.wait_for_api()
         assert site.leader() != leader
         assert "ceph_blocklisted" in health(inventory)["codes"]

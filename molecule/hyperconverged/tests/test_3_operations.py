@@ -29,7 +29,9 @@ def name_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
 
 
 def osds_by_host(site: Site) -> dict[str, list[int]]:
-    return {node["name"]: sorted(node["children"]) for node in ceph(site, "osd tree")["nodes"] if node["type"] == "host"}
+    return {
+        node["name"]: sorted(node["children"]) for node in ceph(site, "osd tree")["nodes"] if node["type"] == "host"
+    }
 
 
 def test_a_rolling_reboot_restarts_no_vm(site: Site, inventory: Path, figures: list[str]) -> None:
@@ -61,9 +63,8 @@ def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
     for ratio, default, code in (("nearfull", 0.85, "ceph_nearly_full"), ("full", 0.95, "ceph_osd_full")):
         site.shell("one1", f"ceph osd set-{ratio}-ratio 0.0001")
         try:
-            assert f"OSD_{ratio.upper()}" in wait_for(
-                lambda: ceph(site, "health")["checks"], lambda checks, name=f"OSD_{ratio.upper()}": name in checks, 60
-            )
+            name = f"OSD_{ratio.upper()}"
+            assert name in wait_for(lambda: ceph(site, "health")["checks"], lambda found, name=name: name in found, 60)
             assert code in health(inventory)["codes"]
         finally:
             site.shell("one1", f"ceph osd set-{ratio}-ratio {default}")
@@ -99,7 +100,9 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
         # The module dies with ceph-volume while the disk has a label, but no complete OSD.
         wait = f"until head -c 9 {FIRST} | grep -q bluestore; do sleep 0.02; done"
-        site.shell("one2", f"{wait}; v=$(pgrep -f 'ceph-volume [r]aw'); kill -9 $(ps -o ppid= $v) $v $(pgrep -P $v)", 300)
+        site.shell(
+            "one2", f"{wait}; v=$(pgrep -f 'ceph-volume [r]aw'); kill -9 $(ps -o ppid= $v) $v $(pgrep -P $v)", 300
+        )
         os.killpg(playbook.pid, signal.SIGKILL)
     run(CEPH, inventory, seconds=900).must_succeed()
     osds = ceph(site, "osd dump")["osds"]

@@ -214,7 +214,9 @@ PORTS: Tuple[Port, ...] = (
         network="storage",
     ),
     Port("kvm_node", "qemu", 5900, _TCP, ALL, ("sunstones",), "VM consoles", ("nodes",), last=32767),
-    Port("kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"),
+    Port(
+        "kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"
+    ),
     Port("vm_failover", "node agent", 2641, _TCP, OWN, ("frontends",), "state of the VMs, watchdog lease", ("nodes",)),
 )
 
