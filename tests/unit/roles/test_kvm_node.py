@@ -29,6 +29,7 @@ def calls(tmp_path_factory):
         for host, (name, version) in SYSTEMS.items()
     }
     answers["all"] = {
+        "command": [{"rc": 0}],
         "stat": [PRESENT, MISSING],
         "unit_info": [{"masked": [], "active": [], "enabled": [], "stale": False}],
     }

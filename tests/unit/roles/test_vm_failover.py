@@ -58,7 +58,8 @@ def test_a_node_is_guarded_where_it_can_be_shut_out_of_ceph() -> None:
     assert evaluate("guards", "node1", vm_failover_mode="report") is False
 
 
-def test_the_settings_are_json() -> None:
+@pytest.mark.parametrize("own_ceph", [False, True])
+def test_the_settings_are_json(own_ceph: bool) -> None:
     template = (ROOT / "roles/vm_failover/templates/vm-failover.json.j2").read_text()
     given = {
         "vm_failover_address": "192.0.2.11",
@@ -79,6 +80,8 @@ def test_the_settings_are_json() -> None:
         "__vm_failover_mode": "act",
         "__vm_failover_leads_here": True,
         "__vm_failover_others": [],
+        "__one_own_ceph": own_ceph,
+        "__one_cephfs": own_ceph,
         "hostvars": {},
     }
     written = json.loads(str(Templar(DataLoader(), given).template(trust_as_template(template))))
@@ -88,6 +91,7 @@ def test_the_settings_are_json() -> None:
     assert written["policy"]["reports"] is False
     assert (written["name"], written["share"], written["watchdog"]) == ("fe1", "/var/lib/one/datastores", True)
     assert written["policy"]["restarts"] == 3
+    assert (written.get("own_ceph"), written.get("cephfs")) == (own_ceph or None,) * 2
 
 
 def test_nobody_is_a_witness_of_its_own() -> None:
