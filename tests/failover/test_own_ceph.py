@@ -68,7 +68,7 @@ def test_blocklisting_covers_volatile_disks_in_cephfs(cephfs, volatile, datastor
     assert steps(leased) == [(Action.BLOCKLIST if covered else Action.REVOKE, "node1")]
     assert steps(silence(state, BLOCKLISTED, seconds=60)) == ([(Action.MOVE, "vm1")] if covered else [])
     back = only(decide(replace(state, marks={"node1": BLOCKLISTED}), ACTS))
-    assert (back.action, back.waiting, back.stay) == (Action.CLEAR, *(((1,), ()) if covered else ((), (1,))))
+    assert (back.action, back.waiting, back.stay) == (Action.CLEAR, *(((1,), ()) if cephfs else ((), (1,))))
 
 
 def power_off_node0(site, own_ceph=True):

@@ -7,6 +7,7 @@ import xml.etree.ElementTree as ET
 
 import pytest
 
+from lab.hosts.run import run
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import ceph
@@ -41,8 +42,14 @@ def test_memory_is_reserved_from_vms(site: Site) -> None:
 def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
     address = str(site.lab.host("one1").address)
     site.shell("one2", f"python3 -c 'import socket; socket.create_connection((\"{address}\", {port}), 5)'")
-    with pytest.raises(ConnectionRefusedError):
-        socket.create_connection((address, port), 5)
+    # This machine's usual address is a trusted source.
+    stranger = str(site.lab.subnet[200])
+    run(["ip", "address", "add", f"{stranger}/32", "dev", site.lab.bridge])
+    try:
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection((address, port), 5, (stranger, 0))
+    finally:
+        run(["ip", "address", "delete", f"{stranger}/32", "dev", site.lab.bridge])
 
 
 def test_no_key_is_world_readable(site: Site) -> None:

@@ -205,15 +205,13 @@ class ClusterState:
 
     def has_disks_outside_ceph(self, guest: Guest) -> bool:
         """Return whether a VM has disks to which a blocklisted node can still write."""
-        return guest.has_other_disks and not self._has_disks_in_cephfs(guest)
+        # Another datastore's directory may be a mount of its own.
+        in_cephfs = self.cephfs and guest.has_only_volatile_files and guest.datastore == DEFAULT_SYSTEM_DATASTORE
+        return guest.has_other_disks and not in_cephfs
 
     def has_disks_in_ceph(self, guest: Guest) -> bool:
-        """Return whether a VM has disks that it loses when its node is blocklisted."""
-        return bool(guest.images) or self._has_disks_in_cephfs(guest)
-
-    def _has_disks_in_cephfs(self, guest: Guest) -> bool:
-        # The directory of another system datastore may be a mount of its own.
-        return self.cephfs and guest.has_only_volatile_files and guest.datastore == DEFAULT_SYSTEM_DATASTORE
+        """Return whether a VM may have disks that it loses when its node is blocklisted."""
+        return bool(guest.images) or (self.cephfs and guest.has_other_disks and guest.datastore in self.shared)
 
     def is_revoked(self, node: Node) -> bool:
         """Return whether a node's watchdog lease is revoked."""

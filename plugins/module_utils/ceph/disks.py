@@ -107,6 +107,11 @@ def plan_disks(
             refusals.append(Refusal(name, f"it is the same device as {paths[device.path]}", "list it once"))
         elif refusal := _find_obstacle(host, name, device, cluster, name in wipe):
             refusals.append(refusal)
+    foreign = [one.path for one in labelled if one.label and one.label.fsid not in ("", cluster.fsid)]
+    if others := [path for path in foreign if path not in paths] if not refusals else []:
+        # After a failure, ceph-volume destroys whatever OSD on the host has the new one's ID.
+        problem = f"the host has another Ceph cluster's OSD on {', '.join(others)}, which ceph-volume could destroy"
+        refusals = [Refusal(name, problem, "remove or erase that OSD first") for name in unused]
     if refusals:
         return Plan(kept, refusals=tuple(refusals))
     return Plan(kept, tuple(name for name in unused if named[name].contents), tuple(unused))

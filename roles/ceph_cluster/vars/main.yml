@@ -84,6 +84,6 @@ __ceph_cluster_file_system: >-
   {{ {'name': __ceph_cluster_pool, 'metadata_pool': __ceph_cluster_pool ~ '-fs-metadata', 'data_pool': __ceph_cluster_pool ~ '-fs-data',
   'session_timeout': 30} if __one_cephfs else {} }}
 __ceph_cluster_pools: >-
-  {{ {__ceph_cluster_pool: {'application': 'rbd', 'placement_groups': 32}}
+  {{ {__ceph_cluster_pool: {'application': 'rbd', 'placement_groups': 128}}
   | combine(dict([__ceph_cluster_file_system.metadata_pool, __ceph_cluster_file_system.data_pool]
-  | product([{'application': 'cephfs', 'placement_groups': 8}])) if __one_cephfs else {}) }}
+  | product([{'application': 'cephfs', 'placement_groups': 16}])) if __one_cephfs else {}) }}

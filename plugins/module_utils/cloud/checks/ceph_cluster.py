@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 from collections.abc import Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ...zone.problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
@@ -123,14 +123,25 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
 
 
 def probe_cluster(options: probes.Options) -> probes.ProbeValues:
-    """Read the cluster's daemons and health checks. The monitors alone respond to these queries."""
+    """Read the cluster's daemons and health checks. The monitors alone respond to these queries.
 
-    def query(words: str) -> Any:
-        timeout = f"--connect-timeout={int(options['timeout'])}"
-        return json.loads(probes.output("ceph", timeout, *words.split(), "--format=json"))
-
-    with ThreadPoolExecutor(2) as pool:
-        return {"monitors": options["monitors"], **summarize(*pool.map(query, QUERIES))}
+    The ceph command would need twenty times the CPU time of its library, beside all other probes of the host.
+    """
+    try:
+        rados = importlib.import_module("rados")
+    except ImportError:
+        raise probes.ProbeError("python3-rados is not installed") from None
+    responses = []
+    try:
+        with rados.Rados(conffile="", conf={"client_mount_timeout": str(int(options["timeout"]))}) as cluster:
+            for prefix in QUERIES:
+                status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": "json"}), b"")
+                if status:
+                    raise probes.ProbeError(f"ceph {prefix}: {error}")
+                responses.append(json.loads(output))
+    except rados.Error as error:
+        raise probes.ProbeError(str(error)) from None
+    return {"monitors": options["monitors"], **summarize(*responses)}
 
 
 def _read_cluster(view: View) -> Mapping[str, Any]:

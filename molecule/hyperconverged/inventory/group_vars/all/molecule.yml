@@ -8,6 +8,8 @@ lab_disks: 2
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
 one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+# The tests query each oned from this machine.
+one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
 # The tests declare a network and an image that the lab can serve.
 one_networks: {}

@@ -127,3 +127,10 @@ def test_only_named_and_expendable_disks_are_written(drawn: list[tuple[Device, b
         device = named[name]
         assert not (device.busy or CLUSTER.owns(device) or found.refusals)
         assert not device.contents or name in wipe or device.label == Label("new")
+
+
+def test_no_osd_is_created_beside_another_clusters() -> None:
+    foreign = osd("x", "theirs", "/dev/dm-0")
+    (refusal,) = plan(BLANK, others=(foreign,)).refusals
+    assert "another Ceph cluster's OSD on /dev/dm-0" in refusal.problem
+    assert plan(osd("a"), others=(foreign,)) == Plan(keep=(osd("a"),))

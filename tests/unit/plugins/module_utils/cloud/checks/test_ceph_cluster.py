@@ -4,14 +4,16 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import ceph_cluster
 
-from ...ceph.recorded import FakeCeph, load
+from ...ceph.recorded import load
 from ..asking import ask
 from ..clouds import Break, Fault, Scene, all_of, check, check_texts, fails, good
 
@@ -99,10 +101,16 @@ def test_every_message(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/ceph_cluster.txt", FAULTS, ceph_cluster.KINDS)
 
 
-def test_the_monitors_are_queried(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    ceph = FakeCeph(tmp_path, monkeypatch)
+def test_the_monitors_are_queried(monkeypatch: pytest.MonkeyPatch) -> None:
+    responses, rados = load(), MagicMock(Error=TimeoutError)
+    rados.Rados().__exit__.return_value = False
+    command = rados.Rados().__enter__().mon_command
+    command.side_effect = lambda text, _input: (0, json.dumps(responses[json.loads(text)["prefix"]]), "")
+    monkeypatch.setitem(sys.modules, "rados", rados)
     found = ask(ceph_cluster.probe_cluster, monitors=["one1"])
-    assert (found["monitors"], found["osds"]["one3"], ceph.changes) == (["one1"], {"0": True}, [])
+    assert (found["monitors"], found["osds"]["one3"]) == (["one1"], {"0": True})
     assert [sorted(names) for names in found["running"].values()] == [["one1", "one2", "one3"]] * 3
-    ceph.refuse("health", "timed out")
-    assert ask(ceph_cluster.probe_cluster, monitors=[])["failure"] == "ceph: timed out"
+    command.side_effect = TimeoutError("timed out")
+    assert ask(ceph_cluster.probe_cluster, monitors=[])["failure"] == "timed out"
+    monkeypatch.setitem(sys.modules, "rados", None)
+    assert ask(ceph_cluster.probe_cluster, monitors=[])["failure"] == "python3-rados is not installed"
