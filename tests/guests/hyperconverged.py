@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import itertools
 import json
 import math
 import os
@@ -106,11 +107,15 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
                 (one.at - struck for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf
             )
 
-        asked = api_trial.Asked(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=5)
+        asked = api_trial.Asked(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=0.5)
         calls, _fault = api_trial.run(directory, prefix, asked, inject, lambda: None)
         back = wait_for(lambda: max(map(restarted, lost)), math.isfinite, BACK_WITHIN_S)
         trial.heal(site)
         wrong = [f"{guest.name}: {problem}" for guest, client in clients.items() for problem in client.end()]
+    for guest, client in clients.items():
+        moments = [answer.at - struck for answer in client.answers]
+        gaps = [f"{one:.1f} to {later:.1f}" for one, later in itertools.pairwise(moments) if later - one > 3]
+        print(f"{guest.name} did not respond, in seconds after the fault: {', '.join(gaps)}")
     survivors = [guest for guest in guests if guest not in lost]
     wrong += [f"{guest.name} was restarted" for guest in survivors if math.isfinite(restarted(guest))]
     wrong += [f"{one.name} runs {count} times" for one in guests if (count := len(qemu.processes(site, one))) != 1]
