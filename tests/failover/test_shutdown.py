@@ -204,3 +204,29 @@ def test_a_boot_keeps_its_identity() -> None:
 def test_a_negative_time_limit_is_rejected() -> None:
     with pytest.raises(SystemExit, match="2"):
         cli.parse_arguments(["shutdown", "--timeout=-1"])
+
+
+def test_a_timed_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
+    oned: Any = zone
+    commands.pause_ha(zone.config, oned, False, 600)
+    assert [pause.has_expired(zone.pause, time.time() + seconds) for seconds in (590, 610)] == [False, True]
+    commands.resume_ha(zone.config, oned, False, only_timed=True)
+    assert zone.pause == ""
+
+
+@pytest.mark.parametrize("earlier", ["operator 1", "shutdown 1 fe1=a"])
+def test_a_timed_pause_leaves_any_other_as_it_is(zone: Zone, earlier: str) -> None:
+    oned: Any = zone
+    zone.pause = earlier
+    commands.pause_ha(zone.config, oned, False, 600)
+    commands.resume_ha(zone.config, oned, False, only_timed=True)
+    assert (zone.pause, pause.has_expired(zone.pause, time.time())) == (earlier, False)
+
+
+def test_an_operator_and_a_shutdown_replace_a_timed_pause(zone: Zone) -> None:
+    zone.pause = "timed 99999999999"
+    zone.run(commands.pause_ha)
+    assert zone.pause.startswith(pause.OPERATOR)
+    zone.pause = "timed 99999999999"
+    zone.run(commands.shut_down, 10)
+    assert pause.is_shutdown(zone.pause)

@@ -33,7 +33,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     status = commands.add_parser("status", help="show which VMs are protected, and which are down")
     status.add_argument("--json", action="store_true", help="print JSON")
     pause = commands.add_parser("pause", help="stop fencing and restarting in the whole cloud, and disarm watchdogs")
+    pause.add_argument("--for", dest="seconds", type=_seconds, help="resume after this time, unless already paused")
     resume = commands.add_parser("resume", help="end a pause or a shutdown")
+    resume.add_argument("--timed", action="store_true", help="only end a pause that was set with --for")
     shutdown = commands.add_parser("shutdown", help="power off all VMs until the cloud has booted again")
     shutdown.add_argument(
         "--timeout",
@@ -122,8 +124,9 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
             return status.show(config, oned, options.json)
         if options.command == "shutdown":
             return commands.shut_down(config, oned, options.timeout, options.dry_run)
-        change = commands.pause_ha if options.command == "pause" else commands.resume_ha
-        return change(config, oned, options.dry_run)
+        if options.command == "pause":
+            return commands.pause_ha(config, oned, options.dry_run, options.seconds)
+        return commands.resume_ha(config, oned, options.dry_run, options.timed)
     except (CredentialsError, CallError) as error:
         log(str(error), ERROR)
         return 1

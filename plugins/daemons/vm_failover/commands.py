@@ -38,27 +38,33 @@ def is_off(config: Config, oned: Client, name: str) -> int:
     return 0
 
 
-def pause_ha(config: Config, oned: Client, dry_run: bool) -> int:
-    """Pause HA until an operator resumes it, and wait until no watchdog is armed."""
+def pause_ha(config: Config, oned: Client, dry_run: bool, seconds: int | None = None) -> int:
+    """Pause HA for some seconds or until an operator resumes it, and wait until no watchdog is armed."""
     if not _has_manager(config):
         return REFUSED
     leader.follow(config, oned)
     current = leader.retry(config, oned, lambda: pause.read_pause(oned))
-    if current and not pause.is_shutdown(current):
+    if current and not pause.is_timed(current) and (seconds is not None or not pause.is_shutdown(current)):
         print("HA is already paused.")
     elif dry_run:
         print("HA would be paused.")
+    elif seconds is not None:
+        leader.retry(config, oned, lambda: pause.set_timed_pause(oned, seconds))
+        print(f"HA is now paused for {seconds} s: no node is fenced and no VM is restarted.", flush=True)
     else:
         leader.retry(config, oned, lambda: pause.set_pause(oned, pause.OPERATOR))
         print("HA is now paused: no node is fenced and no VM is restarted.", flush=True)
     return 0 if dry_run or _await_disarming(config, oned) else 1
 
 
-def resume_ha(config: Config, oned: Client, dry_run: bool) -> int:
-    """End the pause of an operator or a shutdown."""
+def resume_ha(config: Config, oned: Client, dry_run: bool, only_timed: bool = False) -> int:
+    """End any pause, or only a timed one."""
     leader.follow(config, oned)
-    if not leader.retry(config, oned, lambda: pause.read_pause(oned)):
+    current = leader.retry(config, oned, lambda: pause.read_pause(oned))
+    if not current:
         print("HA is already active.")
+    elif only_timed and not pause.is_timed(current):
+        print("HA stays paused, because the pause is not a timed one.")
     elif dry_run:
         print("HA would be resumed.")
     else:

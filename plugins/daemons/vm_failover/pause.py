@@ -19,6 +19,8 @@ from . import ssh
 PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"
 # An operator's pause lasts until it is lifted. That of a shutdown ends when most front-ends have booted again.
 OPERATOR, SHUTDOWN = "operator", "shutdown"
+# A timed pause ends at its Unix time, and yields to the other two.
+TIMED = "timed"
 ZONE = 0
 # Identifies one boot of one host. Containers may share a boot ID, so the start time of init is included.
 BOOT_COMMAND = "{ uname -n; cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat; } | sha256sum | cut -c-12"
@@ -34,6 +36,22 @@ def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None)
     """Pause HA, or resume it if there is no reason. `boots` has each front-end's current boot, or an empty string."""
     words = [reason, f"{time.time():.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
     oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: " ".join(words) if reason else ""}), MERGE)
+
+
+def set_timed_pause(oned: Client, seconds: int) -> None:
+    """Pause HA for a limited time."""
+    oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: f"{TIMED} {time.time() + seconds:.0f}"}), MERGE)
+
+
+def is_timed(pause: str) -> bool:
+    """Return whether a pause ends by itself at a set time."""
+    return pause.partition(" ")[0] == TIMED
+
+
+def has_expired(pause: str, now: float) -> bool:
+    """Return whether a pause is timed and its time is up."""
+    end = pause.partition(" ")[2]
+    return is_timed(pause) and end.isdecimal() and now >= int(end)
 
 
 def is_shutdown(pause: str) -> bool:

@@ -143,6 +143,9 @@ class HaManager:
         if pause.has_ended(self._observer.pause):
             log("The cloud has returned from its shutdown: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
+        elif pause.has_expired(self._observer.pause, time.time()):
+            log("The timed pause has expired: resuming HA.", NOTICE)
+            pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
         self._nodes.update(self._observer.pool, seen.unresponsive, faulty)
         state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())

@@ -76,7 +76,8 @@ class Shutdown:
 
     def _poll(self) -> list[Guest]:
         # An operator's pause stays as it is, and so outlasts the shutdown.
-        if not pause.read_pause(self._oned):
+        current = pause.read_pause(self._oned)
+        if not current or pause.is_timed(current):
             self._pause()
         pool = HostPool.read(self._oned)
         locks.restore_all(self._oned, pool.document)
