@@ -23,6 +23,16 @@
         name: nebula.ha.common
         rolespec_validate: false
 
+- name: Configure the hosts' networks
+  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role host_network
+      ansible.builtin.import_role:
+        name: nebula.ha.host_network
+        rolespec_validate: false
+
 - name: Configure the firewalls
   hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
   become: true
@@ -132,6 +142,18 @@
       ansible.builtin.import_role:
         name: nebula.ha.leader_services
         rolespec_validate: false
+
+- name: Protect the declared bridges from OpenNebula
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role host_network (drivers)
+      ansible.builtin.import_role:
+        name: nebula.ha.host_network
+        rolespec_validate: false
+      vars:
+        host_network_of: drivers
 
 - name: Set up KVM on the nodes
   hosts: nodes

@@ -11,9 +11,11 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
+from ansible_collections.nebula.ha.plugins.module_utils.preflight import host_network
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting, report
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     DISK_MB,
@@ -41,7 +43,9 @@ class ActionModule(ActionBase):
 
     TRANSFERS_FILES = False
     _requires_connection = False
-    _VALID_ARGS = frozenset(("found", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance"))
+    _VALID_ARGS = frozenset(
+        ("found", "plans", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance")
+    )
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}
@@ -49,6 +53,7 @@ class ActionModule(ActionBase):
         _spec, args = self.validate_argument_spec(
             {
                 "found": {"type": "dict", "required": True},
+                "plans": {"type": "dict", "default": {}},
                 "offers": {"type": "dict", "default": {}},
                 "elsewhere": {"type": "dict", "default": {}},
                 "silent": {"type": "list", "elements": "str", "default": []},
@@ -69,7 +74,10 @@ class ActionModule(ActionBase):
         choice = self._choice(args, found, settings, variables)
         settings = dataclasses.replace(settings, version=str(choice.release or settings.version))
         faults = [*check_hosts(found, settings, limits), *choice.faults]
-        faults += check_networks(self._value(variables, "one_networks", {}), found, settings.addresses, settings.parts)
+        future = host_network.foresee(found, args["plans"])
+        faults += host_network.check_plans(args["plans"])
+        faults += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
+        faults += check_networks(self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts)
         faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         faults = [fault.redacted(()) for fault in faults]
@@ -135,6 +143,7 @@ class ActionModule(ActionBase):
         def value(name: str, default: Any) -> Any:
             return self._value(variables, name, default)
 
+        subnets = {network: subnet for network in NETWORKS if (subnet := value(f"one_{network}_subnet", ""))}
         return Settings(
             version=str(value("one_version", "")),
             source=value("one_source", ""),
@@ -149,5 +158,10 @@ class ActionModule(ActionBase):
             addresses={name: host_address(name, variables["hostvars"][name]) for name in parts},
             parts=parts,
             subnet=value("one_subnet", ""),
+            subnets=subnets,
+            dedicated={
+                network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
+                for network in subnets
+            },
             ports={port.variable: value(port.variable, port.number) for port in of_every("ports") if port.variable},
         )

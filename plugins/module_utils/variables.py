@@ -37,6 +37,7 @@ _OPTION = re.compile(r"[a-z]+|0x[0-9a-fA-F]+|-?[0-9.]+")
 # Entries of the time zone database that are not real zones, or that count leap seconds.
 _PSEUDO_ZONES = ("localtime", "posixrules", "posix/", "right/")
 MAX_PORT = 65535
+MAX_INTERFACE_LENGTH = 15
 # A monitor as Ceph prints it, such as v2:192.0.2.71:3300/0. Only the host is required.
 _MONITOR = re.compile(r"(?:(?P<protocol>v[12]):(?!\d+$))?(?P<host>[^:/]+)(?::(?P<port>\d+)(?:/\d+)?)?")
 _MONITOR_PORTS = {"v1": "6789", "v2": "3300"}
@@ -264,6 +265,24 @@ def time_zone(value: Any) -> str:
     raise InvalidValueError("there is no such time zone", fix)
 
 
+def interface_name(value: Any) -> str:
+    """Read an interface name."""
+    name = text(value)
+    if len(name) > MAX_INTERFACE_LENGTH:
+        problem = f"the name has {len(name)} characters, and Linux allows {MAX_INTERFACE_LENGTH}"
+        raise InvalidValueError(problem, "choose a shorter name")
+    if not re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]*", name) or name in ("lo", "all", "default", "none"):
+        raise InvalidValueError("it is not a usable interface name", "use letters and digits, as in br0")
+    return name
+
+
+def nested(value: Any) -> Any:
+    """Copy nested mappings and lists, which makes Ansible render the expressions in them."""
+    if isinstance(value, Mapping):
+        return {key: nested(item) for key, item in value.items()}
+    return [nested(item) for item in value] if isinstance(value, (list, tuple)) else value
+
+
 def keep_unchanged(value: Any) -> Any:
     """Return the value unchanged. Secrets must not be trimmed."""
     return value
@@ -277,6 +296,8 @@ BY_NAME: Mapping[str, Reader] = {
     "one_zone_name": title,
     "one_address": address,
     "one_floating_address": address,
+    "one_bridge": interface_name,
+    "one_interfaces": nested,
     "one_service_name": host_name,
     "one_timezone": time_zone,
     "one_ntp_servers": servers,

@@ -26,6 +26,11 @@ options:
       - The results of M(nebula.ha.preflight_facts), by host. An unreachable or failed host is an error.
     type: dict
     required: true
+  plans:
+    description:
+      - The results of M(nebula.ha.host_network) with C(state=inspected), by host.
+    type: dict
+    default: {}
   offers:
     description:
       - The results of M(nebula.ha.repository_offer), by host. They determine the release for all hosts.

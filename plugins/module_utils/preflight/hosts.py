@@ -66,6 +66,9 @@ class Settings:
     subnet: str = ""
     # The values of configurable ports, by variable name.
     ports: Mapping[str, Any] = field(default_factory=dict)
+    # The subnet of each dedicated network, and each host's address in it.
+    subnets: Mapping[str, str] = field(default_factory=dict)
+    dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
 
     @property
     def series(self) -> Series:
@@ -75,7 +78,16 @@ class Settings:
     @property
     def network(self) -> Network:
         """The network settings from which the required connections are derived."""
-        return Network(self.series.ports, self.addresses, self.parts, self.subnet, self.floating, self.ports)
+        return Network(
+            self.series.ports,
+            self.addresses,
+            self.parts,
+            self.subnet,
+            self.floating,
+            self.ports,
+            self.subnets,
+            self.dedicated,
+        )
 
     def in_group(self, name: str, part: str) -> bool:
         """Return whether a host is in a group."""

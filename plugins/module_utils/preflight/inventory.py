@@ -17,6 +17,8 @@ from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
 from .dedicated import check_dedicated_networks
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
+from .host_network import VARIABLES as NETWORK_VARIABLES
+from .host_network import check_declarations
 from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .redaction import is_sensitive
 from .releases import check_release_settings, warn_about_source
@@ -48,7 +50,7 @@ def build_cloud(
     values: Dict[str, Any] = {}
     unresolved = set()
     for variable in dict.fromkeys(variable for name in names for variable in hosts[name]):
-        if variable in PER_HOST_VARIABLES:
+        if variable in (*PER_HOST_VARIABLES, *NETWORK_VARIABLES):
             continue
         value, found = _read_shared_value(variable, names, hosts)
         findings += found
@@ -84,6 +86,7 @@ def check_inventory(
     findings += _check_rpc_port(cloud.values)
     findings += check_addresses(cloud, all_hosts)
     findings += check_dedicated_networks(cloud)
+    findings += check_declarations(cloud)
     findings += check_topology(cloud)
     findings += check_vm_groups(cloud)
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))

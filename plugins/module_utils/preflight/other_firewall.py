@@ -27,6 +27,14 @@ class Network:
     floating: str = ""
     # The values of configurable ports, by variable name.
     ports: Mapping[str, Any] = field(default_factory=dict)
+    # The subnet of each dedicated network, and each host's address in it.
+    subnets: Mapping[str, str] = field(default_factory=dict)
+    dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+
+    def find_subnet(self, address: str) -> str:
+        """Return the subnet to which a host's address belongs."""
+        found = (self.subnets[name] for name, hosts in self.dedicated.items() if address in hosts.values())
+        return self.subnet if address in self.addresses.values() else next(found, self.subnet)
 
     @property
     def groups(self) -> Dict[str, List[str]]:
@@ -49,13 +57,14 @@ def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Ne
         )
         problem = f"it blocks {blocked}, and this collection's rules cannot override another firewall"
         numbers = [ports.partition("/")[0] for ports in users]
+        subnets = list(dict.fromkeys(network.find_subnet(source) for _ports, source in closed if source))
         findings.append(
             Finding(
                 "firewall",
                 item["name"],
                 name,
                 problem,
-                _suggest_commands(item, network.subnet if peers else "", numbers),
+                _suggest_commands(item, list(filter(None, subnets)), numbers),
             )
         )
     return findings
@@ -71,7 +80,9 @@ def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[st
                 source = network.addresses[host]
                 yield f"{port.number}/tcp", source, Packet(own, source, "tcp", port.number)
     required = [port for port in network.table if port.required]
-    for rule in rules(required, name, groups, network.addresses, network.ports, network.floating):
+    for rule in rules(
+        required, name, groups, network.addresses, network.ports, network.floating, (), network.dedicated
+    ):
         ports, protocol = rule["ports"], rule["protocol"]
         label = f"{ports}/{protocol}" if ports else protocol
         first = int(ports.partition("-")[0]) if ports else None
@@ -79,28 +90,28 @@ def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[st
             yield label, source, Packet(own, source or None, protocol, first)
 
 
-def _suggest_commands(item: Mapping[str, Any], subnet: str, ports: Sequence[str]) -> str:
-    """Return advice with the commands that allow the subnet and open the public ports in a firewall."""
+def _suggest_commands(item: Mapping[str, Any], subnets: Sequence[str], ports: Sequence[str]) -> str:
+    """Return advice with the commands that allow the subnets and open the public ports in a firewall."""
     kind, port_list = item["name"], ",".join(ports)
     place = f"{item['family']} {item['table']} {item['entry']}"
-    family = "ip6" if ":" in subnet else "ip"
+    family = "ip6" if ":" in "".join(subnets) else "ip"
     program = "ip6tables" if item["family"] == "ip6" else "iptables"
-    commands = {
-        "ufw": [f"ufw allow from {subnet}", f"ufw allow {port_list}/tcp"],
+    allow_subnet, open_ports = {
+        "ufw": ["ufw allow from SUBNET", f"ufw allow {port_list}/tcp"],
         "firewalld": [
-            f"firewall-cmd --permanent --zone=trusted --add-source={subnet}",
+            "firewall-cmd --permanent --zone=trusted --add-source=SUBNET",
             f"firewall-cmd --permanent {' '.join(f'--add-port={port}/tcp' for port in ports)}",
         ],
         "iptables": [
-            f"{program} -I INPUT -s {subnet} -j ACCEPT",
+            f"{program} -I INPUT -s SUBNET -j ACCEPT",
             f"{program} -I INPUT -p tcp -m multiport --dports {port_list} -j ACCEPT",
         ],
         "nftables": [
-            f"nft insert rule {place} {family} saddr {subnet} accept",
+            f"nft insert rule {place} {family} saddr SUBNET accept",
             f"nft insert rule {place} tcp dport '{{ {port_list} }}' accept",
         ],
     }[kind]
-    chosen = [command for command, wanted in zip(commands, (subnet, ports)) if wanted]
+    chosen = [allow_subnet.replace("SUBNET", subnet) for subnet in subnets] + ([open_ports] if ports else [])
     if kind == "firewalld":
         chosen.append("firewall-cmd --reload")
     return f"allow the traffic with `{' && '.join(f'sudo {command}' for command in chosen)}`, {_FOLLOW_UP[kind]}"

@@ -46,6 +46,8 @@ RANGES: Mapping[str, Range] = {
     "health_agent_services_grace_s": NON_NEGATIVE,
     "health_console_port": OPTIONAL_PORT,
     "health_wait": NON_NEGATIVE,
+    "host_network_rollback_s": Range(10),
+    "host_network_wait_s": NON_NEGATIVE,
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_kept": NON_NEGATIVE,
     "maintain_wait_s": NON_NEGATIVE,

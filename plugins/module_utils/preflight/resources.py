@@ -56,7 +56,7 @@ def _check_uplink(name: str, network: Attributes, host: str, address: str, inter
                 host,
                 f"{name} has PHYDEV {device}, and {port} carries the node's address {address}: the first VM would "
                 f"move {port} into a bridge and disconnect the node",
-                "create the bridge first in the node's network configuration, with the address on it, then declare "
+                "create the bridge first, with the address on it (one_bridge: br0 does that), then declare "
                 "VN_MAD: bridge and that BRIDGE without PHYDEV, or use another interface",
             )
 

@@ -38,6 +38,12 @@ one_migration_subnet: ""
 # This node's address in one_migration_subnet. If empty, the node has the same number as in one_subnet.
 one_migration_address: ""
 
+# Name of a bridge for VMs, such as br0, to which each node's one_address is moved. May differ by host.
+one_bridge: ""
+
+# The host's bonds, VLANs, bridges, MTUs and addresses, by interface name. May differ by host.
+one_interfaces: {}
+
 # Port of oned. Must be 2633, which OpenNebula's own programs expect.
 one_rpc_port: 2633
 

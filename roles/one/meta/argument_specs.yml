@@ -58,6 +58,14 @@ argument_specs:
         description: This node's address in one_migration_subnet. If empty, the node has the same number as in one_subnet.
         type: str
         default: ""
+      one_bridge:
+        description: Name of a bridge for VMs, such as br0, to which each node's one_address is moved. May differ by host.
+        type: str
+        default: ""
+      one_interfaces:
+        description: The host's bonds, VLANs, bridges, MTUs and addresses, by interface name. May differ by host.
+        type: dict
+        default: {}
       one_rpc_port:
         description: Port of oned. Must be 2633, which OpenNebula's own programs expect.
         type: int

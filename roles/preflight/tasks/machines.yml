@@ -19,6 +19,19 @@
   ignore_unreachable: true
   any_errors_fatal: false
 
+- name: Plan the host's declared network
+  nebula.ha.host_network:
+    state: inspected
+    bridge: "{{ __preflight_declaration.bridge }}"
+    interfaces: "{{ __preflight_declaration.interfaces }}"
+    addresses: "{{ __preflight_declaration.addresses }}"
+  vars:
+    __preflight_declaration: "{{ inventory_hostname | nebula.ha.host_network(hostvars) }}"
+  register: __preflight_network
+  ignore_unreachable: true
+  any_errors_fatal: false
+  when: __preflight_declaration | length > 0 and 'facts' in __preflight_facts
+
 # If --limit excludes all front-ends, the hosts in the run must still get the front-ends' release.
 - name: Read OpenNebula's release on front-ends outside this run
   ansible.builtin.command: dpkg-query --show --showformat=${Version} opennebula
@@ -54,6 +67,7 @@
 - name: Check that the hosts meet the requirements
   nebula.ha.preflight_machines:
     found: "{{ __preflight_all }}"
+    plans: "{{ __preflight_plans }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
     silent: "{{ __preflight_unreachable }}"

@@ -1,6 +1,10 @@
 ---
 # The results of preflight_facts for all hosts of this run.
 __preflight_all: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__preflight_facts']))) }}"
+# The results of host_network, which a host has not run if it failed before.
+__preflight_plans: >-
+  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars)
+  | map(attribute='__preflight_network', default={}))) }}
 # The installed version on each front-end outside this run.
 __preflight_releases: >-
   {{ dict(__preflight_excluded_frontends.results | default([]) | map(attribute='item')

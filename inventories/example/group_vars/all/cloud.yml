@@ -13,6 +13,11 @@ one_subnet: 192.0.2.0/24
 # If cluster traffic and SSH use different networks, set this for each host in hosts.yml.
 # one_address: "{{ ansible_host }}"
 
+# Move each node's address to a bridge for VMs (example).
+# one_bridge: br0
+# Bonds, VLANs, MTUs and further addresses (example).
+# one_interfaces: {bond0: {type: bond, ports: [eno1, eno2]}}
+
 # The virtual IP: an unused address in one_subnet. Omit it with a single load balancer.
 one_floating_address: 192.0.2.10
 # Its DNS name, for the certificate (example).

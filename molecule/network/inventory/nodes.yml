@@ -1,0 +1,4 @@
+---
+nodes:
+  hosts:
+    host1:

@@ -1,0 +1,91 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect a host's network declaration."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: host_network
+short_description: Collect a host's network declaration
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Returns the arguments of M(nebula.ha.host_network) for a host. They are empty if the host has neither
+    C(one_interfaces) nor, as a node, C(one_bridge).
+options:
+  _input:
+    description: The host's inventory name.
+    type: str
+    required: true
+  hostvars:
+    description: The C(hostvars) of the play.
+    type: dict
+    required: true
+  peers:
+    description: Also return the peers. Their MTUs are read from their variable of this name, which is by address.
+    type: str
+"""
+
+EXAMPLES = r"""
+- name: Show the host's declaration
+  ansible.builtin.debug:
+    msg: "{{ inventory_hostname | nebula.ha.host_network(hostvars) }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The module's arguments.
+  type: dict
+"""
+
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.declaration import MANAGEMENT
+from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, address_on, subnet_of
+from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.module_utils.variables import empty
+from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
+
+
+def _list_addresses(name: str, variables: Mapping[str, Any]) -> dict[str, str]:
+    addresses = {MANAGEMENT: host_address(name, variables)}
+    for network in NETWORKS:
+        address = address_on(network, name, variables)
+        if address != addresses[MANAGEMENT]:
+            addresses[network] = f"{address}/{subnet_of(network, variables).partition('/')[2]}"
+    return addresses
+
+
+def host_network(name: str, hostvars: Mapping[str, Mapping[str, Any]], peers: str = "") -> dict[str, Any]:
+    """Return the arguments of the module host_network, or nothing if the host's network is not managed."""
+    own = hostvars[name]
+    bridge = read("one_bridge", own.get("one_bridge")) if "nodes" in own["group_names"] else ""
+    interfaces = read("one_interfaces", own.get("one_interfaces"))
+    for value in (bridge, interfaces):
+        if isinstance(value, InvalidSetting):
+            raise AnsibleFilterError(value.fault.sentence)
+    if empty(bridge) and empty(interfaces):
+        return {}
+    arguments = {"bridge": bridge, "interfaces": interfaces, "addresses": _list_addresses(name, own)}
+    if peers:
+        arguments["peers"] = [
+            {"network": network, "address": address, "mtu": hostvars[other].get(peers, {}).get(address, 0)}
+            for other in map_host_groups(own["groups"])
+            if other != name
+            for network, cidr in _list_addresses(other, hostvars[other]).items()
+            for address in cidr.split("/")[:1]
+        ]
+    return arguments
+
+
+class FilterModule:
+    """Register the filter with Ansible."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {"host_network": host_network}

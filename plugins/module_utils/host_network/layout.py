@@ -1,0 +1,222 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Combine a declaration with the interfaces that a host has."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import Callable, Dict, Iterator, List, Mapping, Sequence, Set, Tuple
+
+from .declaration import MANAGEMENT, Interface, Interfaces, Problem, find_declared_mtu, find_masters
+from .links import (
+    BOND,
+    BRIDGE,
+    DEFAULT_MTU,
+    TAP,
+    Link,
+    Links,
+    Target,
+    find_carrier,
+    list_lower,
+    list_stack,
+    sort_for_start,
+    strip_prefix,
+)
+
+
+@dataclass(frozen=True)
+class Record:
+    """What earlier runs added to the host, and may therefore remove."""
+
+    # The ports of each interface that was created.
+    created: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    managed: Sequence[str] = ()
+    addresses: Sequence[str] = ()
+
+
+def add_bridge(
+    bridge: str, interfaces: Interfaces, carrier: str, links: Links, record: Record
+) -> Tuple[Dict[str, Interface], List[Problem]]:
+    """Add one_bridge to the declaration, on top of the interface that would otherwise have the host's address."""
+    found = dict(interfaces)
+
+    def refuse(problem: str, fix: str) -> Tuple[Dict[str, Interface], List[Problem]]:
+        return found, [Problem(problem, fix, "one_bridge")]
+
+    chosen = next((name for name, interface in found.items() if MANAGEMENT in interface.networks), "")
+    port = chosen or carrier
+    if port == bridge and (port in found or port not in record.created):
+        kind = found.get(port, Interface()).type or links.get(port, Link()).kind
+        return (found, []) if kind == BRIDGE else refuse(f"{port} is not a bridge", "choose another name, such as br0")
+    if bridge in found or (bridge in links and bridge not in record.created):
+        return refuse(f"there is another {bridge}, without the host's address", "choose another name")
+    # Look below what an earlier run created and the inventory no longer declares, including the bridge itself.
+    while port not in found and record.created.get(port):
+        port = record.created[port][0]
+    port = find_masters(found).get(port, port)
+    if (found.get(port, Interface()).type or links.get(port, Link()).kind) == BRIDGE:
+        return refuse(f"the host's address belongs to the bridge {port}", f"write {port}")
+    moved = found.get(port, Interface())
+    if port in found:
+        found[port] = replace(moved, addresses=(), networks=())
+    networks = tuple(dict.fromkeys((MANAGEMENT, *moved.networks)))
+    found[bridge] = Interface(BRIDGE, (port,), addresses=moved.addresses, networks=networks)
+    return found, []
+
+
+class Layout:
+    """The interfaces that a host should have.
+
+    `addresses` has the host's address on each network, with a prefix length on the dedicated ones. `is_configured`
+    tells the interfaces in the system's configuration from those of VMs and of OpenNebula.
+    """
+
+    def __init__(
+        self,
+        interfaces: Interfaces,
+        addresses: Mapping[str, str],
+        links: Links,
+        record: Record,
+        is_configured: Callable[[str], bool],
+    ) -> None:
+        self._interfaces, self._addresses, self._links, self._record = interfaces, addresses, links, record
+        self._is_configured = is_configured
+        self._masters = find_masters(interfaces)
+        self._defined = {name for name, interface in interfaces.items() if interface.type}
+        self._named = {*interfaces, *(lower for interface in interfaces.values() for lower in interface.lower)}
+        self.source = find_carrier(addresses[MANAGEMENT], links)
+        self.carrier = next((name for name in interfaces if MANAGEMENT in interfaces[name].networks), self.source)
+        self.removed = set(record.created) - self._defined
+        # The ports of these interfaces are as declared, apart from those that OpenNebula adds.
+        self._rewired = set(self._masters) | {
+            name
+            for name, link in links.items()
+            if link.master in self._defined | self.removed and link.kind != TAP and is_configured(name)
+        }
+        moved = {self.source} if self.source != self.carrier else set()
+        self.managed = (self._named | self._rewired | moved | (set(record.managed) & set(links))) - self.removed
+        self._added = {
+            name: (*item.addresses, *(addresses[network] for network in item.networks if network != MANAGEMENT))
+            for name, item in interfaces.items()
+        }
+        self.declared_addresses = {*record.addresses, *(address for own in self._added.values() for address in own)}
+
+    def check(self) -> List[Problem]:
+        """Return all reasons why the host cannot get this layout."""
+        missing = sorted(name for name in self._named - self._defined if name not in self._links.keys() - self.removed)
+        present = ", ".join(name for name, link in self._links.items() if name != "lo" and link.kind != TAP)
+        problems = [
+            Problem(f"the host has no interface {name}", f"choose from {present}, or declare it with a type")
+            for name in missing
+        ]
+        if self.carrier in self._masters or self.carrier in self.removed:
+            fate = "is no longer declared" if self.carrier in self.removed else "becomes a port"
+            problem = f"no interface gets one_address, because {self.carrier} {fate}"
+            problems.append(Problem(problem, "add networks: [management] to the interface that should have it"))
+        for name in sorted((self.managed | self.removed) & set(self._links)):
+            problems += [*self._check_device(name), *self._check_addresses(name)]
+        for name, added in self._added.items():
+            for address in map(strip_prefix, added):
+                holder = find_carrier(address, self._links)
+                if address == self._addresses[MANAGEMENT]:
+                    problems.append(Problem(f"{name} lists one_address", "write networks: [management] instead"))
+                elif holder and holder not in self.managed | self.removed:
+                    problems.append(Problem(f"{address} of {name} is already on {holder}", f"declare {holder} too"))
+        return problems + ([] if missing else list(self._check_mtus()))
+
+    def _check_device(self, name: str) -> Iterator[Problem]:
+        link, interface = self._links[name], self._interfaces.get(name, Interface())
+        master = self._interfaces.get(self._masters.get(name, ""), Interface())
+        replaced = interface.type and link.identity != (interface.type, interface.parent, interface.id)
+        if replaced and name not in self._record.created:
+            yield Problem(f"the host already has a different {name}", "choose another name, or remove its type")
+        others = {other: item for other, item in self._links.items() if other not in self.managed | self.removed}
+        above = [other for other, item in others.items() if item.parent == name]
+        users = [*above, *(other for other, item in others.items() if item.master == name)]
+        users += [link.master] if link.master in others else []
+        if users and (name in self.removed or (replaced and name in self._record.created)):
+            problem = f"{name} would be deleted, but is in use by {', '.join(users)}"
+            yield Problem(problem, "declare it as before, or first move the VMs that use it")
+        if master.type and link.master and link.master not in self._defined | self.removed:
+            yield Problem(f"{name} is already a port of {link.master}", f"use {link.master}, or another interface")
+        if master.type == BOND and above:
+            yield Problem(f"{name} cannot join a bond while it carries {', '.join(above)}", "remove those first")
+
+    def _check_addresses(self, name: str) -> Iterator[Problem]:
+        link = self._links[name]
+        if link.leased:
+            fix = "configure the address statically first, because a DHCP server may give a new interface another"
+            yield Problem(f"{name} has {link.leased[0]} from DHCP", fix)
+        lost = [address for address in link.addresses if address not in self.declared_addresses]
+        if lost and name != self.source and (name in self._masters or name in self.removed):
+            fix = "add it to the addresses of a declared interface, or remove it from the host"
+            yield Problem(f"{name} would lose the address {lost[0]}", fix)
+
+    def _check_mtus(self) -> Iterator[Problem]:
+        for name in sorted(self.managed):
+            declared = self._interfaces.get(name, Interface())
+            parent = declared.parent if declared.type else self._links[name].parent
+            if parent and self._find_mtu(name) > self._find_mtu(parent):
+                mtu = self._find_mtu(name)
+                problem = f"{name} has mtu {mtu}, but {parent} below it has {self._find_mtu(parent)}"
+                yield Problem(problem, f"set mtu: {mtu} for {parent}")
+
+    def _find_mtu(self, name: str) -> int:
+        lower = self._interfaces.get(name, Interface()).lower
+        inherited = min(map(self._find_mtu, lower), default=0)
+        current = self._links[name].mtu if name in self._links else DEFAULT_MTU
+        return find_declared_mtu(name, self._interfaces) or inherited or current
+
+    def _list_sources(self, name: str) -> Tuple[str, ...]:
+        own = (name,) if name != self.source and name not in self._masters else ()
+        return (self.source, *own) if name == self.carrier else own
+
+    def _build_link(self, name: str) -> Link:
+        link, interface = self._links.get(name, Link()), self._interfaces.get(name, Interface())
+        if interface.type:
+            link = replace(link, kind=interface.type, parent=interface.parent, id=interface.id, mode=interface.mode)
+        master = self._masters.get(name, "") if name in self._rewired else link.master
+        bonded = self._interfaces.get(master, Interface()).type == BOND
+        kept = (address for source in self._list_sources(name) for address in self._links.get(source, Link()).addresses)
+        addresses = [
+            *(address for address in kept if address not in self.declared_addresses),
+            *self._added.get(name, ()),
+        ]
+        mtu = self._find_mtu(master if bonded else name)
+        return replace(link, master=master, mtu=mtu, up=True, addresses=tuple(addresses))
+
+    def build_links(self) -> Dict[str, Link]:
+        """Return all interfaces of the host after the change."""
+        links = {name: link for name, link in self._links.items() if name not in self.removed}
+        links.update({name: self._build_link(name) for name in sorted(self.managed)})
+        for name in self.managed:
+            # The kernel gives a bond's MTU to its ports.
+            for port in list_lower(name, links) if links[name].kind == BOND else ():
+                links[port] = replace(links[port], mtu=links[name].mtu)
+        return links
+
+    def build_targets(self) -> Dict[str, Target]:
+        """Return the settings of the managed interfaces, in start order."""
+        links = self.build_links()
+        # On other NICs, the MAC address would exist twice in the network.
+        shared: Set[str] = list_stack(self.carrier, links) & list_stack(self.source, self._links)
+        keeps_mac = self.carrier != self.source and self.carrier in self._defined and bool(shared)
+        return {
+            name: Target(
+                links[name],
+                defined=name in self._defined,
+                rewired=name in self._rewired,
+                ports=self._interfaces.get(name, Interface()).ports,
+                sources=self._list_sources(name),
+                added=self._added.get(name, ()),
+                mac=self._links[self.source].mac if keeps_mac and name == self.carrier else "",
+            )
+            for name in sort_for_start(self.managed, links)
+        }
+
+    def build_record(self) -> Record:
+        """Return the record for the next run."""
+        created = [name for name in sorted(self._defined) if name in self._record.created or name not in self._links]
+        added = sorted(address for own in self._added.values() for address in own)
+        return Record({name: self._interfaces[name].ports for name in created}, sorted(self.managed), added)

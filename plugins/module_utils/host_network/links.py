@@ -1,0 +1,131 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The model of a host's interfaces, as the kernel has them or should have them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Dict, Iterable, Iterator, List, Mapping, Set, Tuple
+
+BOND, BRIDGE, VLAN, TAP = "bond", "bridge", "vlan", "tun"
+DEFAULT_MTU = 1500
+
+
+@dataclass(frozen=True)
+class Link:
+    """A network interface. `kind` is empty for a NIC."""
+
+    kind: str = ""
+    master: str = ""
+    parent: str = ""
+    id: int = 0
+    mode: str = ""
+    mtu: int = DEFAULT_MTU
+    mac: str = ""
+    up: bool = True
+    # Permanent addresses with their prefix lengths, and IPv4 addresses that expire.
+    addresses: Tuple[str, ...] = ()
+    leased: Tuple[str, ...] = ()
+
+    @property
+    def identity(self) -> Tuple[str, str, int]:
+        """The properties that cannot change without deleting the interface."""
+        return self.kind, self.parent, self.id
+
+
+Links = Mapping[str, Link]
+
+
+@dataclass(frozen=True)
+class Target:
+    """What the system's network configuration should say about one interface."""
+
+    link: Link
+    # Whether the inventory defines the device, and which device it is a port of. Otherwise these settings are kept.
+    defined: bool = False
+    rewired: bool = False
+    ports: Tuple[str, ...] = ()
+    # The interfaces whose current IP settings this one gets, and the addresses that the inventory adds.
+    sources: Tuple[str, ...] = ()
+    added: Tuple[str, ...] = ()
+    # Empty keeps the current setting.
+    mac: str = ""
+
+
+def strip_prefix(address: str) -> str:
+    """Return an address without its prefix length."""
+    return address.partition("/")[0]
+
+
+def parse_links(document: Iterable[Mapping[str, Any]]) -> Dict[str, Link]:
+    """Convert the output of `ip -json -details address show`."""
+    links = {}
+    for item in document:
+        kind, data = item.get("linkinfo", {}).get("info_kind", ""), item.get("linkinfo", {}).get("info_data", {})
+        found = [
+            (f"{info['local']}/{info['prefixlen']}", info.get("dynamic", False))
+            for info in item.get("addr_info", ())
+            if info.get("scope") == "global"
+        ]
+        links[item["ifname"]] = Link(
+            kind=kind,
+            master=item.get("master", ""),
+            parent="" if kind == "veth" else item.get("link") or data.get("link", ""),
+            id=data.get("id", 0) if kind == VLAN else 0,
+            mode=data.get("mode", "") if kind == BOND else "",
+            mtu=item["mtu"],
+            mac=item.get("address", ""),
+            up="UP" in item["flags"],
+            addresses=tuple(address for address, dynamic in found if not dynamic),
+            leased=tuple(address for address, dynamic in found if dynamic and ":" not in address),
+        )
+    return links
+
+
+def find_carrier(address: str, links: Links) -> str:
+    """Return the interface that has an address, or an empty string."""
+    found = (name for name, link in links.items() if address in map(strip_prefix, link.addresses + link.leased))
+    return next(found, "")
+
+
+def list_lower(name: str, links: Links) -> List[str]:
+    """Return the interfaces directly below an interface."""
+    return [other for other, link in links.items() if link.master == name or other == links[name].parent]
+
+
+def list_stack(name: str, links: Links) -> Set[str]:
+    """Return an interface and everything below it."""
+    return {name}.union(*(list_stack(lower, links) for lower in list_lower(name, links)))
+
+
+def sort_for_start(names: Iterable[str], links: Links) -> List[str]:
+    """Sort interfaces from the bottom up, except that a bond precedes its ports, which may add themselves to it."""
+
+    def rank(name: str) -> Tuple[int, bool, str]:
+        bonded = links.get(links[name].master, Link()).kind == BOND
+        return measure_height(links[name].master if bonded else name), bonded, name
+
+    def measure_height(name: str) -> int:
+        lower = [other for other in list_lower(name, links) if links[other].kind != TAP]
+        return 1 + max(map(measure_height, lower), default=0)
+
+    return sorted(names, key=rank)
+
+
+def compare(name: str, wanted: Link, links: Links) -> Iterator[str]:
+    """Describe how an interface differs from the wanted one."""
+    link = links.get(name)
+    if link is None or link.identity != wanted.identity:
+        yield f"{name} is missing"
+        return
+    for label, value, expected in (
+        ("master", link.master, wanted.master),
+        ("bond mode", link.mode, wanted.mode),
+        ("MTU", link.mtu, wanted.mtu),
+    ):
+        if value != expected:
+            yield f"the {label} of {name} is {value or 'none'} instead of {expected or 'none'}"
+    if wanted.up and not link.up:
+        yield f"{name} is down"
+    yield from (f"{name} lacks {address}" for address in wanted.addresses if address not in link.addresses)

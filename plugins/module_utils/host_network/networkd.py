@@ -1,0 +1,156 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Render systemd-networkd's files. They sort before those of the system and of netplan, which stay unchanged."""
+
+from __future__ import annotations
+
+import posixpath
+from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
+
+from .links import BOND, BRIDGE, VLAN, Target, strip_prefix
+
+PREFIX = "/etc/systemd/network/00-nebula-ha-"
+_HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
+# Sections and keys of [Network] that configure the device. All others are IP settings, which move with the address.
+_DEVICE_SECTIONS = ("Link", "Bridge", "BridgeFDB", "BridgeMDB", "BridgeVLAN", "SR-IOV")
+_DEVICE_KEYS = (
+    *("Bond", "Bridge", "VLAN", "MACVLAN", "MACVTAP", "IPVLAN", "VXLAN", "KeepMaster"),
+    *("PrimarySlave", "ActiveSlave", "BindCarrier", "LLDP", "EmitLLDP"),
+)
+_NO_IP = (("LinkLocalAddressing", "no"), ("IPv6AcceptRA", "no"))
+
+Entry = Tuple[str, str]
+Section = Tuple[str, List[Entry]]
+
+
+def parse(content: str) -> List[Section]:
+    """Split a file into sections, which may repeat."""
+    sections: List[Section] = []
+    lines = (line.strip() for line in content.split("\n"))
+    for line in "\n".join(line for line in lines if not line.startswith(("#", ";"))).replace("\\\n", " ").split("\n"):
+        key, equals, value = line.partition("=")
+        if line.startswith("[") and line.endswith("]"):
+            sections.append((line[1:-1], []))
+        elif equals and sections:
+            sections[-1][1].append((key.strip(), value.strip()))
+    return sections
+
+
+def format_sections(sections: Sequence[Section]) -> str:
+    """Format the sections that are not empty."""
+    return _HEADER + "".join(
+        f"\n[{name}]\n" + "".join(f"{key}={value}\n" for key, value in entries) for name, entries in sections if entries
+    )
+
+
+def _select(sections: Sequence[Section], name: str) -> List[Entry]:
+    return [entry for section, entries in sections if section == name for entry in entries]
+
+
+class Networkd:
+    """The .network file in effect for each interface, as its path and its content with all drop-ins."""
+
+    rebuilds_bonds = False
+    packages: Mapping[str, str] = {}
+
+    def __init__(self, networks: Mapping[str, Tuple[str, str]], files: Mapping[str, str]) -> None:
+        self._networks, self._files = networks, files
+
+    def _read(self, name: str) -> List[Section]:
+        return parse(self._files.get(f"{PREFIX}{name}.network") or self._networks.get(name, ("", ""))[1])
+
+    def knows(self, name: str) -> bool:
+        """Return whether networkd manages an interface."""
+        return bool(self._read(name))
+
+    def find_obstacle(self, name: str) -> str:
+        """Return why an interface's configuration cannot be taken over, or an empty string."""
+        path = self._networks.get(name, ("", ""))[0]
+        if path and posixpath.basename(path) < posixpath.basename(f"{PREFIX}{name}.network"):
+            return f"{path} sorts before {PREFIX}{name}.network"
+        return ""
+
+    def render(
+        self, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
+    ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
+        """Return the new files, with None for those to delete, and the interfaces whose configuration changes."""
+        files: Dict[str, Optional[str]] = {
+            f"{PREFIX}{name}.{suffix}": None for name in sorted(removed) for suffix in ("netdev", "network")
+        }
+        changed = set()
+        for name, target in targets.items():
+            own = {f"{PREFIX}{name}.network": self._build_network(name, targets, removed, declared)}
+            if target.defined:
+                own[f"{PREFIX}{name}.netdev"] = _build_netdev(name, target)
+            for path, sections in own.items():
+                files[path] = format_sections(sections)
+                if parse(files[path] or "") != parse(self._files.get(path, "")):
+                    changed.add(name)
+        return files, changed
+
+    def _build_network(
+        self, name: str, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
+    ) -> List[Section]:
+        target, current = targets[name], self._read(name)
+        replaced = {"MTUBytes", "KeepMaster", *(["Bond", "Bridge"] if target.rewired else [])}
+        link = [(key, value) for key, value in _select(current, "Link") if key not in replaced]
+        if target.mac:
+            link = [*(entry for entry in link if entry[0] != "MACAddress"), ("MACAddress", target.mac)]
+        defined = {other for other in targets if targets[other].defined}
+        device = [
+            (key, value)
+            for key, value in _select(current, "Network")
+            if key in _DEVICE_KEYS and key not in replaced and not (key == "VLAN" and value in {*removed, *defined})
+        ]
+        device += [("VLAN", other) for other in sorted(defined) if targets[other].link.parent == name]
+        if target.rewired and target.link.master:
+            device.append(("Bond" if targets[target.link.master].link.kind == BOND else "Bridge", target.link.master))
+        elif not {"Bond", "Bridge"} & {key for key, _ in device}:
+            # OpenNebula may add the interface to a bridge, as a network's PHYDEV.
+            device.append(("KeepMaster", "yes"))
+        network, sections = self._collect_ip_settings(target, declared)
+        return [
+            ("Match", [("Name", name)]),
+            ("Link", [*link, ("MTUBytes", str(target.link.mtu))]),
+            ("Network", network + device),
+            *(section for section in current if section[0] in _DEVICE_SECTIONS[1:]),
+            *sections,
+        ]
+
+    def _collect_ip_settings(self, target: Target, declared: AbstractSet[str]) -> Tuple[List[Entry], List[Section]]:
+        """Return the IP settings in [Network], and the sections with all others."""
+        network: List[Entry] = []
+        sections: List[Section] = []
+        for source in target.sources:
+            found = self._read(source)
+            entries = [entry for entry in _select(found, "Network") if entry[0] not in _DEVICE_KEYS]
+            entries = [(key, value) for key, value in entries if key != "Address" or value not in declared]
+            if tuple(entries) != _NO_IP:
+                network += entries
+            sections += [section for section in found if section[0] not in ("Match", "Network", *_DEVICE_SECTIONS)]
+        present = {strip_prefix(value) for key, value in network + _select(sections, "Address") if key == "Address"}
+        added = [("Address", address) for address in target.added if strip_prefix(address) not in present]
+        return (network or list(_NO_IP)) + added, sections
+
+    def after(self, files: Mapping[str, Optional[str]]) -> Networkd:
+        """Return the configuration with these files in place."""
+        return Networkd(self._networks, {path: content for path, content in files.items() if content})
+
+    def stop(self, names: Sequence[str]) -> List[List[str]]:
+        """Return no commands: networkd has no hooks."""
+        return []
+
+    def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
+        """Return the commands that apply the configuration. A restart of networkd would affect all interfaces."""
+        return [["networkctl", "reload"], *(["networkctl", "reconfigure", name] for name in names if name in existing)]
+
+
+def _build_netdev(name: str, target: Target) -> List[Section]:
+    link = target.link
+    details: Mapping[str, Section] = {
+        BOND: ("Bond", [("Mode", link.mode), ("MIIMonitorSec", "100ms")]),
+        BRIDGE: ("Bridge", [("STP", "no")]),
+        VLAN: ("VLAN", [("Id", str(link.id))]),
+    }
+    return [("NetDev", [("Name", name), ("Kind", link.kind)]), details[link.kind]]

@@ -1,0 +1,9 @@
+---
+# The gates after a host's turn in a running cloud. HA is still paused, and resumes by itself after __host_network_pause_s.
+- name: Wait until the zone is as healthy as before
+  nebula.ha.zone_health:
+    host: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
+    port: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('port') }}"
+    wait: "{{ host_network_wait_s }}"
+    missing: "{{ [] if __host_network_zone.healthy else [__host_network_endpoint] | select }}"
+  delegate_to: "{{ __host_network_peer.name }}"

@@ -1,0 +1,12 @@
+---
+# The gates before a host's turn in a running cloud. HA is not paused yet. __host_network_peer.name is another, running front-end.
+- name: Wait until the zone has a quorum without the host
+  nebula.ha.zone_health:
+    host: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
+    port: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('port') }}"
+    wait: "{{ host_network_wait_s }}"
+    stopping: "{{ __host_network_endpoint | default(omit, true) }}"
+    # A reinstalled front-end gets its network before it rejoins.
+    missing: "{{ [__host_network_endpoint] | select }}"
+  delegate_to: "{{ __host_network_peer.name }}"
+  register: __host_network_zone

@@ -1,0 +1,30 @@
+---
+- name: Plan the host's network
+  nebula.ha.host_network:
+    state: planned
+    bridge: "{{ __host_network_declaration.bridge }}"
+    interfaces: "{{ __host_network_declaration.interfaces }}"
+    addresses: "{{ __host_network_declaration.addresses }}"
+  register: __host_network_plan
+
+- name: Record the plan for the other hosts
+  ansible.builtin.set_fact:
+    __host_network_pending: "{{ __host_network_plan is changed and not ansible_check_mode }}"
+    __host_network_mtus: "{{ __host_network_plan.mtus }}"
+
+- name: Install the network tools and the rollback
+  nebula.ha.service:
+    packages: "{{ __host_network_plan.packages }}"
+    files:
+      /usr/local/lib/nebula-ha/network-change: "{{ lookup('ansible.builtin.file', 'network-change', rstrip=false) }}"
+      /etc/systemd/system/nebula-network-rollback.service: >-
+        {{ lookup('ansible.builtin.file', 'nebula-network-rollback.service', rstrip=false) }}
+    units:
+      nebula-network-rollback: {started: false}
+  when: __host_network_plan is changed
+
+- name: Change the network of one host at a time
+  ansible.builtin.include_tasks: queue.yml
+  loop: "{{ __host_network_turns }}"
+  loop_control:
+    loop_var: __host_network_turn

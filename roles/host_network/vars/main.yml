@@ -1,0 +1,29 @@
+---
+__host_network_declaration: "{{ inventory_hostname | nebula.ha.host_network(hostvars) }}"
+# The front-ends hold the drivers of all nodes.
+__host_network_nodes: "{{ groups['nodes'] | default([]) if 'frontends' in group_names else [inventory_hostname] }}"
+__host_network_applies:
+  interfaces: "{{ __host_network_declaration | length > 0 }}"
+  drivers: "{{ __host_network_nodes | map('nebula.ha.host_network', hostvars) | select | length > 0 }}"
+__host_network_turns: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__host_network_pending', 'defined')
+  | selectattr('__host_network_pending') | map(attribute='inventory_hostname') }}
+
+__host_network_frontends: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+# This host's endpoint if it is a front-end.
+__host_network_endpoint: >-
+  {{ __host_network_frontends | selectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint') | join }}
+# The other front-ends on which oned runs. Without any, there is no cloud to protect.
+__host_network_running: >-
+  {{ __host_network_oned.results | selectattr('rc', 'defined') | selectattr('rc', 'equalto', 0) | map(attribute='item') }}
+__host_network_peer: "{{ __host_network_running | first | default({'name': inventory_hostname}) }}"
+
+__host_network_ha_command: /usr/local/bin/nebula-vm-failover
+__host_network_ha_unit: /etc/systemd/system/multi-user.target.wants/nebula-vm-failover.service
+# After a killed run, HA resumes by itself once the host has had time to roll back and to rejoin the zone.
+__host_network_pause_s: "{{ 2 * host_network_rollback_s | int + host_network_wait_s | int + 60 }}"
+
+# The front-ends' copy, and the one that OpenNebula has made on a registered node.
+__host_network_driver_files:
+  - /var/lib/one/remotes/etc/vnm/OpenNebulaNetwork.conf
+  - /var/tmp/one/etc/vnm/OpenNebulaNetwork.conf

@@ -1,0 +1,254 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Plans for hosts with ifupdown and with systemd-networkd."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import pytest
+import yaml
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.ifupdown import CLOUD_INIT, MAIN, Ifupdown
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.links import Link
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.networkd import PREFIX, Networkd
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import (
+    KEEPALIVED,
+    Host,
+    Plan,
+    Transition,
+    choose_probes,
+    list_defects,
+    make_plan,
+)
+
+ADDRESSES = {"management": "192.0.2.11", "storage": "198.51.100.11/24"}
+MAC = "52:54:00:00:00:01"
+NICS = {"eno1": Link(mac=MAC, addresses=("192.0.2.11/24",)), "eno2": Link(up=False), "eno3": Link(up=False)}
+INSTALLED = """\
+source /etc/network/interfaces.d/*
+
+allow-hotplug eno1 eno9
+iface eno1 inet static
+\taddress 192.0.2.11/24
+\tgateway 192.0.2.1
+\tdns-nameservers 192.0.2.2
+\tup ip route add 10.0.0.0/8 via 192.0.2.3 dev eno1
+\tpost-up ethtool -K eno1 tso off
+iface eno1 inet6 auto
+"""
+NETPLAN = """\
+[Match]
+PermanentMACAddress=52:54:00:00:00:01
+[Network]
+Address=192.0.2.11/24
+DNS=192.0.2.2
+LLDP=yes
+[Route]
+Gateway=192.0.2.1
+"""
+BONDED = """
+bond0: {type: bond, ports: [eno1, eno2], mtu: 9000}
+br0: {type: bridge, ports: bond0, mtu: 1500, networks: management}
+bond0.20: {networks: storage}
+"""
+
+
+@dataclass
+class Machine:
+    """A host whose kernel follows each plan."""
+
+    files: dict[str, str]
+    links: dict[str, Link] = field(default_factory=lambda: dict(NICS))
+    netplan: str = "/run/systemd/network/10-netplan-eno1.network"
+
+    def plan(self, bridge: str = "", declared: str = "") -> Plan:
+        own = {path: content for path, content in self.files.items() if path.startswith("/etc/network/")}
+        backend = Ifupdown(own) if own else Networkd({"eno1": (self.netplan, NETPLAN)}, self.files)
+        host = Host(self.links, [backend], self.files, [("default", "192.0.2.1", "eno1")])
+        return make_plan(bridge, yaml.safe_load(declared), ADDRESSES, host)
+
+    def apply(self, bridge: str = "", declared: str = "") -> Plan:
+        plan = self.plan(bridge, declared)
+        assert (plan.problems, plan.changed) == ((), True)
+        assert write(write(self.files, plan.forward), plan.back) == self.files
+        self.files, self.links = write(self.files, plan.forward), dict(plan.links)
+        again = self.plan(bridge, declared)
+        assert (list(again.problems), again.changed) == ([], False)
+        return plan
+
+
+def write(files: Mapping[str, str], transition: Transition) -> dict[str, str]:
+    return {path: content for path, content in {**files, **transition.files}.items() if content is not None}
+
+
+def list_commands(transition: Transition) -> list[str]:
+    return [" ".join(command) for command in (*transition.before, *transition.after)]
+
+
+@pytest.fixture(params=["ifupdown", "networkd"])
+def machine(request: pytest.FixtureRequest) -> Machine:
+    return Machine({MAIN: INSTALLED} if request.param == "ifupdown" else {})
+
+
+def test_ifupdown_moves_the_ip_settings_and_leaves_those_of_the_device() -> None:
+    machine = Machine({MAIN: INSTALLED})
+    assert machine.apply("br0").packages == ["bridge-utils"]
+    assert [line.strip() for line in machine.files[MAIN].splitlines() if line and not line.startswith("#")] == [
+        *("source /etc/network/interfaces.d/*", "allow-hotplug eno9"),
+        *("auto eno1", "iface eno1 inet manual", "mtu 1500", "post-up ethtool -K eno1 tso off"),
+        *("auto br0", "iface br0 inet static", "address 192.0.2.11/24", "gateway 192.0.2.1"),
+        *("dns-nameservers 192.0.2.2", "up ip route add 10.0.0.0/8 via 192.0.2.3 dev br0"),
+        *("post-up ip link set dev $IFACE mtu 1500", "bridge_ports eno1", "bridge_stp off", "bridge_fd 0"),
+        *(f"hwaddress {MAC}", "iface br0 inet6 auto"),
+    ]
+
+
+def test_ifupdown_takes_over_from_cloud_init() -> None:
+    included = "/etc/network/interfaces.d/50-cloud-init"
+    files = {MAIN: "source interfaces.d/*\n", included: "auto eno1\niface eno1 inet static\n address 192.0.2.11/24\n"}
+    written = make_plan("br0", {}, ADDRESSES, Host(NICS, [Ifupdown(files, cloud_init=True)], files)).forward.files
+    assert written[included] == "auto eno1\n#nebula.ha# iface eno1 inet static\n#nebula.ha#  address 192.0.2.11/24\n"
+    assert "config: disabled" in str(written[CLOUD_INIT])
+
+
+def test_networkd_gets_files_that_override_those_of_netplan() -> None:
+    machine = Machine({})
+    machine.apply("br0")
+    port, bridge = (machine.files[f"{PREFIX}{name}.network"].split() for name in ("eno1", "br0"))
+    moved = {"Address=192.0.2.11/24", "DNS=192.0.2.2", "Gateway=192.0.2.1", f"MACAddress={MAC}"}
+    assert moved <= set(bridge) - set(port)
+    assert {"Bridge=br0", "LLDP=yes"} <= set(port) - set(bridge)
+    assert "Kind=bridge" in machine.files[f"{PREFIX}br0.netdev"]
+
+
+def test_a_bridge_that_the_operator_made_is_left_alone() -> None:
+    links = {"eno1": Link(master="br0"), "br0": Link("bridge", addresses=("192.0.2.11/24",))}
+    plan = make_plan("br0", {}, ADDRESSES, Host(links, []))
+    assert (list(plan.problems), plan.changed) == ([], False)
+    assert make_plan("br1", {}, ADDRESSES, Host(links, [])).problems[0].fix == "write br0"
+
+
+def test_the_bridge_goes_on_top_of_the_operators_bond() -> None:
+    stanza = "auto bond0\niface bond0 inet static\n address 192.0.2.11/24\n bond-slaves eno1\n bond-mode 4\n"
+    bond = Link("bond", mode="802.3ad", mtu=9000, addresses=("192.0.2.11/24",))
+    machine = Machine({MAIN: stanza}, {"eno1": Link(master="bond0", mtu=9000), "bond0": bond})
+    machine.apply("br0")
+    assert "iface bond0 inet manual\n    mtu 9000\n    bond-slaves eno1\n    bond-mode 4\n" in machine.files[MAIN]
+    assert (machine.links["bond0"].master, machine.links["br0"].mtu) == ("br0", 9000)
+
+
+def test_one_bridge_goes_on_top_of_a_declared_bond(machine: Machine) -> None:
+    machine.apply("br0")
+    machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+    assert [machine.links[name].master for name in ("eno1", "bond0")] == ["bond0", "br0"]
+    machine.apply("br0")
+    assert (machine.links["eno1"].master, "bond0" in machine.links) == ("br0", False)
+
+
+def test_no_command_touches_a_vm_or_deletes_its_bridge(machine: Machine) -> None:
+    machine.apply("br0")
+    machine.links["one-1-0"] = Link("tun", master="br0")
+    plan = machine.apply(declared=BONDED)
+    commands = [*list_commands(plan.forward), *list_commands(plan.back)]
+    assert [command for command in commands if "one-1-0" in command or "delete dev br0" in command] == []
+    assert {name: link.mtu for name, link in machine.links.items() if link.mtu != 1500} == dict.fromkeys(
+        ("eno1", "eno2", "bond0", "bond0.20"), 9000
+    )
+    assert {"ip link delete dev bond0", "ip link set dev eno1 mtu 1500"} <= set(list_commands(plan.back))
+
+
+def test_an_unrelated_nic_does_not_interrupt_the_bridge(machine: Machine) -> None:
+    machine.apply("br0")
+    assert machine.apply("br0", "eno3: {networks: storage, mtu: 9000}").restarted == ["eno3"]
+    assert "198.51.100.11/24" in str(machine.files.values())
+    assert machine.apply("br0").restarted == ["eno3"]
+    assert "198.51.100.11/24" not in str(machine.files.values())
+
+
+def test_a_gateway_edited_by_hand_is_kept(machine: Machine) -> None:
+    machine.apply("br0")
+    machine.files = {path: content.replace("192.0.2.1\n", "192.0.2.254\n") for path, content in machine.files.items()}
+    assert not machine.plan("br0").changed
+
+
+def test_drift_in_the_kernel_is_repaired(machine: Machine) -> None:
+    machine.apply(declared=BONDED)
+    del machine.links["bond0.20"]
+    assert machine.apply(declared=BONDED).restarted == ["bond0.20"]
+
+
+def test_the_mac_address_does_not_move_to_another_nic(machine: Machine) -> None:
+    machine.apply(declared="br0: {type: bridge, ports: eno2, networks: management}")
+    assert MAC not in str(machine.files.values())
+    assert machine.links["eno1"].addresses == ()
+
+
+def test_keepalived_follows_the_address_and_the_virtual_ip_is_its_own(machine: Machine) -> None:
+    machine.files[KEEPALIVED] = "vrrp_instance floating {\n    interface eno1\n    192.0.2.10/32\n}\n"
+    machine.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.10/32"))
+    assert machine.apply("br0").stops_keepalived
+    assert "    interface br0\n" in machine.files[KEEPALIVED]
+    assert machine.links["br0"].addresses == ("192.0.2.11/24",)
+    assert not machine.plan("br0", "eno3: {networks: storage}").stops_keepalived
+
+
+@pytest.mark.parametrize(
+    ("bridge", "declared", "links", "message"),
+    [
+        ("", "br0: {type: bridge, ports: eth0}", {}, "no interface eth0; choose from eno1, eno2, eno3"),
+        ("", "br0: {type: bridge, ports: eno1}", {}, "no interface gets one_address, because eno1 becomes a port"),
+        ("", "eno2.5: {mtu: 9000}", {}, "eno2 below it has 1500"),
+        ("", "eno2: {networks: migration}", {}, "set one_migration_subnet"),
+        ("", "eno2: {addresses: 192.0.2.11/24}", {}, "lists one_address"),
+        ("", "eno2: {type: bridge}", {}, "already has a different eno2"),
+        ("", "eno2: {networks: storage}", {"eno3": Link(addresses=("198.51.100.11/24",))}, "is already on eno3"),
+        ("", "b: {type: bond, ports: eno2}", {"eno2": Link(addresses=("10.0.0.1/8",))}, "would lose the address"),
+        ("", "b: {type: bond, ports: eno2}", {"eno2": Link(master="x"), "x": Link("bridge")}, "already a port of x"),
+        ("", "b: {type: bond, ports: eno2}", {"v": Link("vlan", parent="eno2", id=5)}, "while it carries v"),
+        ("br0", "", {"eno1": Link(leased=("192.0.2.11/24",))}, "from DHCP"),
+        ("br0", "", {"br0": Link("bridge")}, "there is another br0"),
+        ("eno1", "", {}, "eno1 is not a bridge"),
+        ("br0", "", {"eno1": Link(), "eno2": NICS["eno1"]}, "neither ifupdown nor systemd-networkd configures eno2"),
+    ],
+)
+def test_refusals(machine: Machine, bridge: str, declared: str, links: dict[str, Link], message: str) -> None:
+    machine.links.update(links)
+    plan = machine.plan(bridge, declared)
+    assert message in " ".join(f"{item.problem}; {item.fix}" for item in plan.problems)
+    assert not plan.changed
+
+
+def test_a_file_that_would_override_ours_is_refused() -> None:
+    (problem,) = Machine({}, netplan="/etc/systemd/network/00-eno1.network").plan("br0").problems
+    assert "00-eno1.network sorts before" in problem.problem
+
+
+def test_a_bridge_with_vms_is_not_removed(machine: Machine) -> None:
+    machine.apply("br0")
+    machine.links["one-1-0"] = Link("tun", master="br0")
+    assert "br0 would be deleted, but is in use by one-1-0" in machine.plan("br1").problems[0].problem
+    del machine.links["one-1-0"]
+    machine.apply("br1")
+    assert "br0" not in machine.links
+
+
+def test_peers_are_probed_with_the_largest_packet_that_both_sides_take(machine: Machine) -> None:
+    peers: list[dict[str, Any]] = [
+        {"network": "management", "address": "192.0.2.12", "mtu": 9000},
+        {"network": "storage", "address": "198.51.100.12", "mtu": 9000},
+        {"network": "storage", "address": "198.51.100.13", "mtu": 0},
+        {"network": "migration", "address": "203.0.113.12", "mtu": 1500},
+    ]
+    sizes, required = choose_probes(machine.plan(declared=BONDED), ADDRESSES, peers, machine.links)
+    assert sizes == {"192.0.2.1": 1500, "192.0.2.12": 1500, "198.51.100.12": 9000, "198.51.100.13": 1500}
+    assert required == {"198.51.100.12"}
+
+
+def test_a_lost_address_or_route_is_a_defect(machine: Machine) -> None:
+    plan = machine.plan("br0")
+    assert list(list_defects(plan.links, plan.routes, plan.links, [("default", "192.0.2.1", "br0")])) == []
+    assert list(list_defects(plan.links, plan.routes, {**plan.links, "br0": Link("bridge")}, [])) == [
+        "br0 lacks 192.0.2.11/24",
+        "the route to default via 192.0.2.1 is missing",
+    ]

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The order of the hosts' turns, with a copy of the role whose modules and commands only write to a log."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from tests.unit.roles.pretended import ROOT
+
+# An action plugin that replaces each module of the role. It logs the step, and fails the one that `fails` names.
+DOUBLE = """
+from ansible.plugins.action import ActionBase
+
+class ActionModule(ActionBase):
+    def run(self, tmp=None, task_vars=None):
+        args, host, own = self._task.args, task_vars["inventory_hostname"], task_vars["hostvars"]["a"]
+        if args.get("state") == "planned" or "units" in args:
+            return {"changed": host != "b", "mtus": {}, "packages": []}
+        if "_raw_params" in args or "cmd" in args:
+            return {"rc": 0 if own["running"] else 4}
+        step = f"{host} " + (args["argv"][1] if "argv" in args else "change" if "peers" in args else "gate")
+        with open(own["log"], "a") as log:
+            log.write(f"{step}\\n")
+        return {"failed": step == own["fails"], "settled": own["settled"], "healthy": True, "mtus": {}, "stdout": ""}
+"""
+MODULES = ("nebula.ha.host_network:", "nebula.ha.service:", "nebula.ha.zone_health:", "ansible.builtin.command:")
+
+
+def play(folder: Path, role_variables: dict[str, Any] | None = None, **variables: Any) -> tuple[int, list[str]]:
+    """Run the role on the nodes a, b and c, of which b needs no change. Return the exit status and the steps."""
+    role, log = folder / "roles/host_network", folder / "log"
+    log.touch()
+    shutil.copytree(ROOT / "roles/host_network", role)
+    (folder / "action_plugins").mkdir()
+    (folder / "action_plugins/double.py").write_text(DOUBLE)
+    for path in (role / "tasks/interfaces.yml", *role.glob("tasks/*turn.yml")):
+        text = path.read_text().replace("command: systemctl", "command:\n    cmd: systemctl")
+        for module in MODULES:
+            text = text.replace(module, "double:")
+        path.write_text(text)
+    task = {
+        "ansible.builtin.import_role": {"name": str(role), "rolespec_validate": False},
+        "vars": role_variables or {},
+    }
+    (folder / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
+    hosts = {name: {"one_address": f"192.0.2.{number}"} for number, name in enumerate("abc", 11)}
+    given = {"log": str(log), "running": True, "fails": "", "settled": True, "one_bridge": "br0", **variables}
+    given |= {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
+    (folder / "hosts.json").write_text(
+        json.dumps({"nodes": {"hosts": hosts, "vars": given}, "frontends": {"hosts": hosts}})
+    )
+    done = subprocess.run(
+        [Path(sys.executable).with_name("ansible-playbook"), "-i", folder / "hosts.json", folder / "play.yml"],
+        cwd=ROOT,
+        env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "default"},
+        stdin=subprocess.DEVNULL,
+        check=False,
+    )
+    return done.returncode, log.read_text().splitlines()
+
+
+def test_hosts_take_turns_between_the_gates_while_ha_is_paused(tmp_path: Path) -> None:
+    steps = [f"{host} {step}" for host in "ac" for step in ("gate", "pause", "change", "gate", "resume")]
+    assert play(tmp_path) == (0, steps)
+
+
+def test_a_new_cloud_has_no_gates(tmp_path: Path) -> None:
+    assert play(tmp_path, running=False) == (0, ["a change", "c change"])
+
+
+def test_a_rollback_resumes_ha_and_stops_the_run(tmp_path: Path) -> None:
+    assert play(tmp_path, fails="a change") == (2, ["a gate", "a pause", "a change", "a resume"])
+
+
+def test_ha_stays_paused_while_the_host_is_unreachable(tmp_path: Path) -> None:
+    assert play(tmp_path, fails="a change", settled=False) == (2, ["a gate", "a pause", "a change"])
+
+
+def test_an_unhealthy_zone_stops_the_run(tmp_path: Path) -> None:
+    assert play(tmp_path, fails="a gate") == (2, ["a gate"])
+
+
+def test_a_cloud_without_a_declaration_is_not_touched(tmp_path: Path) -> None:
+    assert play(tmp_path, one_bridge="") == (0, [])
+
+
+def test_opennebula_keeps_empty_bridges(tmp_path: Path) -> None:
+    settings = tmp_path / "OpenNebulaNetwork.conf"
+    settings.write_text(":vlan_mtu: 1500\n:keep_empty_bridge: false\n")
+    files = [str(settings), str(tmp_path / "absent")]
+    assert play(tmp_path, {"host_network_of": "drivers", "__host_network_driver_files": files}) == (0, [])
+    assert settings.read_text() == ":vlan_mtu: 1500\n:keep_empty_bridge: true\n"
