@@ -36,7 +36,8 @@ WRONG = {
     },
 }
 ETH_P_ALL, ARP, TAGGED = 0x0003, 0x0806, 0x8100
-ROLLBACK_S = 45
+ECHO_REQUEST, ECHO_REPLY = bytes.fromhex("0800f7ff00000000"), 0
+ROLLBACK_S = 60
 
 
 @pytest.fixture(scope="module")
@@ -72,8 +73,16 @@ def read_state(shell):
     return shell("cat /etc/network/interfaces"), links, sorted(shell("ip -4 route").splitlines())
 
 
-def responds(host):
-    return subprocess.run(["ping", "-c1", "-W1", str(host.address)], capture_output=True, check=False).returncode == 0
+def responds(host, seconds=1.0):
+    """Ping the host once. This machine may not have the program ping."""
+    with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP) as raw:
+        raw.connect((str(host.address), 0))
+        raw.settimeout(seconds)
+        try:
+            raw.send(ECHO_REQUEST)
+            return raw.recv(128)[20] == ECHO_REPLY
+        except OSError:
+            return False
 
 
 def wait_until(condition, seconds):
@@ -95,7 +104,7 @@ def lock_out(inventory, lab, host, seconds):
     command = ["ansible-playbook", f"--inventory={inventory}", PLAYBOOK, "-e", variables]
     with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, start_new_session=True) as controller:
         try:
-            wait_until(lambda: not any(responds(host) for _ in range(15)), 300)
+            wait_until(lambda: not any(responds(host) for _ in range(20)), 300)
         finally:
             os.killpg(controller.pid, signal.SIGKILL)
     close_masters(lab.masters)
@@ -106,7 +115,7 @@ def test_check_mode_shows_the_plan_and_touches_nothing(play, shell):
     changes = play(BRIDGE, "--check", "--diff").must_succeed().changes
     assert "bridge_ports ens3" in str(changes[0].diffs)
     assert read_state(shell) == before
-    assert shell("ls /var/lib /usr/local/lib | grep -c nebula || true") == "0"
+    assert "nebula" not in shell("ls /var/lib /usr/local/lib")
 
 
 def test_one_line_moves_address_routes_and_mac_to_a_bridge(play, shell, lab, host):
@@ -163,13 +172,11 @@ def test_the_host_responds_in_the_declared_vlans_only(lab, vlan, answered):
 def test_traffic_continues_when_the_bond_loses_its_active_link(shell, host, figures):
     active = "cat /sys/class/net/bond0/bonding/active_slave"
     first = shell(active)
-    command = ["ping", "-q", "-c50", "-i0.1", str(host.address)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as ping:
-        set_link(host, first, up=False)
-        received = int(ping.communicate()[0].split(" received")[0].split()[-1])
+    set_link(host, first, up=False)
     try:
-        figures.append(f"Bond failover: {50 - received} of 50 pings lost, 0.1 s apart")
-        assert received >= 30
+        began = time.monotonic()
+        wait_until(lambda: all(responds(host, 0.2) for _ in range(20)), 3)
+        figures.append(f"Bond failover: 20 pings in a row after {time.monotonic() - began:.1f} s")
         assert shell(active) not in (first, "")
     finally:
         set_link(host, first, up=True)
@@ -191,7 +198,7 @@ def test_a_wrong_vlan_is_rolled_back_without_the_controller(inventory, lab, host
     before = read_state(shell)
     lock_out(inventory, lab, host, ROLLBACK_S)
     wait_until(lambda: responds(host), ROLLBACK_S + 60)
-    wait_until(lambda: shell("systemctl is-active nebula-network-change || true") == "inactive", 60)
+    wait_until(lambda: shell("systemctl show -P ActiveState nebula-network-change") == "inactive", 60)
     assert "Rolling back (timeout)" in shell("cat /var/lib/nebula-ha-network/last.log")
     assert read_state(shell) == before
     assert read_links(shell)["tap0"]["master"] == "br0"
