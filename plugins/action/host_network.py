@@ -42,8 +42,8 @@ class ActionModule(ActionBase):
             if not result["changed"]:
                 details = result["log"][-LOG_LINES:]
                 message = (
-                    f"The network change was not confirmed within {timeout} s, and the host has rolled it back. Check "
-                    "one_bridge and one_interfaces against the cabling and the switch ports."
+                    "The host has rolled the network change back, for the reason below. Check one_bridge and "
+                    "one_interfaces against the cabling, the switch ports and the host's own configuration."
                 )
                 return {"failed": True, "settled": True, "msg": "\n".join([message, *details])}
         return {"changed": True, "settled": True, "mtus": result["mtus"]}

@@ -3,17 +3,18 @@
 import json
 import os
 import select
-import signal
 import socket
 import struct
 import subprocess
 import time
+import uuid
 
 import pytest
 
 from lab.hosts.access import close_masters
 from lab.hosts.machines import power_cut, power_on
 from tests.drift.play import ROOT, run
+from tests.interrupt import processes
 
 PLAYBOOK = "molecule/network/role.yml"
 BRIDGE = {"one_bridge": "br0"}
@@ -102,11 +103,12 @@ def lock_out(inventory, lab, host, seconds):
     """Start a run with a wrong VLAN, and kill it once the host has been unreachable for several seconds."""
     variables = json.dumps({**WRONG, "host_network_rollback_s": seconds})
     command = ["ansible-playbook", f"--inventory={inventory}", PLAYBOOK, "-e", variables]
-    with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, start_new_session=True) as controller:
+    mark = uuid.uuid4().hex
+    with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, env={**os.environ, processes.MARK: mark}):
         try:
             wait_until(lambda: not any(responds(host) for _ in range(20)), 300)
         finally:
-            os.killpg(controller.pid, signal.SIGKILL)
+            processes.kill(mark)
     close_masters(lab.masters)
 
 
@@ -195,13 +197,16 @@ def set_link(host, nic, up):
 
 
 def test_a_wrong_vlan_is_rolled_back_without_the_controller(inventory, lab, host, shell):
+    unconfigured = f"198.18.0.0/24 via {lab.gateway}"
+    shell(f"ip route add {unconfigured}")
     before = read_state(shell)
     lock_out(inventory, lab, host, ROLLBACK_S)
     wait_until(lambda: responds(host), ROLLBACK_S + 60)
     wait_until(lambda: shell("systemctl show -P ActiveState nebula-network-change") == "inactive", 60)
-    assert "Rolling back (timeout)" in shell("cat /var/lib/nebula-ha-network/last.log")
+    assert "No confirmation arrived" in shell("cat /var/lib/nebula-ha-network/last.log")
     assert read_state(shell) == before
     assert read_links(shell)["tap0"]["master"] == "br0"
+    shell(f"ip route del {unconfigured}")
 
 
 def test_a_power_loss_before_the_confirmation_boots_the_confirmed_network(inventory, lab, host, shell, play):
@@ -218,3 +223,17 @@ def test_interfaces_that_are_no_longer_declared_are_removed(play, shell, host):
     play({"one_interfaces": {"ens3": {"networks": "management", "mtu": 1500}}}).must_succeed()
     assert sorted(read_links(shell)) == ["ens3", "ens4", "lo"]
     assert "dev ens3" in shell("ip route show 192.0.2.0/24")
+
+
+def test_networkd_builds_the_same_interfaces(play, shell, lab, host):
+    """Containers cannot show this, because this machine's kernel may have no bonds or VLANs."""
+    settings = f"[Match]\nName=ens3\n[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}"
+    shell("echo %s > /etc/systemd/network/10-ens3.network", settings)
+    shell("ip route del 192.0.2.0/24 && systemctl start systemd-networkd")
+    wait_until(lambda: "configured" in shell("networkctl list ens3"), 60)
+    play(BONDED).must_succeed()
+    links = read_links(shell)
+    assert [links[name]["master"] for name in ("ens3", "ens4", "bond0")] == ["bond0", "bond0", "br0"]
+    assert (links["bond0.20"]["mtu"], links["bond0.20"]["addr_info"][0]["local"]) == (9000, "198.51.100.11")
+    assert "bond0" not in shell("cat /etc/network/interfaces")
+    assert play(BONDED).must_succeed().changed == {host.name: 0}

@@ -217,6 +217,10 @@ class Ifupdown:
             if any(_get_key(option) in _HOOKS[3:] for stanza in self._select(name) for option in stanza.options)
         ]
 
+    def await_start(self, name: str) -> List[List[str]]:
+        """Return no commands: ifup returns when it is done."""
+        return []
+
     def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
         """Return the commands that apply the configuration to these interfaces."""
         ifup, commands = ["ifup", *(["--ignore-errors"] if tolerant else [])], []

@@ -141,6 +141,10 @@ class Networkd:
         """Return no commands: networkd has no hooks."""
         return []
 
+    def await_start(self, name: str) -> List[List[str]]:
+        """Return the command that waits until networkd has configured an interface."""
+        return [["/lib/systemd/systemd-networkd-wait-online", f"--interface={name}:off", "--timeout=15"]]
+
     def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
         """Return the commands that apply the configuration. A restart of networkd would affect all interfaces."""
         return [["networkctl", "reload"], *(["networkctl", "reconfigure", name] for name in names if name in existing)]

@@ -115,17 +115,38 @@ def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
     if vrrp and vrrp[2] == layout.source:
         files[KEEPALIVED] = _VRRP_INTERFACE.sub(rf"\g<1>{layout.carrier}", vrrp.string)
     files = {path: content for path, content in files.items() if content != host.files.get(path)}
+    undone = {path: host.files.get(path) for path in files}
+    back = _build_transition(restarted, undone, (new, following), (old, backend), tolerant=True)
     return Plan(
         new,
         restarted=sorted(restarted),
         packages=sorted({backend.packages[new[name].kind] for name in targets if new[name].kind in backend.packages}),
         forward=_build_transition(restarted, files, (old, backend), (new, following), tolerant=False),
-        back=_build_transition(
-            restarted, {path: host.files.get(path) for path in files}, (new, following), (old, backend), tolerant=True
-        ),
+        back=replace(back, after=[*back.after, *_restore_unconfigured(restarted, host, backend)]),
         stops_keepalived=bool(vrrp and vrrp[2] in restarted),
         routes=[(to, gateway) for to, gateway, name in host.routes if name == layout.source],
     )
+
+
+def _restore_unconfigured(names: AbstractSet[str], host: Host, backend: Backend) -> Iterator[Command]:
+    """Yield the commands that bring back addresses and routes that were added by hand, as the controller may need."""
+    for name in sorted(names & host.links.keys()):
+        if host.links[name].addresses:
+            yield from backend.await_start(name)
+        yield from (["ip", "address", "replace", address, "dev", name] for address in host.links[name].addresses)
+    for to, gateway, name in host.routes:
+        if name in names:
+            yield [
+                "sh",
+                "-c",
+                'ip route show "$@" | grep -q . || ip route add "$@"',
+                "-",
+                to,
+                "via",
+                gateway,
+                "dev",
+                name,
+            ]
 
 
 def _widen(changed: AbstractSet[str], old: Links, new: Links, *backends: Backend) -> Set[str]:

@@ -172,6 +172,13 @@ def test_a_gateway_edited_by_hand_is_kept(machine: Machine) -> None:
     assert not machine.plan("br0").changed
 
 
+def test_a_rollback_restores_addresses_and_routes_that_no_file_has(machine: Machine) -> None:
+    machine.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "10.0.0.1/8"))
+    address, route = list_commands(machine.plan("br0").back)[-2:]
+    assert address == "ip address replace 10.0.0.1/8 dev eno1"
+    assert route.endswith("default via 192.0.2.1 dev eno1")
+
+
 def test_drift_in_the_kernel_is_repaired(machine: Machine) -> None:
     machine.apply(declared=BONDED)
     del machine.links["bond0.20"]
