@@ -208,7 +208,7 @@ def test_a_negative_time_limit_is_rejected() -> None:
 
 def test_a_timed_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
     oned: Any = zone
-    commands.pause_ha(zone.config, oned, False, 600)
+    commands.pause_ha(zone.config, oned, False, cli.parse_arguments(["pause", "--for", "600"]).seconds)
     assert [pause.has_expired(zone.pause, time.time() + seconds) for seconds in (590, 610)] == [False, True]
     commands.resume_ha(zone.config, oned, False, only_timed=True)
     assert zone.pause == ""

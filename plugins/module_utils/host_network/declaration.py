@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from typing import AbstractSet, Any, Callable, Dict, Iterator, List, Mapping, Sequence, Tuple
 
 from ..errors import InvalidValueError
+from ..preflight.redaction import describe
 from ..variables import empty, interface_name, number, texts, word
 from .links import BOND, BRIDGE, VLAN
 
@@ -132,7 +133,7 @@ def parse(value: Any) -> Tuple[Dict[str, Interface], List[Problem]]:
 
 def _parse_entry(name: str, settings: Any) -> Tuple[Interface, List[Problem]]:
     if not isinstance(settings, Mapping):
-        return Interface(), [Problem(f"{name} is {settings!r}", "write a mapping, such as {type: bridge, ports: eno1}")]
+        return Interface(), [Problem(f"{name} is not a mapping", "write it like {type: bridge, ports: [eno1]}")]
     given = {str(key).strip().lower(): value for key, value in settings.items() if not empty(value)}
     dotted = _DOTTED.fullmatch(name)
     if dotted:
@@ -146,7 +147,7 @@ def _parse_entry(name: str, settings: Any) -> Tuple[Interface, List[Problem]]:
         try:
             values[key] = _READERS[key](value)
         except InvalidValueError as error:
-            problems.append(Problem(f"{key} of {name} is {value!r}, but {error.problem}", error.fix))
+            problems.append(Problem(f"{key} of {name} is {describe(value)}, but {error.problem}", error.fix))
     interface = Interface(**values)
     if interface.type == BOND and not interface.mode:
         interface = replace(interface, mode="active-backup")

@@ -12,7 +12,7 @@
     __host_network_pending: "{{ __host_network_plan is changed and not ansible_check_mode }}"
     __host_network_mtus: "{{ __host_network_plan.mtus }}"
 
-- name: Install the network tools and the rollback
+- name: Install the network tools and the rollback  # noqa: no-handler - the change needs them
   nebula.ha.service:
     packages: "{{ __host_network_plan.packages }}"
     files:

@@ -36,7 +36,7 @@ def test_loose_spellings_give_the_clean_result() -> None:
     ("typed", "message"),
     [
         ("[br0]", "it is not a mapping"),
-        ("br0: eno1", "br0 is 'eno1'"),
+        ("br0: eno1", "br0 is not a mapping"),
         ("enp129s0f0np0.100: {}", "17 characters"),
         ("a b: {}", "not a usable interface name"),
         ("br0: {type: bridge, port: a}", "unknown key port; write ports"),

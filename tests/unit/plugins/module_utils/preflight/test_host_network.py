@@ -68,8 +68,8 @@ def test_the_planned_bridge_makes_its_port_a_safe_phydev() -> None:
 
 
 def test_a_member_of_a_dedicated_network_needs_its_address() -> None:
-    found = {name: {"interfaces": {"eth0": {"addresses": []}}} for name in ("lacks", "gets", "cache")}
-    plans = {"gets": {"problems": [], "interfaces": {"eth1": {"addresses": ["10.0.0.2"]}}}, "lacks": {"skipped": True}}
+    found: Any = {name: {"interfaces": {"eth0": {"addresses": []}}} for name in ("lacks", "gets", "cache")}
+    plans: Any = {"gets": {"problems": [], "interfaces": {"eth1": {"addresses": ["10.0.0.2"]}}}, "lacks": {}}
     addresses = {"migration": {"lacks": "10.0.0.1", "gets": "10.0.0.2", "cache": "10.0.0.3"}}
     parts = {"lacks": ["nodes"], "gets": ["nodes"], "cache": ["caches"]}
     (finding,) = host_network.check_dedicated_addresses(host_network.foresee(found, plans), addresses, parts)
@@ -77,7 +77,7 @@ def test_a_member_of_a_dedicated_network_needs_its_address() -> None:
 
 
 def test_the_problems_of_a_plan_name_their_host() -> None:
-    plans = {"a": {"problems": [{"variable": "one_bridge", "problem": "p", "fix": "f"}]}, "b": {"skipped": True}}
+    plans: Any = {"a": {"problems": [{"variable": "one_bridge", "problem": "p", "fix": "f"}]}, "b": {"skipped": True}}
     assert [finding.sentence for finding in host_network.check_plans(plans)] == ["a: one_bridge: p; f."]
 
 
