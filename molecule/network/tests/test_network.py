@@ -229,11 +229,12 @@ def test_networkd_builds_the_same_interfaces(play, shell, lab, host):
     """Containers cannot show this, because this machine's kernel may have no bonds or VLANs."""
     settings = f"[Match]\nName=ens3\n[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}"
     shell("echo %s > /etc/systemd/network/10-ens3.network", settings)
-    shell("ip route del 192.0.2.0/24 && systemctl start systemd-networkd")
+    shell("ip route flush 192.0.2.0/24 && systemctl start systemd-networkd")
     wait_until(lambda: "configured" in shell("networkctl list ens3"), 60)
     play(BONDED).must_succeed()
     links = read_links(shell)
     assert [links[name]["master"] for name in ("ens3", "ens4", "bond0")] == ["bond0", "bond0", "br0"]
     assert (links["bond0.20"]["mtu"], links["bond0.20"]["addr_info"][0]["local"]) == (9000, "198.51.100.11")
+    assert links["br0"]["mtu"] == 1500
     assert "bond0" not in shell("cat /etc/network/interfaces")
     assert play(BONDED).must_succeed().changed == {host.name: 0}

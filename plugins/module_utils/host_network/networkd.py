@@ -157,4 +157,6 @@ def _build_netdev(name: str, target: Target) -> List[Section]:
         BRIDGE: ("Bridge", [("STP", "no")]),
         VLAN: ("VLAN", [("Id", str(link.id))]),
     }
-    return [("NetDev", [("Name", name), ("Kind", link.kind)]), details[link.kind]]
+    # A bridge follows its ports' MTU until its own is changed, so the .network file must find another value.
+    initial = [("MTUBytes", str(link.mtu - 1))] if link.kind == BRIDGE else []
+    return [("NetDev", [("Name", name), ("Kind", link.kind), *initial]), details[link.kind]]

@@ -13,7 +13,7 @@ from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Se
 from .declaration import MANAGEMENT, Problem, check_networks, check_structure, parse
 from .ifupdown import Ifupdown
 from .layout import Layout, Record, add_bridge
-from .links import BOND, DEFAULT_MTU, TAP, Link, Links, compare, find_carrier, sort_for_start, strip_prefix
+from .links import BOND, BRIDGE, DEFAULT_MTU, TAP, Link, Links, compare, find_carrier, sort_for_start, strip_prefix
 from .networkd import Networkd
 
 DIRECTORY = "/var/lib/nebula-ha-network"
@@ -193,7 +193,10 @@ def _build_transition(
     for name in reversed(staying):
         if name in rebuilt:
             before += [_set(name, "down"), _set(name, "type", "bond", "mode", new[name].mode)]
-        if old[name].mtu != new[name].mtu:
+        if old[name].kind == BRIDGE:
+            # A bridge follows its ports' MTU until its own is changed.
+            before += [_set(name, "mtu", str(mtu)) for mtu in (new[name].mtu - 1, new[name].mtu)]
+        elif old[name].mtu != new[name].mtu:
             before.append(_set(name, "mtu", str(new[name].mtu)))
         if not new[name].up:
             before.append(_set(name, "down"))
