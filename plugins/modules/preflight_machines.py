@@ -31,6 +31,11 @@ options:
       - The result of M(nebula.ha.ceph_host_info) for each host of the group C(ceph_hosts), by host name.
     type: dict
     default: {}
+  plans:
+    description:
+      - The results of M(nebula.ha.host_network) with C(state=inspected), by host.
+    type: dict
+    default: {}
   offers:
     description:
       - The results of M(nebula.ha.repository_offer), by host. They determine the release for all hosts.
