@@ -25,7 +25,7 @@
         rolespec_validate: false
 
 - name: Configure the hosts' networks
-  hosts: frontends:sunstones:balancers:caches:nodes:ceph_hosts
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:

@@ -30,6 +30,7 @@ PREINSTALLED = {
         *("libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", "qemu-utils"),
         *("ruby-sqlite3", "glusterfs-client"),
     ),
+    "ceph_hosts": ("ceph-mds", "ceph-mgr", "ceph-mon", "ceph-osd"),
     NFS: ("nfs-kernel-server", "chrony"),
 }
 FSTAB = f"""\

@@ -51,14 +51,14 @@ class Client:
     def __init__(self, address: str, patience: float = PATIENCE_S, interval: float = EVERY_S) -> None:
         self.address = address
         self._patience = patience
-        self._interval = interval
+        self.interval = interval
         self.answers: list[Answer] = []
         self._ends = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
 
     def _run(self) -> None:
-        while not self._ends.wait(self._interval):
+        while not self._ends.wait(self.interval):
             if told := ask(self.address, "record", self._patience).strip():
                 self.answers.append(Answer(time.monotonic(), parse(told)))
 

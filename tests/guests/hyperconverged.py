@@ -29,7 +29,9 @@ from tests.zone.ask import wait_for
 
 whole = pytest.mark.skipif(not os.environ.get("HCI_WHOLE"), reason="runs with HCI_WHOLE=1, in make test-all")
 # Three emulated VMs share two cores with the cloud, so their clients ask less often than in other scenarios.
-INTERVAL_S = 0.4
+INTERVAL_S, HEALING_INTERVAL_S = 0.4, 2.0
+# A request's timeout, by whether the VM's host fails. Abandoned requests keep a slow VM too busy to respond.
+TIMEOUT_S = {False: 60.0, True: 4.0}
 BACK_WITHIN_S = 240.0
 FAULTS: dict[str, Callable[[Host], None]] = {"power": trial.off, "link": lambda host: network.switch(host, "down")}
 
@@ -88,7 +90,10 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
     """Inject a fault into hosts, wait for their VMs, and end the fault. If all hosts fail, the fault ends at once."""
     guests, names, prefix = spread(site), {host.name for host in hosts}, f"hci-{time.time_ns()}-"
     with contextlib.ExitStack() as stack:
-        clients = {guest: stack.enter_context(Client(guest.address, trial.PATIENCE_S, INTERVAL_S)) for guest in guests}
+        clients = {
+            guest: stack.enter_context(Client(guest.address, TIMEOUT_S[guest.node in names], INTERVAL_S))
+            for guest in guests
+        }
         for client in clients.values():
             assert wait_for(lambda client=client: client.answers, bool, 120), f"{client.address} does not respond"
         boots = {guest: client.answers[-1].record.boot for guest, client in clients.items()}
@@ -110,12 +115,14 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
         asked = api_trial.Asked(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=0.5)
         calls, _fault = api_trial.run(directory, prefix, asked, inject, lambda: None)
         back = wait_for(lambda: max(map(restarted, lost)), math.isfinite, BACK_WITHIN_S)
+        for client in clients.values():
+            client.interval = HEALING_INTERVAL_S
         trial.heal(site)
         wrong = [f"{guest.name}: {problem}" for guest, client in clients.items() for problem in client.end()]
     for guest, client in clients.items():
         moments = [answer.at - struck for answer in client.answers]
-        gaps = [f"{one:.1f} to {later:.1f}" for one, later in itertools.pairwise(moments) if later - one > 3]
-        print(f"{guest.name} did not respond, in seconds after the fault: {', '.join(gaps)}")
+        gaps = [f"{one:.1f} to {later:.1f}" for one, later in itertools.pairwise(moments) if later - one > 4]
+        print(f"{guest.name} did not respond, in seconds after the fault: {', '.join(gaps)}", flush=True)
     survivors = [guest for guest in guests if guest not in lost]
     wrong += [f"{guest.name} was restarted" for guest in survivors if math.isfinite(restarted(guest))]
     wrong += [f"{one.name} runs {count} times" for one in guests if (count := len(qemu.processes(site, one))) != 1]

@@ -151,8 +151,10 @@ def test_an_unknown_step_is_refused() -> None:
 
 
 def test_the_scenario_that_leaves_the_snapshot_comes_first() -> None:
-    names = [step.name for step in test.molecule()]
-    assert names[:1] == ["molecule-default"]
+    names = [step.name for step in (*test.molecule(), *test.slow()) if step.name.startswith("molecule-")]
+    before = names[: names.index("molecule-default")]
+    settings = (test.ROOT / name.replace("-", "/") / "molecule.yml" for name in before)
+    assert [path for path in settings if "NEBULA_SNAPSHOT:" in path.read_text(encoding="utf-8")] == []
 
 
 @pytest.mark.parametrize(

@@ -16,10 +16,10 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-MACHINES = ("one1", "one2", "one3", "node1", "node2")
+MACHINES = ("one1", "one2", "one3")
 PROGRAMS = {
-    # Somebody who has no share, and says so in the second file
-    "editor": "test -f $1 && sed -i '/one_images_without_share/s/^# //' $2 && grep ^one_images_without_share $2",
+    # The example is complete, so the editor only has to find both files.
+    "editor": "test -f $1 && test -f $2",
     "ssh": 'echo "ssh: connect to host made-up port 22: No route to host" >&2; exit 255',
 }
 

@@ -63,8 +63,9 @@ class Datastore:
             f"<GNAME>oneadmin</GNAME><NAME>{escape(self.name)}</NAME>{permissions('OWNER_U', 'OWNER_M', 'GROUP_U')}"
             f"<DS_MAD>{cdata(self.ds_mad)}</DS_MAD><TM_MAD>{cdata(self.tm_mad)}</TM_MAD>"
             f"<BASE_PATH>{cdata(f'/var/lib/one//datastores/{self.oid}')}</BASE_PATH><TYPE>{self.kind}</TYPE>"
-            "<DISK_TYPE>0</DISK_TYPE><STATE>0</STATE><CLUSTERS><ID>0</ID></CLUSTERS><TOTAL_MB>0</TOTAL_MB>"
-            "<FREE_MB>0</FREE_MB><USED_MB>0</USED_MB><IMAGES></IMAGES>"
+            "<DISK_TYPE>0</DISK_TYPE><STATE>0</STATE><CLUSTERS><ID>0</ID></CLUSTERS>"
+            # As after oned's first monitoring, for which clients wait before they create an image.
+            "<TOTAL_MB>102400</TOTAL_MB><FREE_MB>102400</FREE_MB><USED_MB>0</USED_MB><IMAGES></IMAGES>"
             f"<TEMPLATE>{body(self.template)}</TEMPLATE></DATASTORE>"
         )
 

@@ -32,6 +32,12 @@ def test_images_and_disks_are_in_ceph_by_default(site: Site) -> None:
         )
 
 
+def test_each_address_has_moved_to_the_bridge(site: Site) -> None:
+    for host in site.lab.hosts:
+        assert f" {host.address}/" in site.shell(host.name, "ip -oneline address show dev br0")
+        assert "host0" in site.shell(host.name, "ip -oneline link show master br0")
+
+
 def test_memory_is_reserved_from_vms(site: Site) -> None:
     """At least the OSD's 4 GiB, the monitor's and the front-end's."""
     pool = ET.fromstring(site.call("one.hostpool.info"))

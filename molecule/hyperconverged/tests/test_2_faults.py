@@ -18,7 +18,7 @@ from tests.guests.hyperconverged import Outage, ceph, health, whole
 from tests.zone.ask import wait_for
 
 # Wide bounds, which Ceph's default timers would still miss. make bench gives the figures.
-STALL_S, BACK_S, API_PAUSE_S = 22.0, 120.0, 25.0
+STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 

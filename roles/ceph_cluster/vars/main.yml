@@ -69,10 +69,14 @@ __ceph_cluster_timers:
   mon_client_ping_interval: [2, 10]
   mon_client_ping_timeout: [5, 30]
   mon_client_hunt_interval: [1, 3]
+  # A client with one request in flight asks for a new OSD map only when that request is this late.
+  objecter_timeout: [2, 10]
+  objecter_tick_interval: [1, 5]
   mon_tick_interval: [1, 5]
   mon_mgr_beacon_grace: [10, 30]
   mds_beacon_interval: [1, 4]
   mds_beacon_grace: [8, 15]
+  mds_beacon_mon_down_grace: [6, 60]
   mds_reconnect_timeout: [15, 45]
 __ceph_cluster_options: >-
   {{ dict(__ceph_cluster_timers | zip(__ceph_cluster_timers.values() | map('first' if ceph_cluster_fast_failover | bool else 'last')))

@@ -10,3 +10,18 @@
     missing: "{{ [__host_network_endpoint] | select }}"
   delegate_to: "{{ __host_network_peer.name }}"
   register: __host_network_zone
+
+- name: Check whether the host runs Ceph
+  ansible.builtin.stat:
+    path: /etc/ceph/ceph.client.admin.keyring
+    get_checksum: false
+    get_mime: false
+  register: __host_network_ceph
+  when: inventory_hostname in 'ceph_hosts' | nebula.ha.staying and host_network_wait_s | int > 0
+
+- name: Wait until Ceph can do without the host
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: expendable
+    wait: "{{ host_network_wait_s }}"
+  when: __host_network_ceph.stat.exists | default(false)

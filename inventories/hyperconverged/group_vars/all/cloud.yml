@@ -15,4 +15,7 @@ one_templates:
     MEMORY: 1024
     DISK: {IMAGE: debian}
     NIC: {NETWORK: lan}
-    CONTEXT: {NETWORK: true, SSH_PUBLIC_KEY: "{{ lookup('ansible.builtin.file', ansible_ssh_private_key_file ~ '.pub') }}"}
+    GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}
+    CONTEXT:
+      NETWORK: true
+      SSH_PUBLIC_KEY: "{{ lookup('file', ansible_ssh_private_key_file ~ '.pub', errors='ignore') or '$USER[SSH_PUBLIC_KEY]' }}"
