@@ -14,7 +14,7 @@
   nebula.ha.ceph_monitor:
     name: "{{ inventory_hostname }}"
     secret: "{{ __ceph_cluster_secret }}"
-    members: "{{ {inventory_hostname: __ceph_cluster.monitors[inventory_hostname]} }}"
+    members: "{{ {inventory_hostname: __ceph_cluster_layout.monitors[inventory_hostname]} }}"
     wait: "{{ ceph_cluster_wait_s }}"
   when: __ceph_cluster_founds
 
@@ -22,7 +22,7 @@
   nebula.ha.ceph_monitor:
     name: "{{ inventory_hostname }}"
     secret: "{{ __ceph_cluster_secret }}"
-    members: "{{ __ceph_cluster.monitors }}"
+    members: "{{ __ceph_cluster_layout.monitors }}"
     wait: "{{ ceph_cluster_wait_s }}"
   throttle: 1
   when:
@@ -50,7 +50,7 @@
 - name: Create and start the OSDs
   nebula.ha.ceph_osds:
     name: "{{ inventory_hostname }}"
-    fsid: "{{ __ceph_cluster.fsid }}"
+    fsid: "{{ __ceph_cluster_layout.fsid }}"
     disks: "{{ 'one_ceph_disks' | nebula.ha.setting }}"
     wipe: "{{ 'one_ceph_wipe' | nebula.ha.setting }}"
     wait: "{{ ceph_cluster_wait_s }}"

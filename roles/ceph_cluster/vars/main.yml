@@ -1,13 +1,13 @@
 ---
-__ceph_cluster: "{{ inventory_hostname | nebula.ha.ceph_layout }}"
+__ceph_cluster_layout: "{{ inventory_hostname | nebula.ha.ceph_layout }}"
 __ceph_cluster_secret: "{{ 'one_ceph_secret' | nebula.ha.setting }}"
 __ceph_cluster_repository: "{{ 'one_ceph_repository' | nebula.ha.setting }}"
-__ceph_cluster_monitors_here: "{{ inventory_hostname in __ceph_cluster.monitors }}"
+__ceph_cluster_monitors_here: "{{ inventory_hostname in __ceph_cluster_layout.monitors }}"
 __ceph_cluster_pool: "{{ 'one_ceph_pool' | nebula.ha.setting }}"
 
 # A new cluster is founded only if no host has a monitor, which a run without some of the hosts cannot know.
 __ceph_cluster_founds: >-
-  {{ inventory_hostname == __ceph_cluster.monitors | first and ceph_cluster_hosts is subset ansible_play_hosts
+  {{ inventory_hostname == __ceph_cluster_layout.monitors | first and ceph_cluster_hosts is subset ansible_play_hosts
   and ceph_cluster_hosts | map('extract', hostvars, ['__ceph_cluster_info', 'monitor']) | select | list | length == 0 }}
 # The host that runs commands for the whole cluster. In check mode, only a host with a monitor has access to it.
 __ceph_cluster_admin: >-
@@ -55,8 +55,8 @@ __ceph_cluster_capabilities:
 __ceph_cluster_users: >-
   {{ {'client.bootstrap-osd': __ceph_cluster_capabilities.bootstrap,
   'client.' ~ 'one_ceph_user' | nebula.ha.setting: __ceph_cluster_capabilities.cloud}
-  | combine(dict(__ceph_cluster.monitors | map('regex_replace', '^', 'mgr.') | product([__ceph_cluster_capabilities.mgr])),
-  dict(__ceph_cluster.monitors | map('regex_replace', '^', 'mds.') | product([__ceph_cluster_capabilities.mds]))) }}
+  | combine(dict(__ceph_cluster_layout.monitors | map('regex_replace', '^', 'mgr.') | product([__ceph_cluster_capabilities.mgr])),
+  dict(__ceph_cluster_layout.monitors | map('regex_replace', '^', 'mds.') | product([__ceph_cluster_capabilities.mds]))) }}
 
 # Each timer's value for fast failover, and Ceph's default.
 __ceph_cluster_timers:
