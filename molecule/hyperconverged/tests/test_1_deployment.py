@@ -58,6 +58,7 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
         run(["ip", "address", "delete", f"{stranger}/32", "dev", site.lab.bridge])
 
 
-def test_no_key_is_world_readable(site: Site) -> None:
-    search = "find /etc/ceph /var/lib/ceph -type f -perm -o=r -size -9k -exec grep -lE 'AQ[A-Za-z0-9+/]{36}==' {} ';'"
-    assert site.shell("one1", search) == ""
+def test_other_users_can_read_no_key(site: Site) -> None:
+    search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph || true"
+    assert "/etc/ceph/ceph.client.admin.keyring" in site.shell("one1", search)
+    assert site.shell("one1", f"runuser --user nobody -- {search}") == ""

@@ -60,14 +60,16 @@ def test_maintenance_is_refused_while_another_osd_is_down(site: Site, inventory:
 
 
 def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
-    for ratio, default, code in (("nearfull", 0.85, "ceph_nearly_full"), ("full", 0.95, "ceph_osd_full")):
-        site.shell("one1", f"ceph osd set-{ratio}-ratio 0.0001")
-        try:
-            name = f"OSD_{ratio.upper()}"
+    """Ceph applies a ratio only if those before it are no higher."""
+    defaults = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
+    levels = ((["nearfull"], "OSD_NEARFULL", "ceph_nearly_full"), (defaults, "OSD_FULL", "ceph_osd_full"))
+    try:
+        for ratios, name, code in levels:
+            site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio 0.001" for ratio in ratios))
             assert name in wait_for(lambda: ceph(site, "health")["checks"], lambda found, name=name: name in found, 60)
             assert code in health(inventory)["codes"]
-        finally:
-            site.shell("one1", f"ceph osd set-{ratio}-ratio {default}")
+    finally:
+        site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio {value}" for ratio, value in defaults.items()))
     hyperconverged.wait_until_healthy(site, inventory)
 
 

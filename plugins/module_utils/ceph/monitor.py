@@ -62,6 +62,7 @@ def create(name: str, secret: str, members: Mapping[str, str]) -> None:
         # The monitor could not write to a log file that root has created.
         run(["ceph-mon", "--mkfs", "-i", name, "--log-to-file=false", *files])
     (draft / MARKER).write_text(f"{members[name]}\n", encoding="utf-8")
+    draft.chmod(0o750)
     run(["chown", "--recursive", "ceph:ceph", str(draft)])
     run(["sync", "--file-system", str(draft)])
     draft.rename(target)
