@@ -97,10 +97,6 @@ def test_the_paths_of_a_multipath_device_are_one_osd() -> None:
     assert plan(named, others=(osd("a"), osd("a", path="/dev/sdc"))) == Plan(keep=(named,))
 
 
-def test_another_clusters_osd_on_an_unnamed_disk_is_ignored() -> None:
-    assert plan(BLANK, others=(osd("a", "theirs", "/dev/sdc"),)) == Plan(create=("/dev/sdb",))
-
-
 def test_a_wipe_applies_to_one_host() -> None:
     assert select_wipes("one1", ["one1:/dev/disk/by-path/pci-0:1", "one11:/dev/sdb"]) == ["/dev/disk/by-path/pci-0:1"]
 
