@@ -5,7 +5,7 @@ frontends:
     one1: {ansible_host: 192.0.2.11, one_ceph_disks: [/dev/sdb]}
     one2: {ansible_host: 192.0.2.12, one_ceph_disks: [/dev/sdb]}
     one3: {ansible_host: 192.0.2.13, one_ceph_disks: [/dev/sdb]}
-ceph_hosts: {children: {frontends: {}}}
+ceph_hosts: {hosts: {one1: {}, one2: {}, one3: {}}}
 nodes: {children: {frontends: {}}}
 sunstones: {children: {frontends: {}}}
 caches: {children: {frontends: {}}}
