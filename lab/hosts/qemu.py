@@ -14,6 +14,8 @@ QEMU = "qemu-system-x86_64"
 # Without virtualization extensions the host has no /dev/kvm, like the containers, so VMs can migrate between both.
 KVM = ("-accel", "kvm", "-cpu", "host,-vmx,-svm")
 EMULATED = ("-accel", "tcg,tb-size=1024", "-cpu", "qemu64,-svm")
+# Debian's Ceph daemons crash without these.
+CEPH_FEATURES = ",+ssse3,+sse4.1,+sse4.2,+popcnt,+pclmulqdq"
 MACHINE = ("-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio")
 # no_timer_check: the kernel's timer test fails on a starved emulator. Self-tests and mitigations only cost time.
 # norandmaps: QEMU 7.2 translates a program's code again for each address at which it is loaded.
@@ -53,7 +55,8 @@ def kvm_works(kernel: Path) -> bool:
 def command(host: Host, repository: Path) -> list[str]:
     """Build the command that boots the host."""
     kernel = host.folder / "vmlinuz"
-    words = [QEMU, "-name", host.machine, *MACHINE, *(KVM if kvm_works(kernel) else EMULATED)]
+    emulated = (*EMULATED[:-1], EMULATED[-1] + CEPH_FEATURES) if host.spare_disks else EMULATED
+    words = [QEMU, "-name", host.machine, *MACHINE, *(KVM if kvm_works(kernel) else emulated)]
     for index, link in enumerate(host.links):
         words += ["-netdev", f"tap,id=nic{index},ifname={link},script=no,downscript=no"]
         words += ["-device", f"virtio-net-pci,netdev=nic{index},mac={mac(host, index)},addr={FIRST_NIC_SLOT + index}"]
