@@ -59,6 +59,6 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
 
 
 def test_other_users_can_read_no_key(site: Site) -> None:
-    search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph || true"
+    search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph | sort"
     assert "/etc/ceph/ceph.client.admin.keyring" in site.shell("one1", search)
     assert site.shell("one1", f"runuser --user nobody -- {search}") == ""
