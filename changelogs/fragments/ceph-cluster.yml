@@ -7,3 +7,5 @@ minor_changes:
   - resources - wait until a new datastore is monitored before creating an image in it, and refuse to change the driver of a datastore that
     has images.
   - Ceph and live migration can use dedicated networks (``one_storage_subnet``, ``one_migration_subnet``).
+bugfixes:
+  - ceph - check mode failed on a host without OpenNebula.

@@ -6,6 +6,7 @@ scenario:
     - dependency
     - destroy
     - create
+    - verify first_check
     - converge
     - idempotence
     - verify

@@ -21,7 +21,7 @@
     group: oneadmin
     mode: "0640"
   no_log: true
-  when: not ansible_check_mode or ansible_facts['getent_group']['oneadmin']
+  when: not ansible_check_mode or ansible_facts['getent_group']['oneadmin'] is truthy
   tags: [configure]
 
 - name: Store the Ceph key as a libvirt secret
