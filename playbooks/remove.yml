@@ -169,6 +169,19 @@
         name: nebula.ha.vm_failover
         rolespec_validate: false
 
+- name: Update the monitored hosts
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+  tasks:
+    - name: Run the role monitoring
+      ansible.builtin.import_role:
+        name: nebula.ha.monitoring
+        rolespec_validate: false
+
 - name: Update the VM log receivers
   hosts: frontends:!leaving
   become: true

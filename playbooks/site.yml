@@ -282,6 +282,16 @@
         name: nebula.ha.balancer
         rolespec_validate: false
 
+- name: Set up monitoring
+  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role monitoring
+      ansible.builtin.import_role:
+        name: nebula.ha.monitoring
+        rolespec_validate: false
+
 # With -e maintain_update=true, each node is evacuated, gets its system updates, reboots and returns to service.
 - name: Update the nodes one at a time
   hosts: ~^(nodes|ceph_hosts)$

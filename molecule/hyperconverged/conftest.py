@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 import pytest
 from testinfra.host import Host as Machine
 
+from lab.hosts import access
 from lab.hosts.plan import Lab
 from tests.drift.play import run
 from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
+from tests.monitoring.mailbox import Mailbox
 
 
 @pytest.fixture(scope="session")
@@ -40,3 +43,15 @@ def site(
     provide(lab)
     run("molecule/default/resources.yml", inventory, "-e", f"@{given}").must_succeed()
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)
+
+
+@pytest.fixture(scope="session")
+def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mailbox]:
+    """Run the mail server that the inventory names, and make the front-ends trust its certificate."""
+    password = hashlib.sha256(session.partition(":")[2].encode()).hexdigest()
+    server = Mailbox(str(site.lab.subnet[1]), 2525, "cloud@lab.invalid", password, tmp_path_factory.mktemp("smtp"))
+    for host in site.lab.of("frontends"):
+        access.put(site.lab, host, "usr/local/share/ca-certificates/smtp.crt", server.certificate.read_bytes())
+        site.shell(host.name, "update-ca-certificates --fresh && systemctl restart nebula-alertmanager")
+    with server:
+        yield server

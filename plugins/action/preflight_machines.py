@@ -12,6 +12,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import EXPORTER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS, map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
@@ -188,5 +189,8 @@ class ActionModule(ActionBase):
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets
             },
-            ports={port.variable: value(port.variable, port.number) for port in of_every("ports") if port.variable},
+            ports={
+                **{port.variable: value(port.variable, port.number) for port in of_every("ports") if port.variable},
+                **{name: value(name, None) for name in EXPORTER_SWITCHES},
+            },
         )

@@ -40,6 +40,7 @@ from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.filter.staying import staying
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import reserve_memory, select_monitors
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import MEMORY_MB as MONITORING_MB
 from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import (
     CEPH_HOSTS,
@@ -63,12 +64,14 @@ def ceph_layout(context: Any, name: str) -> dict[str, Any]:
     osd_memory = setting(context, "one_ceph_osd_memory_mb")
     table = of_every("ports")
     ports = {port.variable: setting(context, port.variable) for port in table if port.variable}
+    monitors_cloud = "frontends" in groups and setting(context, "one_monitoring")
     return {
         "fsid": derive_fsid(setting(context, "one_ceph_secret")),
         "subnet": setting(context, "one_storage_subnet") or setting(context, "one_subnet"),
         "monitors": {one: address_on(STORAGE, one, hostvars[one]) for one in monitors},
         "reserved_ports": reserve_console_ports(table, ports),
-        "reserved_memory_mb": reserve_memory(groups, name in monitors, len(disks), osd_memory),
+        "reserved_memory_mb": reserve_memory(groups, name in monitors, len(disks), osd_memory)
+        + (MONITORING_MB if monitors_cloud else 0),
     }
 
 

@@ -40,6 +40,7 @@ from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import SERVER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
@@ -50,6 +51,8 @@ from jinja2 import is_undefined, pass_context
 @pass_context
 def setting(context: Any, name: str) -> Any:
     """Return the normalized value of the named variable."""
+    if name == "one_monitoring":
+        return any(_read_given(context, switch) for switch in SERVER_SWITCHES)
     hosts = context.get("groups", {}).get(CEPH_HOSTS) if name in IMPLIED else None
     if hosts:
         leaving = _read_given(context, "one_leaving")

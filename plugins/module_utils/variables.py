@@ -40,6 +40,9 @@ MAX_PORT = 65535
 MAX_INTERFACE_LENGTH = 15
 # A monitor as Ceph prints it, such as v2:192.0.2.71:3300/0. Only the host is required.
 _MONITOR = re.compile(r"(?:(?P<protocol>v[12]):(?!\d+$))?(?P<host>[^:/]+)(?::(?P<port>\d+)(?:/\d+)?)?")
+_SMTP_SERVER = re.compile(r"(?i:smtp(?P<secure>s)?://)?\[?(?P<host>[^\s:/@\[\]]+)\]?(?::(?P<port>\d+))?/?")
+# RFC 5322 also allows braces, but Alertmanager evaluates an address as a template.
+_MAILBOX = re.compile(r"[\w!#$%&'*+/=?^~-]+(\.[\w!#$%&'*+/=?^~-]+)*", re.ASCII)
 _MONITOR_PORTS = {"v1": "6789", "v2": "3300"}
 
 
@@ -293,6 +296,60 @@ def interface_name(value: Any) -> str:
     return name
 
 
+def mail_addresses(value: Any) -> List[str]:
+    """Read mail addresses, also as mail programs copy them: Name <address> or mailto:address."""
+    items = value if isinstance(value, (list, tuple)) else [value]
+    joined = ",".join(text(item) for item in items if not empty(item))
+    found = []
+    for entry in texts(re.sub(r'(?:"[^"]*"|[^,;<>@"])*<([^<>]*)>', r",\1,", joined)):
+        local, _at, domain = re.sub("^mailto:", "", entry, flags=re.IGNORECASE).rpartition("@")
+        if not domain or not _MAILBOX.fullmatch(local):
+            raise InvalidValueError(f"{entry} is not a mail address", "write it as ops@example.org")
+        found.append(f"{local}@{host_name(domain)}")
+    return list(dict.fromkeys(found))
+
+
+def mail_address(value: Any) -> str:
+    """Read a single mail address."""
+    found = mail_addresses(value)
+    if len(found) != 1:
+        raise InvalidValueError("it is not one mail address", "write it as cloud@example.org")
+    return found[0]
+
+
+def smtp_server(value: Any) -> str:
+    """Read an SMTP server as HOST or HOST:PORT. A URL and Postfix's [HOST]:PORT are accepted, too."""
+    match = _SMTP_SERVER.fullmatch(text(value))
+    if match is None:
+        raise InvalidValueError("it is not a host with an optional port", "write it as mail.example.org:587")
+    given = match["port"] or ("465" if match["secure"] else "")
+    return f"{host_name(match['host'])}:{port(given)}" if given else host_name(match["host"])
+
+
+def http_url(value: Any) -> str:
+    """Read an HTTP or HTTPS URL. The error does not quote it, because it may contain a token."""
+    found = text(value)
+    try:
+        parts = urlsplit(found)
+        valid = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
+    except ValueError:
+        valid = False
+    if not valid or re.search(r"\s|%(?![0-9A-Fa-f]{2})", found):
+        raise InvalidValueError("it is not a valid HTTP or HTTPS URL", "write it as https://example.org/path")
+    return found
+
+
+def ip_networks(value: Any) -> List[str]:
+    """Read IP addresses and networks."""
+    found = texts(value)
+    for entry in found:
+        try:
+            ipaddress.ip_network(entry, strict=False)
+        except ValueError:
+            raise InvalidValueError(f"{entry} is not an IP address or network", "write it as 192.0.2.200") from None
+    return found
+
+
 def nested(value: Any) -> Any:
     """Copy nested mappings and lists, which makes Ansible render the expressions in them."""
     if isinstance(value, Mapping):
@@ -330,6 +387,13 @@ BY_NAME: Mapping[str, Reader] = {
     "one_vm_groups": declared_groups,
     "one_templates": declared,
     "one_rebalance": rebalancing_policy,
+    "one_alert_email": mail_addresses,
+    "one_smtp_server": smtp_server,
+    "one_smtp_from": mail_address,
+    "one_smtp_password": keep_unchanged,
+    "one_alert_webhook": http_url,
+    "one_heartbeat_url": http_url,
+    "one_prometheus_servers": ip_networks,
     "one_datastore_fstype": word,
     "one_election_timeout_ms": number,
     "one_election_timeout_step_ms": number,

@@ -210,6 +210,20 @@ options:
         type: list
         elements: str
         default: []
+  monitoring:
+    description:
+      - Probe the host's monitoring services.
+    type: dict
+    version_added: 0.5.0
+    suboptions:
+      address:
+        description: Listen address of the exporters and of Alertmanager.
+        type: str
+        required: true
+      servers:
+        description: Whether the host also runs Prometheus and Alertmanager.
+        type: bool
+        default: false
   node:
     description:
       - Probe the host as a hypervisor node.
@@ -239,7 +253,7 @@ looks:
     - The result of each probe, by name. C(failure) is set if the probe failed.
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
-      login, failover, bmcs, ha_manager and protection (front-end), libvirt (node),
+      login, failover, bmcs, ha_manager and protection (front-end), libvirt (node), monitoring,
       and share, ceph, blocklist and ceph_cluster (storage).
   returned: always
   type: dict
@@ -249,54 +263,10 @@ looks:
       version: 1.6.18
 """
 
-from typing import Any, Dict
-
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import probes
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.options import spec
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
-
-
-def spec() -> Dict[str, Any]:
-    """Return the argument spec, which has one dictionary option for each component."""
-    text, path = {"type": "str", "required": True}, {"type": "path", "required": True}
-
-    def port(number: int) -> Dict[str, Any]:
-        return {"type": "int", "default": number}
-
-    def part(**options: Any) -> Dict[str, Any]:
-        return {"type": "dict", "options": options}
-
-    service = {
-        "name": text,
-        "unit": text,
-        "address": {"type": "str", "default": "127.0.0.1"},
-        "port": {"type": "int", "default": 0},
-        "package": {"type": "str", "default": ""},
-    }
-    return {
-        "timeout": {"type": "float", "default": 5},
-        "names": {"type": "list", "elements": "str", "default": []},
-        "settings": {"type": "dict", "default": {}},
-        "balancer": part(socket=path, certificate=path, units={"type": "list", "elements": "str", "default": []}),
-        "cache": part(address=text, port=port(11211)),
-        "sunstone": part(address=text, port=port(9869), console_port=port(0), cache_port=port(0), oned_port=port(0)),
-        "frontend": part(
-            address=text,
-            port=port(2633),
-            auth_file={"type": "path", "default": "/var/lib/one/.one/one_auth"},
-            services={"type": "list", "elements": "dict", "default": [], "options": service},
-            login=part(address=text, port=port(443), name=text, ca={"type": "str", "default": ""}),
-        ),
-        "share": part(
-            path={"type": "path", "default": "/var/lib/one/datastores"},
-            sentinel=text,
-            belongs_to=text,
-            owner={"type": "int", "default": 9869},
-        ),
-        "ceph": part(conf=path, user=text, pool=text),
-        "ceph_cluster": part(monitors={"type": "list", "elements": "str", "default": []}),
-        "node": part(uri={"type": "str", "default": "qemu:///system"}),
-    }
 
 
 def main() -> None:

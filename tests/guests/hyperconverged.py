@@ -48,6 +48,8 @@ class Outage:
     api_pause: float
     records: int
     wrong: list[str]
+    # The moment of the fault, on the monotonic clock.
+    struck: float
 
     def __str__(self) -> str:
         return (
@@ -138,4 +140,5 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
         max(later - earlier for earlier, later in pairwise(moments)),
         sum(len(client.answers) for client in clients.values()),
         wrong,
+        struck,
     )

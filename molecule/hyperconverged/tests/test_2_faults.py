@@ -15,10 +15,12 @@ from tests.drift.play import ROOT
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import Outage, ceph, health, whole
+from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for
 
 # Wide bounds, which Ceph's default timers would still miss. make bench gives the figures.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
+MAIL_S, RESOLVED_S = 90.0, 400.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
@@ -41,21 +43,49 @@ def strike(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures
     return inject
 
 
-def assert_brief(outage: Outage) -> None:
-    assert outage.stall < STALL_S
-    assert outage.back < BACK_S
-    assert outage.api_pause < API_PAUSE_S
+@pytest.fixture
+def fail_host(strike: Strike, mailbox: Mailbox, figures: list[str]) -> Callable[[Host, str], None]:
+    """Inject a fault into one host, and require a brief outage and one prompt mail that reports the failover."""
+
+    def inject(host: Host, fault: str) -> None:
+        assert wait_for(lambda: host.name not in list_unresolved(mailbox), bool, RESOLVED_S)
+        outage = strike([host], fault)
+        assert outage.stall < STALL_S
+        assert outage.back < BACK_S
+        assert outage.api_pause < API_PAUSE_S
+        (mail,) = wait_for(lambda: mailbox.since(outage.struck, f"] {host.name} has failed"), bool, MAIL_S)
+        figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.struck:.0f} s")
+        assert mail.at - outage.struck < MAIL_S
+        assert f"These VMs ran on it: on-{host.name} (" in mail.text
+
+    return inject
 
 
-def test_the_leaders_host_loses_power(site: Site, strike: Strike) -> None:
-    assert_brief(strike([site.leader()], "power"))
+def list_unresolved(mailbox: Mailbox) -> list[str]:
+    """Return the hosts whose last mail reports a failure."""
+    subjects = [mail.subject for mail in mailbox.since(0, " has failed")]
+    return [host for host, subject in {one.split()[-3]: one for one in subjects}.items() if "Resolved" not in subject]
+
+
+def test_the_leaders_host_loses_power(site: Site, fail_host: Callable[[Host, str], None]) -> None:
+    fail_host(site.leader(), "power")
 
 
 @whole
 @pytest.mark.parametrize("name", ["one1", "one2", "one3"])
 @pytest.mark.parametrize("fault", ["power", "link"])
-def test_each_host_may_fail(site: Site, strike: Strike, fault: str, name: str) -> None:
-    assert_brief(strike([site.lab.host(name)], fault))
+def test_each_host_may_fail(site: Site, fail_host: Callable[[Host, str], None], fault: str, name: str) -> None:
+    fail_host(site.lab.host(name), fault)
+
+
+@whole
+def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
+    assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
+    mails = mailbox.since(mailbox.since(0, " has failed")[0].at)
+    resolved = [mail for mail in mails if "Resolved" in mail.subject]
+    assert [mail.subject for mail in mails if not mail.subject.endswith(" has failed")] == []
+    assert len(mails) == 2 * len(resolved)
+    assert all("was fenced: it was blocklisted in Ceph" in one.text and "Restarting " in one.text for one in resolved)
 
 
 @whole
@@ -99,8 +129,8 @@ def test_heavy_io_marks_no_osd_down(site: Site, figures: list[str]) -> None:
     after = wait_for(starts, lambda now: now != before, HEAVY_IO_S)
     for host, size in (("one2", "4M"), ("one3", "4K")):
         site.shell(host, "! systemctl --quiet is-active lab-load || systemctl stop lab-load")
-        rate = site.shell(host, "journalctl --unit lab-load --output cat | grep /s | tail -1").split()
-        assert rate, "the load did not run"
-        figures.append(f"{HEAVY_IO_S} s of {size} writes: {' '.join(rate[1:2])} operations")
+        summary = site.shell(host, "journalctl --unit lab-load --output cat | grep ^elapsed: | tail -1").split()
+        assert summary, "the load did not run"
+        figures.append(f"{size} writes: {' '.join(summary)}")
         site.shell(host, f"until rbd rm --no-progress one/load-{size}; do sleep 2; done", 180)
     assert after == before

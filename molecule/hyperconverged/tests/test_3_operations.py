@@ -6,6 +6,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 from lab.hosts import disks, machines
@@ -15,11 +16,25 @@ from tests.guests import hyperconverged, trial
 from tests.guests.client import Client, pause
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import ceph, health, whole
+from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for
 
 pytestmark = whole
 CEPH = "molecule/hyperconverged/ceph.yml"
 FIRST, SECOND = disks.path_of(1), disks.path_of(2)
+GROUP_INTERVAL_S = 90
+LIST_ALERTS = "promtool query instant http://127.0.0.1:2645 'ALERTS{severity=~\"fatal|warning\"}' | tr -d '\\n'"
+# Install a package, and offer its next version, so that there is an update however new the lab's image is.
+OFFER_UPDATE = """
+mkdir -p /var/tmp/lab-update/p/DEBIAN && cd /var/tmp/lab-update
+for version in 1 2; do
+  printf 'Package: lab-update\\nVersion: %s\\nArchitecture: all\\nMaintainer: lab\\nDescription: lab\\n' $version >p/DEBIAN/control
+  dpkg-deb --build p $version.deb
+done
+dpkg --install 1.deb
+{ cat p/DEBIAN/control; echo Filename: 2.deb; stat -c 'Size: %s' 2.deb; sha256sum 2.deb | sed 's/ .*//; s/^/SHA256: /'; } >Packages
+echo 'deb [trusted=yes] file:/var/tmp/lab-update ./' >/etc/apt/sources.list.d/lab-update.list
+"""
 
 
 def name_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
@@ -34,17 +49,28 @@ def osds_by_host(site: Site) -> dict[str, list[int]]:
     }
 
 
-def test_a_rolling_reboot_restarts_no_vm(site: Site, inventory: Path, figures: list[str]) -> None:
+def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
+    site: Site, inventory: Path, mailbox: Mailbox, figures: list[str]
+) -> None:
+    for host in site.lab.hosts:
+        site.shell(host.name, OFFER_UPDATE)
+    assert wait_for(lambda: site.shell("one1", LIST_ALERTS), "".__eq__, 600) == ""
+    # Alertmanager reports the end of earlier tests' alerts within its group interval.
+    began = time.monotonic() + GROUP_INTERVAL_S
     with contextlib.ExitStack() as stack:
         guests = hyperconverged.spread(site)
         clients = [stack.enter_context(Client(one.address, trial.PATIENCE_S, 1.0)) for one in guests]
-        options = ("-e", "maintain_host=ceph_hosts", "-e", "maintain_reboot=true")
+        options = ("-e", "maintain_host=ceph_hosts", "-e", "maintain_update=true")
         done = run("playbooks/maintain.yml", inventory, *options, seconds=1500).must_succeed()
         assert [client.end() for client in clients] == [[]] * len(guests)
-    figures.append(f"rolling reboot: VMs pause for at most {max(pause(one.answers) for one in clients):.1f} s")
+    figures.append(f"rolling update: VMs pause for at most {max(pause(one.answers) for one in clients):.1f} s")
     assert [len({answer.record.boot for answer in client.answers}) for client in clients] == [1] * len(guests)
     assert len([one for one in done.changes if one.action.endswith("ceph_maintenance")]) == 2 * len(guests)
     hyperconverged.wait_until_healthy(site, inventory)
+    versions = {site.shell(host.name, "dpkg-query -W -f '${Version}' lab-update") for host in site.lab.hosts}
+    assert versions == {"2"}
+    assert wait_for(lambda: site.shell("one1", LIST_ALERTS), "".__eq__, 280) == ""
+    assert mailbox.since(began) == []
 
 
 def test_maintenance_is_refused_while_another_osd_is_down(site: Site, inventory: Path) -> None:

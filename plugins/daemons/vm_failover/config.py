@@ -82,6 +82,11 @@ class Config:
         return Path(self.address_book).with_name("keys")
 
     @property
+    def events(self) -> Path:
+        """The file in which fencing and restarts are recorded for monitoring."""
+        return Path(self.address_book).with_name("events.json")
+
+    @property
     def fenced_nodes(self) -> Path:
         """The directory in which a file names each fenced node, for oneadmin's SSH configuration."""
         return Path(self.waits).with_name("fenced")

@@ -13,6 +13,7 @@ from pathlib import Path
 from ...module_utils.zone.client import ENABLE, OFFLINE, Client
 from ...module_utils.zone.model import HostState
 from ...module_utils.zone.placement import Guest, Node
+from .. import events
 from ..journal import ERROR, WARNING, log
 from . import hosts, ssh, writers
 from .addresses import AddressBook
@@ -124,7 +125,7 @@ class NodeSteps:
         if step.action is Action.FENCE:
             self._power_off(node)
         elif step.action is Action.EXPIRE:
-            self._mark_off(node)
+            self._mark_off(node, "reset by its watchdog")
         elif step.action in CEPH_ACTIONS:
             self._execute_ceph_step(step)
         elif step.action is Action.FORCE_PROBE:
@@ -137,8 +138,12 @@ class NodeSteps:
             hosts.mark(self._oned, node, "")
             self._last_forced_probe.pop(node.name, None)
 
-    def _mark_off(self, node: Node) -> None:
+    def _record_fencing(self, node: Node, how: str) -> None:
+        events.record(self._config.events, node.name, f"{node.name} was fenced: it was {how}")
+
+    def _mark_off(self, node: Node, how: str) -> None:
         hosts.mark_off(self._oned, node, self._pool)
+        self._record_fencing(node, how)
         self._last_forced_probe.pop(node.name, None)
         if self._config.own_ceph and self._config.ceph:
             self._release_locks(node, self._config.ceph)
@@ -187,7 +192,7 @@ class NodeSteps:
             log(message, ERROR)
         else:
             self._monitor.forget(node.name)
-            self._mark_off(node)
+            self._mark_off(node, "powered off through its BMC")
 
     def _execute_ceph_step(self, step: Step) -> None:
         node = step.node
@@ -236,6 +241,7 @@ class NodeSteps:
         hosts.mark(self._oned, node, BLOCKLISTING, *addresses, *waiting)
         self._config.ceph.add_to_blocklist(addresses)
         hosts.mark(self._oned, node, BLOCKLISTED, *addresses, *waiting)
+        self._record_fencing(node, "blocklisted in Ceph")
         self._bmc_failures.pop(node.name, None)
 
     def _unblock(self, node: Node, keep: Sequence[str] = ()) -> None:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError
 from ...module_utils.zone.placement import Guest, Node
+from .. import events
 from ..journal import NOTICE, WARNING, log
 from . import leader, locks, pause, ssh
 from .account import Account
@@ -248,6 +249,8 @@ class HaManager:
         finally:
             if sent and step.action in CLAIMS:
                 self._stops.note_claim(guest.id, state.clock)
+        if sent and step.action in (Action.MOVE, Action.RESUME):
+            events.record(self._config.events, step.node.name, step.message, f"{guest.name} ({guest.id})")
         if sent and step.message and step.action is not Action.RETRY:
             log(step.message, WARNING)
         elif sent:

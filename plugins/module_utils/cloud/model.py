@@ -39,6 +39,8 @@ class Host:
     reached: bool = True
     failure: str | None = None
     looks: Mapping[str, ProbeResult] = field(default_factory=dict)
+    # How the results were requested.
+    via: str = "SSH"
 
     @property
     def answered(self) -> bool:

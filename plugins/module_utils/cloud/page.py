@@ -57,8 +57,11 @@ td::before{content:attr(data-is);flex:0 0 6rem;color:var(--dim);font-size:.8rem}
 """
 
 
-def cloud_page(verdict: Mapping[str, Any]) -> str:
-    """Render the HTML page for a health result given as a dict."""
+def cloud_page(verdict: Mapping[str, Any], sections: Sequence[str] = (), footer: str = "", policy: str = POLICY) -> str:
+    """Render the HTML page for a health result given as a dict.
+
+    `sections` follow the problems and `footer` the main element. Both are HTML, and a script in them needs a `policy`.
+    """
     state = str(verdict["state"])
     name = escape(str(verdict["name"]))
     body = [
@@ -68,16 +71,17 @@ def cloud_page(verdict: Mapping[str, Any]) -> str:
         f'<p class="dim">{escape(str(verdict["at"]))}{_package(verdict)}</p>',
         _endpoints(verdict),
         _problems(verdict["problems"]),
+        *sections,
         f"<h2>Topology</h2><figure>{render_diagram(verdict)}</figure>",
-        "<h2>Hosts</h2>" + _table(_machine_rows(verdict["machines"])),
+        "<h2>Hosts</h2>" + render_table(_machine_rows(verdict["machines"])),
         _zone(verdict["zone"]),
     ]
     return (
         '<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8">'
-        f'<meta http-equiv="Content-Security-Policy" content="{escape(POLICY)}">'
+        f'<meta http-equiv="Content-Security-Policy" content="{escape(policy)}">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
         f'<title>{name}: {WORDS[state]}</title><link rel="icon" href="data:,"><style>{STYLE}</style></head>\n'
-        "<body><main>\n" + "\n".join(item for item in body if item) + "\n</main></body></html>\n"
+        "<body><main>\n" + "\n".join(item for item in body if item) + f"\n</main>{footer}</body></html>\n"
     )
 
 
@@ -142,10 +146,11 @@ def _zone(zone: Mapping[str, Any] | None) -> str:
         {title: escape("-" if server[key] is None else str(server[key])) for title, key in keys.items()}
         for server in servers
     ]
-    return f"<h2>Zone servers</h2><p class=dim>{escape(str(zone and zone['sentence']))}</p>" + _table(rows)
+    return f"<h2>Zone servers</h2><p class=dim>{escape(str(zone and zone['sentence']))}</p>" + render_table(rows)
 
 
-def _table(rows: Sequence[Mapping[str, str]]) -> str:
+def render_table(rows: Sequence[Mapping[str, str]]) -> str:
+    """Render rows whose keys are the column titles and whose values are HTML."""
     head = "".join(f"<th>{title}</th>" for title in rows[0])
     body = "".join(
         "<tr>" + "".join(f'<td data-is="{title}"><span>{cell}</span></td>' for title, cell in row.items()) + "</tr>"

@@ -13,7 +13,7 @@ import ipaddress
 from dataclasses import asdict, dataclass
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
-from .ports import FLOATING, GROUPS, SYSTEM, USERS, Port, listening, map_host_groups, number_of
+from .ports import FLOATING, GROUPS, SCRAPERS, SYSTEM, USERS, Port, listening, map_host_groups, number_of
 
 Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 
@@ -83,7 +83,7 @@ def rules(
     opened: List[Rule] = []
     closed: Dict[Tuple[str, str], Tuple[Port, List[str], List[str]]] = {}
     for port in table:
-        if not listening(port, parts) or port.service in SYSTEM:
+        if not listening(port, parts) or port.service in SYSTEM or not port.is_enabled(values):
             continue
         numbers = _format_ports(port, values)
         if USERS in port.sources:
@@ -97,6 +97,7 @@ def rules(
                 # A host without a route on the dedicated network connects from its main address.
                 for book in (addresses, (dedicated or {}).get(port.network, addresses)):
                     sources += [book[host] for host in hosts]
+                sources += values.get(SCRAPERS, ()) if SCRAPERS in port.sources else ()
     # Ranges come last, because they may contain single ports.
     ordered = sorted(closed.items(), key=lambda item: item[1][0].last is not None)
     restricted = [

@@ -12,6 +12,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
+from ..monitoring import settings as monitoring
+
 # Listen addresses.
 ALL = "all"
 OWN = "own"
@@ -26,6 +28,8 @@ OUTSIDE = "outside"
 USERS = "users"
 CONTROLLER = "controller"
 ITSELF = "itself"
+# The addresses in this variable.
+SCRAPERS = monitoring.SCRAPERS
 
 CEPH_HOSTS = "ceph_hosts"
 GROUPS = ("frontends", "sunstones", "balancers", "caches", "nodes", CEPH_HOSTS)
@@ -66,6 +70,12 @@ class Port:
     required: bool = True
     # The optional dedicated network that carries the traffic: storage or migration.
     network: str = ""
+    # If given, the port is used only if one of these variables is set.
+    switches: Tuple[str, ...] = ()
+
+    def is_enabled(self, values: Mapping[str, Any]) -> bool:
+        """Return whether the cloud uses the port, given its variables."""
+        return not self.switches or any(values.get(name) for name in self.switches)
 
 
 _TCP = ("tcp",)
@@ -108,7 +118,7 @@ PORTS: Tuple[Port, ...] = (
         2640,
         _TCP,
         OWN,
-        ("frontends", "balancers", "sunstones"),
+        ("frontends", "balancers", "sunstones", SCRAPERS),
         "leader and zone health checks",
         ("frontends",),
         "one_health_port",
@@ -218,6 +228,36 @@ PORTS: Tuple[Port, ...] = (
         "kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"
     ),
     Port("vm_failover", "node agent", 2641, _TCP, OWN, ("frontends",), "state of the VMs, watchdog lease", ("nodes",)),
+    Port(
+        "monitoring",
+        "health exporter",
+        monitoring.EXPORTER_PORT,
+        _TCP,
+        OWN,
+        ("frontends", "balancers", SCRAPERS),
+        "probe results, health metrics, status page",
+        GROUPS,
+        switches=monitoring.EXPORTER_SWITCHES,
+    ),
+    Port(
+        "monitoring",
+        "node exporter",
+        monitoring.NODE_EXPORTER_PORT,
+        _TCP,
+        OWN,
+        ("frontends", SCRAPERS),
+        "host metrics",
+        GROUPS,
+        switches=monitoring.EXPORTER_SWITCHES,
+    ),
+    *(
+        Port("monitoring", service, number, *rest, ("frontends",), switches=monitoring.SERVER_SWITCHES)
+        for service, number, rest in (
+            ("Prometheus", monitoring.PROMETHEUS_PORT, (_TCP, LOOPBACK, (ITSELF,), "queries")),
+            ("Alertmanager", monitoring.ALERTMANAGER_PORT, (_TCP, OWN, ("frontends",), "alerts and silences")),
+            ("Alertmanager", monitoring.GOSSIP_PORT, (("tcp", "udp"), OWN, ("frontends",), "cluster")),
+        )
+    ),
 )
 
 
@@ -265,7 +305,7 @@ def claims(
     found = []
     for port in table:
         number = number_of(port, values)
-        if number is not None and port.last is None and listening(port, groups):
+        if number is not None and port.last is None and listening(port, groups) and port.is_enabled(values):
             found.append(Claim(port, number, places[port.listens]))
     return found
 

@@ -14,7 +14,17 @@ from .redaction import describe, is_sensitive, redact
 PASSWORDS = ("one_oneadmin_password", "one_db_password")
 # playbooks/passwords.yml keeps these in the vault until no host uses them.
 OLD_PASSWORDS = tuple(f"{name}_before" for name in PASSWORDS)
-SECRETS = (*PASSWORDS, *OLD_PASSWORDS, "one_ca_key", "one_ceph_key", "one_ceph_secret", "one_enterprise_token")
+SECRETS = (
+    *PASSWORDS,
+    *OLD_PASSWORDS,
+    "one_ca_key",
+    "one_ceph_key",
+    "one_ceph_secret",
+    "one_enterprise_token",
+    "one_smtp_password",
+    "one_alert_webhook",
+    "one_heartbeat_url",
+)
 
 
 @dataclass(frozen=True)

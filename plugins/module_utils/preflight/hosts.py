@@ -9,6 +9,7 @@ import re
 from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
+from ..monitoring import settings as monitoring
 from ..network.ports import PACKAGED
 from ..opennebula.releases import Release, packaged, parse
 from ..opennebula.series import NEWEST, Series, series_of
@@ -64,7 +65,7 @@ class Settings:
     # The collection's groups that each host is in.
     parts: Mapping[str, Sequence[str]] = field(default_factory=dict)
     subnet: str = ""
-    # The values of configurable ports, by variable name.
+    # The values of configurable ports and of the variables that enable ports, by variable name.
     ports: Mapping[str, Any] = field(default_factory=dict)
     # The subnet of each dedicated network, and each host's address in it.
     subnets: Mapping[str, str] = field(default_factory=dict)
@@ -281,13 +282,15 @@ def _check_capacity(name: str, facts: Mapping[str, Any], settings: Settings, lim
     findings = []
     parts = settings.parts.get(name, ())
     subject = f"the host's groups ({', '.join(parts) or 'none'})"
-    memory, needed = facts.get("memory_mb"), limits.needed(limits.memory_mb, parts)
+    monitors = "frontends" in parts and monitoring.runs_servers(settings.ports)
+    subject += " and monitoring" if monitors else ""
+    memory, needed = facts.get("memory_mb"), limits.needed(limits.memory_mb, parts) + monitors * monitoring.MEMORY_MB
     if memory is not None and memory < needed:
         problem = f"{subject} require at least {needed} MiB"
         findings.append(Finding("memory", f"{memory} MiB", name, problem, "add memory to the host"))
     # Directories on one file system share its free space, so report them together.
     paths_by_space: Dict[int, List[str]] = {}
-    needed = limits.needed(limits.disk_mb, parts)
+    needed = limits.needed(limits.disk_mb, parts) + monitors * monitoring.DISK_MB
     if facts.get("deployed"):
         # Packages, database and logs already occupy their part.
         needed //= 2

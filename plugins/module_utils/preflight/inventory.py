@@ -20,6 +20,7 @@ from .dedicated import check_dedicated_networks
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
 from .host_network import VARIABLES as NETWORK_VARIABLES
 from .host_network import check_declarations
+from .monitoring import check_monitoring
 from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .redaction import is_sensitive
 from .releases import check_release_settings, warn_about_source
@@ -91,6 +92,7 @@ def check_inventory(
     findings += check_topology(cloud)
     findings += check_ceph_inventory(cloud)
     findings += check_vm_groups(cloud)
+    findings += check_monitoring(cloud)
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))
     if "one_datastore_source" not in cloud.unresolved:
         findings += check_rebalancing_storage(cloud.text("one_rebalance"), cloud.has_shared_storage)

@@ -55,6 +55,9 @@ balancer_console_server_port: 29876
 # Hosts that run oned.
 balancer_api_servers: "{{ 'frontends' | nebula.ha.staying }}"
 
+# Hosts that serve the status page at /status/.
+balancer_status_servers: "{{ 'frontends' | nebula.ha.staying if __one_exporters else [] }}"
+
 # Port of oned on the front-ends.
 balancer_api_server_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 

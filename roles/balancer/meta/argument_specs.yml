@@ -80,6 +80,11 @@ argument_specs:
         type: list
         elements: str
         default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
+      balancer_status_servers:
+        description: Hosts that serve the status page at /status/.
+        type: list
+        elements: str
+        default: !unsafe "{{ 'frontends' | nebula.ha.staying if __one_exporters else [] }}"
       balancer_api_server_port:
         description: Port of oned on the front-ends.
         type: int

@@ -2,21 +2,18 @@
 # These tasks never fail. An unreachable or unresponsive host is listed in the report instead.
 - name: Read the host's state
   nebula.ha.machine_info:
-    timeout: "{{ health_timeout_s }}"
-    settings: "{{ health_cloud }}"
-    # Front-ends and nodes must resolve node names to deploy or migrate VMs.
-    names: >-
-      {{ groups['nodes'] | default([]) | difference(health_leaving)
-      if inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else [] }}
-    balancer: "{{ __health_balancer if inventory_hostname in groups['balancers'] | default([]) else omit }}"
-    cache: "{{ __health_cache if inventory_hostname in groups['caches'] | default([]) else omit }}"
-    sunstone: "{{ __health_sunstone if inventory_hostname in groups['sunstones'] | default([]) else omit }}"
-    frontend: "{{ __health_frontend if inventory_hostname in groups['frontends'] else omit }}"
-    node: "{{ {} if inventory_hostname in groups['nodes'] | default([]) else omit }}"
-    share: >-
-      {{ __health_share if health_cloud.share and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else omit }}
-    ceph: "{{ health_ceph if health_ceph and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else omit }}"
-    ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else omit }}"
+    timeout: "{{ __health_probes.timeout }}"
+    settings: "{{ __health_probes.settings }}"
+    names: "{{ __health_probes.names }}"
+    balancer: "{{ __health_probes.balancer }}"
+    cache: "{{ __health_probes.cache }}"
+    sunstone: "{{ __health_probes.sunstone }}"
+    frontend: "{{ __health_probes.frontend }}"
+    node: "{{ __health_probes.node }}"
+    share: "{{ __health_probes.share }}"
+    ceph: "{{ __health_probes.ceph }}"
+    ceph_cluster: "{{ __health_probes.ceph_cluster }}"
+    monitoring: "{{ __health_probes.monitoring }}"
   register: __health_machine
   failed_when: false
   ignore_unreachable: true

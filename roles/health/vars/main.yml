@@ -1,5 +1,23 @@
 ---
-# The machine_info options for each component.
+# The machine_info options for this host, and those for each component.
+__health_probes:
+  timeout: "{{ health_timeout_s }}"
+  settings: "{{ health_cloud }}"
+  # Front-ends and nodes must resolve node names to deploy or migrate VMs.
+  names: >-
+    {{ groups['nodes'] | default([]) | difference(health_leaving)
+    if inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else [] }}
+  balancer: "{{ __health_balancer if inventory_hostname in groups['balancers'] | default([]) else none }}"
+  cache: "{{ __health_cache if inventory_hostname in groups['caches'] | default([]) else none }}"
+  sunstone: "{{ __health_sunstone if inventory_hostname in groups['sunstones'] | default([]) else none }}"
+  frontend: "{{ __health_frontend if inventory_hostname in groups['frontends'] else none }}"
+  node: "{{ {} if inventory_hostname in groups['nodes'] | default([]) else none }}"
+  share: >-
+    {{ __health_share if health_cloud.share and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else none }}
+  ceph: "{{ health_ceph if health_ceph and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else none }}"
+  ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else none }}"
+  monitoring: "{{ __health_monitoring if __one_exporters else none }}"
+
 __health_balancer:
   socket: "{{ health_balancer_socket }}"
   certificate: "{{ health_balancer_certificate }}"
@@ -33,6 +51,9 @@ __health_login:
 
 __health_ceph_cluster:
   monitors: "{{ (inventory_hostname | nebula.ha.ceph_layout).monitors | list }}"
+__health_monitoring:
+  address: "{{ health_address }}"
+  servers: "{{ inventory_hostname in groups['frontends'] and 'one_monitoring' | nebula.ha.setting }}"
 __health_share:
   sentinel: "{{ health_share_sentinel }}"
   belongs_to: "{{ health_share_belongs_to }}"

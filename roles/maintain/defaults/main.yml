@@ -25,6 +25,9 @@ maintain_wait_s: 300
 # Timeout in seconds for each VM's migration.
 maintain_move_s: 1800
 
+# Seconds after which a host that has not returned to service raises alerts again.
+maintain_silence_s: 14400
+
 # Name and endpoint of the zone's servers.
 maintain_frontends: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
 

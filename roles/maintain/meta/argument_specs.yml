@@ -39,6 +39,10 @@ argument_specs:
         description: Timeout in seconds for each VM's migration.
         type: int
         default: 1800
+      maintain_silence_s:
+        description: Seconds after which a host that has not returned to service raises alerts again.
+        type: int
+        default: 14400
       maintain_frontends:
         description: Name and endpoint of the zone's servers.
         type: list

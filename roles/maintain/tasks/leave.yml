@@ -15,6 +15,14 @@
     wait: "{{ maintain_wait_s }}"
   when: __maintain_ceph
 
+- name: Silence the host's alerts
+  nebula.ha.alert_silence:
+    servers: "{{ __maintain_alertmanagers }}"
+    host: "{{ inventory_hostname }}"
+    duration: "{{ maintain_silence_s }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: "'one_monitoring' | nebula.ha.setting"
+
 - name: Migrate VMs off the node
   nebula.ha.evacuation:
     host: "{{ __maintain_address }}"

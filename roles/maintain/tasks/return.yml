@@ -40,3 +40,13 @@
   ansible.builtin.file:
     path: "{{ __maintain_marker }}"
     state: absent
+
+# The alerts take a few minutes to end.
+- name: Let the host's silence expire
+  nebula.ha.alert_silence:
+    servers: "{{ __maintain_alertmanagers }}"
+    host: "{{ inventory_hostname }}"
+    duration: 300
+    create: false
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: "'one_monitoring' | nebula.ha.setting"

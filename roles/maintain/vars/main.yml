@@ -16,6 +16,9 @@ __maintain_endpoint: >-
   {{ maintain_frontends | selectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint') | first | default('') }}
 __maintain_peer: "{{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | first }}"
 __maintain_address: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
+__maintain_alertmanagers: >-
+  {{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint')
+  | map('ansible.builtin.urlsplit', 'hostname') | list }}
 __maintain_port: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('port') }}"
 
 # The services to hand over before maintenance. The virtual IP moves first, so that its new holder can route clients to the leader.

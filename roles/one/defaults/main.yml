@@ -167,6 +167,39 @@ one_templates: {}
 # Live-migrate running VMs with OneDRS, to spread them evenly (balance) or to use few nodes (pack). Needs OpenNebula 7.4 and shared storage.
 one_rebalance: "off"
 
+# Mail addresses that receive alerts. Needs one_smtp_server.
+one_alert_email: []
+
+# The SMTP server as HOST or HOST:PORT. The port defaults to 587 with one_smtp_user, and otherwise to 25.
+one_smtp_server: ""
+
+# The login at the SMTP server, if it needs one.
+one_smtp_user: ""
+
+# The password of one_smtp_user. Keep it in the vault.
+one_smtp_password: ""
+
+# The sender's address. Defaults to one_smtp_user if that is an address, and otherwise to the first recipient.
+one_smtp_from: ""
+
+# Whether to require STARTTLS. Port 465 always uses TLS.
+one_smtp_tls: true
+
+# A URL that receives alerts in Alertmanager's JSON format.
+one_alert_webhook: ""
+
+# A URL outside the cloud that gets a POST request about every minute, and should raise an alarm when they stop.
+one_heartbeat_url: ""
+
+# Health problem codes for which no alert is sent.
+one_alerts_ignored: []
+
+# Run Prometheus, Alertmanager and the status page even without a mail address, webhook or heartbeat, which imply it.
+one_monitoring: false
+
+# Addresses or networks of the site's own Prometheus servers, which may scrape the cloud's exporters.
+one_prometheus_servers: []
+
 # Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it was
 # created. Other leaders cannot start VMs from it, and it is lost with that host.
 one_images_without_share: false

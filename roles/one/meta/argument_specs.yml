@@ -245,6 +245,56 @@ argument_specs:
         type: str
         choices: ["off", balance, pack]
         default: "off"
+      one_alert_email:
+        description: Mail addresses that receive alerts. Needs one_smtp_server.
+        type: list
+        elements: str
+        default: []
+      one_smtp_server:
+        description: The SMTP server as C(HOST) or C(HOST:PORT). The port defaults to 587 with one_smtp_user, and otherwise to 25.
+        type: str
+        default: ""
+      one_smtp_user:
+        description: The login at the SMTP server, if it needs one.
+        type: str
+        default: ""
+      one_smtp_password:
+        description: The password of one_smtp_user. Keep it in the vault.
+        type: str
+        default: ""
+        no_log: true
+      one_smtp_from:
+        description: The sender's address. Defaults to one_smtp_user if that is an address, and otherwise to the first recipient.
+        type: str
+        default: ""
+      one_smtp_tls:
+        description: Whether to require STARTTLS. Port 465 always uses TLS.
+        type: bool
+        default: true
+      one_alert_webhook:
+        description: A URL that receives alerts in Alertmanager's JSON format.
+        type: str
+        default: ""
+        no_log: true
+      one_heartbeat_url:
+        description: A URL outside the cloud that gets a POST request about every minute, and should raise an alarm when they stop.
+        type: str
+        default: ""
+        no_log: true
+      one_alerts_ignored:
+        description: Health problem codes for which no alert is sent.
+        type: list
+        elements: str
+        default: []
+      one_monitoring:
+        description: Run Prometheus, Alertmanager and the status page even without a mail address, webhook or heartbeat, which imply it.
+        type: bool
+        default: false
+      one_prometheus_servers:
+        description: Addresses or networks of the site's own Prometheus servers, which may scrape the cloud's exporters.
+        type: list
+        elements: str
+        default: []
       one_images_without_share:
         description:
           - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it

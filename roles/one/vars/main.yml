@@ -17,3 +17,9 @@ __one_ceph: >-
   {{ {'conf': __one_ceph_conf, 'user': 'one_ceph_user' | nebula.ha.setting, 'pool': 'one_ceph_pool' | nebula.ha.setting}
   if 'one_ceph_monitors' | nebula.ha.setting else {} }}
 __one_ceph_secret: "{{ ('nebula.ha ' ~ ('one_ceph_user' | nebula.ha.setting)) | ansible.builtin.to_uuid }}"
+
+# Whether the hosts run exporters, for the cloud's own Prometheus or for the site's.
+__one_exporters: "{{ 'one_monitoring' | nebula.ha.setting or 'one_prometheus_servers' | nebula.ha.setting | length > 0 }}"
+__one_monitoring_switches:
+  one_monitoring: "{{ 'one_monitoring' | nebula.ha.setting }}"
+  one_prometheus_servers: "{{ 'one_prometheus_servers' | nebula.ha.setting }}"

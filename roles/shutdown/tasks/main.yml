@@ -41,6 +41,14 @@
   ignore_unreachable: true
   when: __shutdown_stage | length > 0
 
+- name: Silence the cloud's alerts
+  nebula.ha.alert_silence:
+    servers: "{{ __shutdown_frontends | map('nebula.ha.host_address', hostvars) | list }}"
+    duration: "{{ shutdown_timeout_s | int + 600 }}"
+  delegate_to: "{{ __shutdown_frontends | first | default('localhost') }}"
+  when: "'one_monitoring' | nebula.ha.setting and __shutdown_frontends | length > 0"
+  run_once: true
+
 # The next front-end continues if one is lost. VMs that remain are stopped by their node's shutdown.
 - name: Power off the VMs
   ansible.builtin.command:

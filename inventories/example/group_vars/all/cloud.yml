@@ -112,6 +112,20 @@ one_timezone: Etc/UTC
 # Subscribers put their token in the vault (example).
 # one_enterprise_token: user:password
 
+# --- Alerts (docs/monitoring.md) ---
+# A mail address with its SMTP server, or a webhook, starts Prometheus, Alertmanager and the status page (examples).
+# one_alert_email: [ops@example.org]
+# one_smtp_server: mail.example.org:587
+# one_smtp_user: cloud@example.org
+# one_smtp_from: cloud@example.org
+# one_smtp_tls: true
+# Put one_smtp_password, one_alert_webhook and one_heartbeat_url in the vault.
+# one_alerts_ignored: [vm_unprotected]
+# The status page and graphs without alerts:
+# one_monitoring: true
+# Exporters for the site's own Prometheus:
+# one_prometheus_servers: [192.0.2.200]
+
 # --- Zone and database ---
 # one_zone_name: OpenNebula
 # one_db_name: opennebula

@@ -14,7 +14,22 @@ from functools import partial
 from typing import Any
 
 from ..probes import Probes
-from . import balancer, bmc, cache, ceph, ceph_cluster, certificate, frontend, host, node, storage, vms, web, zone
+from . import (
+    balancer,
+    bmc,
+    cache,
+    ceph,
+    ceph_cluster,
+    certificate,
+    frontend,
+    host,
+    monitoring,
+    node,
+    storage,
+    vms,
+    web,
+    zone,
+)
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
@@ -31,6 +46,7 @@ CHECKS = (
     bmc.CHECKS,
     frontend.CHECKS,
     vms.CHECKS,
+    monitoring.CHECKS,
 )
 
 # The catalog of all cloud and zone problems, by code.

@@ -67,7 +67,8 @@ BACKENDS = {
 # Leader-only backends. Exactly one server should be up, and the others are expected to be down.
 LEADER_BACKENDS = ("api", "flow", "gate")
 # Backends through which HAProxy forwards to itself: calls that can wait for a leader, and web requests that may write.
-INTERNAL_BACKENDS = (*(f"{backend}_users" for backend in LEADER_BACKENDS), "changes")
+# Also the status page, whose servers have their own check.
+INTERNAL_BACKENDS = (*(f"{backend}_users" for backend in LEADER_BACKENDS), "changes", "status")
 # Simplified HAProxy server states. A server without a health check counts as up.
 STATES = {"up": "up", "no": "up", "down": "down", "maint": "maint", "drain": "drain", "nolb": "drain"}
 

@@ -53,7 +53,7 @@ def reach(view: View) -> Iterator[Problem]:
             message = f"{host.name} could not be probed: {host.failure}."
             yield view.problem("machine_unknown", host, None, message)
         else:
-            message = f"{host.name} ({host.address}) is unreachable over SSH: {host.failure}."
+            message = f"{host.name} ({host.address}) is unreachable over {host.via}: {host.failure}."
             yield view.problem("machine_unreachable", host, None, message)
 
 

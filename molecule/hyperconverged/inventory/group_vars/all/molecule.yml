@@ -22,3 +22,9 @@ kvm_node_qemu_conf:
   security_driver: '"none"'
 # The hosts share the lab machine's disk, which may be fuller than Ceph likes.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
+
+# The tests run the mail server on this machine.
+one_alert_email: ops@lab.invalid
+one_smtp_server: "{{ lab_subnet | ansible.utils.nthhost(1) }}:2525"
+one_smtp_user: cloud@lab.invalid
+one_smtp_password: "{{ one_oneadmin_password | default('') | hash('sha256') }}"

@@ -1,0 +1,107 @@
+"""Alerts and the status page of a healthy cloud. The alerts of failed hosts are in test_2_faults.py."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import ssl
+import time
+from base64 import b64encode
+from http.client import HTTPSConnection
+from pathlib import Path
+from urllib.parse import quote
+
+from tests.client.browser import Visitor
+from tests.drift.play import ROOT, run
+from tests.guests import qemu
+from tests.guests.cloud import Site
+from tests.guests.hyperconverged import health, whole
+from tests.monitoring.mailbox import Mailbox
+from tests.zone.ask import wait_for
+
+IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
+
+
+def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailbox: Mailbox) -> None:
+    began = time.monotonic()
+    run("playbooks/test_alert.yml", inventory).must_succeed()
+    assert sorted(mail.subject for mail in mailbox.since(began)) == [
+        f"[OpenNebula] Test alert from {host.name}" for host in site.lab.hosts
+    ]
+
+
+def test_the_packages_own_units_do_not_run(site: Site) -> None:
+    units = "prometheus prometheus-alertmanager prometheus-node-exporter"
+    states = site.shell("one1", f"systemctl show --value --property ActiveState,UnitFileState {units}")
+    assert set(states.split()) == {"inactive", "disabled"}
+
+
+def test_only_alertmanager_can_read_the_mail_password(site: Site) -> None:
+    found = site.shell("one1", "stat -c '%a %U %G' $(grep -rl auth_password /etc/nebula-ha /etc/systemd/system)")
+    assert found.split() == ["640", "root", "nebula-alertmanager"]
+
+
+def test_the_status_page_needs_an_administrator(site: Site) -> None:
+    def request(login: str, path: str = "/status/") -> int:
+        context = ssl.create_default_context(cafile=site.ca)
+        with contextlib.closing(HTTPSConnection(str(site.lab.floating), timeout=30, context=context)) as connection:
+            connection.request("GET", path, headers={"Authorization": f"Basic {b64encode(login.encode()).decode()}"})
+            return connection.getresponse().status
+
+    logins = {"viewer": "a-long-password-1", "second-admin": "a-long-password-2"}
+    users = [
+        site.call("one.user.allocate", name, password, "core", [group])
+        for (name, password), group in zip(logins.items(), (1, 0), strict=True)
+    ]
+    try:
+        found = [request(login) for login in ("", "oneadmin:wrong", *map(":".join, logins.items()))]
+        assert found == [401, 401, 401, 200]
+        assert request("", "/status/../probes") == 401
+    finally:
+        for user in users:
+            site.call("one.user.delete", user)
+
+
+def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp_path: Path) -> None:
+    """oned refuses HTML in a name, so tests/monitoring has that case."""
+    with contextlib.closing(Visitor(tmp_path, str(site.lab.floating), site.ca)) as visitor:
+        visitor.driver.set_window_size(1200, 3000)
+        visitor.driver.get(f"https://{quote(session, safe=':')}@{site.lab.floating}/status/")
+        guest = site.instantiate("watched", node="one3")
+        try:
+            visitor.wait_until("document.querySelector('main').innerText.includes('watched (')")
+            has_data = "(chart) => chart.data.datasets.some((line) => line.data.some((value) => value !== null))"
+            visitor.wait_until(f"Object.values(Chart.instances).filter({has_data}).length === 6")
+            assert visitor.errors() == []
+            visitor.driver.save_screenshot(str(ROOT / "tests" / "output" / "status-page.png"))
+        finally:
+            site.call("one.vm.action", "terminate-hard", guest.number)
+
+
+@whole
+def test_health_reports_a_stopped_monitoring_service(site: Site, inventory: Path) -> None:
+    site.shell("one2", "systemctl stop nebula-alertmanager")
+    try:
+        report = health(inventory)
+    finally:
+        site.shell("one2", "systemctl start nebula-alertmanager")
+    assert not report["healthy"]
+    assert [one["machine"] for one in report["problems"] if one["code"] == "monitoring_down"] == ["one2"]
+
+
+@whole
+def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
+    guest = site.instantiate("crashes", node="one2")
+    began = time.monotonic()
+    os.kill(qemu.running(site, guest).pid, signal.SIGKILL)
+    (mail,) = wait_for(lambda: mailbox.since(began), bool, 150)
+    assert mail.subject == f"[OpenNebula] VM crashes ({guest.number}) was restarted"
+    site.call("one.vm.action", "terminate-hard", site.running("crashes").number)
+
+
+@whole
+def test_an_idle_cloud_sends_no_mail(mailbox: Mailbox) -> None:
+    """Longer than an hour, after which advice would be sent."""
+    began = time.monotonic()
+    assert wait_for(lambda: mailbox.since(began), bool, IDLE_S) == []

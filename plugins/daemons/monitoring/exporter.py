@@ -1,0 +1,141 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The HTTP server of the health exporter."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import threading
+import time
+from collections.abc import Sequence
+from dataclasses import asdict
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ...module_utils.cloud.probes import ProbeError, reason
+from ...module_utils.monitoring.config import DIRECTORY
+from .. import events
+from .config import Config
+from .evaluator import Evaluator
+from .graphs import PERIODS, query_graphs
+from .login import Logins
+
+# The slowest round of probes takes about 30 s.
+STALE_S = 120.0
+STATUS = "/status/"
+JSON, SCRIPT = "application/json", "text/javascript"
+FILES = {
+    "/targets": (Path(DIRECTORY, "targets.json"), JSON),
+    f"{STATUS}status.js": (Path("/usr/local/lib/nebula-ha/monitoring/status.js"), SCRIPT),
+    f"{STATUS}chart.js": (Path("/usr/share/javascript/chart.js/chart.min.js"), SCRIPT),
+}
+
+
+class Response(NamedTuple):
+    """An HTTP response."""
+
+    body: str
+    kind: str = "text/plain"
+    status: HTTPStatus = HTTPStatus.OK
+    headers: Sequence[tuple[str, str]] = ()
+
+
+def unavailable(message: str) -> Response:
+    """Return an error that may end by itself."""
+    return Response(message, status=HTTPStatus.SERVICE_UNAVAILABLE)
+
+
+class Exporter(ThreadingHTTPServer):
+    """Serve the host's probe results and, on a front-end, the metrics and the status page."""
+
+    def __init__(self, config: Config) -> None:
+        super().__init__((config.hosts[config.name]["address"], config.port), Handler)
+        self._config = config
+        self._logins = Logins(config)
+        self.evaluator = Evaluator(config)
+
+    def respond(self, path: str, authorization: str) -> Response:
+        """Return the response for a path. Only those below STATUS are reachable through the load balancers."""
+        if path == STATUS.rstrip("/"):
+            return Response("", status=HTTPStatus.MOVED_PERMANENTLY, headers=[("Location", STATUS)])
+        if path.startswith(STATUS) and not self._logins.accepts(authorization):
+            challenge = ("WWW-Authenticate", 'Basic realm="Cloud status", charset="UTF-8"')
+            message = "Log in as oneadmin, or as another member of its group."
+            return Response(message, status=HTTPStatus.UNAUTHORIZED, headers=[challenge])
+        if path == "/alive":
+            return Response("alive")
+        if path == "/probes":
+            return self._read_probes()
+        if path in ("/metrics", STATUS):
+            body, kind = (
+                (self.evaluator.page, "text/html")
+                if path == STATUS
+                else (self.evaluator.metrics, "text/plain; version=0.0.4")
+            )
+            return Response(body, kind) if body else unavailable("This host has not evaluated the cloud.")
+        if period := PERIODS.get(path.removeprefix(f"{STATUS}graphs/")):
+            return self._read_graphs(period)
+        with contextlib.suppress(KeyError, FileNotFoundError):
+            return Response(FILES[path][0].read_text(encoding="utf-8"), FILES[path][1])
+        return Response("Not found.", status=HTTPStatus.NOT_FOUND)
+
+    def _read_probes(self) -> Response:
+        try:
+            results = json.loads(self._config.results.read_text(encoding="utf-8"))
+        except FileNotFoundError:
+            return unavailable("nebula-probes has no results")
+        if time.monotonic() - results["probed"] > STALE_S:
+            return unavailable("the results of nebula-probes are outdated")
+        recorded = [asdict(event) for event in events.read(self._config.events)]
+        return Response(json.dumps({"looks": results["looks"], "events": recorded}), JSON)
+
+    def _read_graphs(self, period: int) -> Response:
+        try:
+            return Response(json.dumps(query_graphs(self._config.prometheus_port, period, time.time())), JSON)
+        except (OSError, ProbeError) as error:
+            return unavailable(f"Prometheus does not respond: {reason(error)}")
+
+
+class Handler(BaseHTTPRequestHandler):
+    """Handle one request."""
+
+    server: Exporter
+    timeout = 10
+
+    def do_GET(self) -> None:
+        """Send the exporter's response."""
+        response = self.server.respond(self.path.partition("?")[0], self.headers.get("Authorization", ""))
+        body = response.body.encode("utf-8", "replace")
+        self.send_response(response.status)
+        for name, value in (
+            ("Content-Type", f"{response.kind}; charset=utf-8"),
+            ("Content-Length", str(len(body))),
+            ("Cache-Control", "no-store"),
+            ("X-Content-Type-Options", "nosniff"),
+            ("X-Frame-Options", "DENY"),
+            *response.headers,
+        ):
+            self.send_header(name, value)
+        # Health checks close their connection without reading the body.
+        with contextlib.suppress(ConnectionError):
+            self.end_headers()
+            self.wfile.write(body)
+
+    def log_message(self, format: str, *args: Any) -> None:  # noqa: A002
+        """Log no requests, of which there are several per second."""
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Serve forever. The evaluation has the main thread, so that a crash there restarts the service."""
+    config = Config.read(*arguments)
+    exporter = Exporter(config)
+    if config.name in config.frontends:
+        threading.Thread(target=exporter.serve_forever, daemon=True).start()
+        exporter.evaluator.run()
+    else:
+        exporter.serve_forever()
+    return 0

@@ -1,0 +1,171 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Combine everything that a host's failure causes into one incident, so that it is one alert. No I/O.
+
+An incident begins when a host stays unreachable or is fenced. It ends when the host is back and its effects are gone.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
+
+from .. import events
+from ..events import Event
+from .collector import Snapshot
+
+Problem = Mapping[str, Any]
+
+# An incident begins this long after the failure, by when the failover can be reported with it.
+DELAY_S = 30.0
+# An incident ends when its effects have been gone for CALM_S, or RECOVERY_S after the host has returned.
+CALM_S, RECOVERY_S = 45.0, 900.0
+# Probes and clocks differ, so an effect may be seen this much earlier than its cause.
+SKEW_S = 30.0
+# Older fencing starts no incident, and older restarts no alert.
+RECENT_S = 300.0
+# Problems of the whole cloud that the outage of one host explains.
+EFFECTS = frozenset({"ceph_degraded", "ceph_noout", "vm_unprotected", "vm_group_conflict"})
+
+
+@dataclass
+class Incident:
+    """The failure of a host. Times are Unix times."""
+
+    since: float
+    vms: list[str]
+    # When the host was last unreachable, and when the failure last had an effect.
+    last_down: float
+    last_effect: float
+    events: list[Event] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A problem with the host that it is attributed to, if any. `covered` means that an incident reports it."""
+
+    problem: Problem
+    host: str
+    since: float
+    covered: bool = False
+
+
+@dataclass
+class Tracker:
+    """The incidents, problems and events of the cloud over time."""
+
+    incidents: dict[str, Incident] = field(default_factory=dict)
+    findings: list[Finding] = field(default_factory=list)
+    # All known events, each with whether an incident has reported it.
+    events: dict[Event, bool] = field(default_factory=dict)
+    # The VMs of each node while it last responded.
+    vms: dict[str, list[str]] = field(default_factory=dict)
+    down_since: dict[str, float] = field(default_factory=dict)
+
+    def update(self, snapshot: Snapshot) -> None:
+        """Take in a snapshot. One without quorum says nothing reliable about other hosts, and changes nothing."""
+        self.down_since = {
+            name: self.down_since.get(name, snapshot.time) for name in snapshot.unreachable if snapshot.quorate
+        }
+        if not snapshot.quorate:
+            return
+        hosts = {host["name"] for host in snapshot.health["machines"]}
+        self.incidents = {name: incident for name, incident in self.incidents.items() if name in hosts}
+        known = sorted({*self.events, *snapshot.events})[-events.KEPT :]
+        self.events = {event: self.events.get(event, False) for event in known}
+        self._open(snapshot, hosts)
+        self._remember_vms(snapshot, hosts)
+        self._attribute(snapshot)
+        for name, incident in list(self.incidents.items()):
+            self._follow(name, incident, snapshot)
+
+    def _open(self, snapshot: Snapshot, hosts: set[str]) -> None:
+        now, failed = snapshot.time, dict(self.down_since)
+        for event, reported in self.events.items():
+            if not event.vm and not reported and now - event.time < RECENT_S and event.host in hosts:
+                failed[event.host] = min(event.time, failed.get(event.host, event.time))
+        for name, since in failed.items():
+            if name not in self.incidents and now - since >= DELAY_S:
+                self.incidents[name] = Incident(since, self.vms.get(name, []), now, now)
+
+    def _remember_vms(self, snapshot: Snapshot, hosts: set[str]) -> None:
+        if protection := snapshot.health["protection"]:
+            fenced = {event.host for event, reported in self.events.items() if not event.vm and not reported}
+            for name in hosts - snapshot.unreachable - fenced:
+                self.vms[name] = [f"{vm['name']} ({vm['id']})" for vm in protection["vms"] if vm["node"] == name]
+
+    def _attribute(self, snapshot: Snapshot) -> None:
+        problems = snapshot.health["problems"]
+        earlier = {_identify(finding.problem): finding for finding in self.findings}
+        self.findings = []
+        for problem in problems:
+            before = earlier.get(_identify(problem))
+            since = before.since if before else snapshot.time
+            host = problem["machine"] or ""
+            # An effect keeps its host when the host is back, as while Ceph recovers.
+            if not host and problem["code"] in EFFECTS:
+                host = before.host if before else _find_cause(problem, problems, snapshot.unreachable)
+            incident = self.incidents.get(host)
+            covered = incident is not None and since >= incident.since - SKEW_S
+            self.findings.append(Finding(problem, host, since, covered))
+
+    def _follow(self, name: str, incident: Incident, snapshot: Snapshot) -> None:
+        now = snapshot.time
+        for event, reported in self.events.items():
+            if (
+                not reported
+                and event.time >= incident.since - SKEW_S
+                and (event.host == name or event.vm in incident.vms)
+            ):
+                incident.events.append(event)
+                self.events[event] = True
+                incident.last_effect = now
+        if name in snapshot.unreachable:
+            incident.last_down = incident.last_effect = now
+        if any(one.covered and one.host == name and one.problem["severity"] != "advice" for one in self.findings):
+            incident.last_effect = now
+        if now - incident.last_effect >= CALM_S or now - incident.last_down >= RECOVERY_S:
+            del self.incidents[name]
+            self.findings = [replace(one, covered=False) if one.host == name else one for one in self.findings]
+
+    def list_restarts(self, now: float) -> list[Event]:
+        """Return the recent VM restarts that no incident has reported."""
+        return [one for one, reported in self.events.items() if one.vm and not reported and now - one.time < RECENT_S]
+
+    def dump(self) -> dict[str, Any]:
+        """Return what must outlast a restart, so that no incident is reported twice."""
+        return {
+            "incidents": {name: asdict(incident) for name, incident in self.incidents.items()},
+            "findings": [asdict(finding) for finding in self.findings],
+            "events": [{**asdict(event), "reported": reported} for event, reported in self.events.items()],
+            "vms": self.vms,
+        }
+
+    @classmethod
+    def load(cls, stored: Mapping[str, Any]) -> Tracker:
+        """Restore the result of `dump`."""
+        return cls(
+            {
+                name: Incident(**{**one, "events": events.parse(one["events"])})
+                for name, one in stored["incidents"].items()
+            },
+            [Finding(**one) for one in stored["findings"]],
+            dict(zip(events.parse(stored["events"]), (one["reported"] for one in stored["events"]))),
+            dict(stored["vms"]),
+        )
+
+
+def _identify(problem: Problem) -> tuple[str, str, str]:
+    return problem["code"], problem["machine"] or "", problem.get("vm", "")
+
+
+def _find_cause(effect: Problem, problems: Sequence[Problem], unreachable: frozenset[str]) -> str:
+    """Return the only host that is down or whose component of that kind is, or an empty string."""
+    hosts = unreachable or {
+        one["machine"]
+        for one in problems
+        if one["machine"] and one["part"] == effect["part"] and one["severity"] != "advice"
+    }
+    return str(next(iter(hosts))) if len(hosts) == 1 else ""

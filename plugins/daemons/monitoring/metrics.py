@@ -1,0 +1,116 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Format the cloud's health for Prometheus. The rules in roles/monitoring turn the labels into messages. No I/O."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from ...module_utils.cloud.grouping import group_problems
+from ...module_utils.zone.problems import listed
+from ...module_utils.zone.protection import DOWN, abridge
+from ..events import Event
+from .collector import Snapshot
+from .incidents import Incident, Problem, Tracker
+
+Sample = tuple[Mapping[str, str], float]
+# The most VMs, events or problems that one message names.
+NAMED = 50
+
+
+def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float) -> str:
+    """Return the metrics of the front-end `name`, which has seen the cloud with quorum since the Unix time `since`."""
+    health, protection = snapshot.health, snapshot.health["protection"]
+    states = [vm["state"] for vm in protection["vms"]] if protection else []
+    families: dict[str, tuple[str, Iterable[Sample]]] = {
+        "observing_since_seconds": ("Since when this front-end has evaluated the cloud with quorum.", [({}, since)]),
+        "isolated": (
+            "1 if this front-end reaches no quorum of the front-ends.",
+            [] if snapshot.quorate else [({"host": name, "unreachable": listed(sorted(snapshot.unreachable))}, 1)],
+        ),
+        "cloud_healthy": ("1 if nebula.ha.health would report the cloud as healthy.", [({}, health["healthy"])]),
+        "problem": (
+            "1 for each health problem. A covered one is reported with its host's failure.",
+            _problems(tracker),
+        ),
+        "host_failed": (
+            "1 from the failure of a host until its recovery is complete.",
+            [(_describe(host, one, snapshot, tracker), 1) for host, one in tracker.incidents.items()],
+        ),
+        "vm_restarted": (
+            "1 for five minutes after a VM was restarted although its host had not failed.",
+            _restarts(tracker.list_restarts(snapshot.time)),
+        ),
+        "vms": (
+            "The VMs that should run, by protection.",
+            [({"state": state}, states.count(state)) for state in ("protected", "unprotected", DOWN) if protection],
+        ),
+        "node_spare_memory_bytes": (
+            "A node's memory that is not allocated to VMs.",
+            [({"host": node}, 1024 * (one["MAX_MEM"] - one["MEM_USAGE"])) for node, one in snapshot.capacity.items()],
+        ),
+        "storage_used_ratio": (
+            "The used part of the storage for VMs.",
+            [({"storage": kind}, ratio) for kind, ratio in snapshot.storage.items()],
+        ),
+    }
+    return "".join(line for metric, family in families.items() for line in _format_family(f"nebula_{metric}", *family))
+
+
+def _format_family(metric: str, text: str, samples: Iterable[Sample]) -> Iterator[str]:
+    yield f"# HELP {metric} {text}\n# TYPE {metric} gauge\n"
+    # Prometheus rejects a series that appears twice.
+    for labels, value in {_format_labels(labels): value for labels, value in samples}.items():
+        yield f"{metric}{labels} {float(value)!r}\n"
+
+
+def _format_labels(labels: Mapping[str, str]) -> str:
+    def quote(value: str) -> str:
+        text = "".join(char if char.isprintable() or char == "\n" else "?" for char in value)
+        return text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n")
+
+    return "{" + ",".join(f'{key}="{quote(value)}"' for key, value in labels.items()) + "}" if labels else ""
+
+
+def _problems(tracker: Tracker) -> Iterator[Sample]:
+    groups: dict[tuple[str, bool], list[Problem]] = {}
+    for finding in tracker.findings:
+        groups.setdefault((finding.host, finding.covered), []).append(finding.problem)
+    for (host, covered), problems in groups.items():
+        for problem in group_problems(problems, NAMED):
+            labels = {"code": problem["code"], "severity": problem["severity"], "host": host}
+            text = {"message": problem["sentence"], "action": problem["next_step"]}
+            yield {**labels, "covered": str(covered).lower(), **text}, 1
+
+
+def _restarts(found: Sequence[Event]) -> Iterator[Sample]:
+    for event in found:
+        yield {"host": event.host, "vm": event.vm, "message": _format_event(event)}, 1
+
+
+def _format_event(event: Event) -> str:
+    return f"{_format_time(event.time)}: {event.message}."
+
+
+def _format_time(seconds: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S %Z", time.localtime(seconds))
+
+
+def _describe(host: str, incident: Incident, snapshot: Snapshot, tracker: Tracker) -> dict[str, str]:
+    """Return the labels of an incident: what happened, and the problems that remain."""
+    history = [f"{host} failed at about {_format_time(incident.since)}."]
+    if incident.vms:
+        history.append(f"These VMs ran on it: {abridge(incident.vms, NAMED)}.")
+    history += map(_format_event, incident.events[:NAMED])
+    problems = [
+        one.problem
+        for one in tracker.findings
+        if (one.covered and one.host == host)
+        or (one.problem["code"] == "vm_down" and one.problem["vm"] in incident.vms)
+        or one.problem["code"] == "failover_waits"
+    ]
+    lines = [f"- {one['sentence']}\n  {one['next_step']}" for one in group_problems(problems, NAMED)[:NAMED]]
+    back = [] if host in snapshot.unreachable else [f"{host} responds again."]
+    return {"host": host, "history": "\n".join(history), "problems": "\n".join([*back, *lines])}

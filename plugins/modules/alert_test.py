@@ -1,0 +1,126 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Send a test alert, and wait until it is delivered."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: alert_test
+short_description: Send a test alert through the host's Alertmanager
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Waits until the mail server or the webhook has accepted the alert, and otherwise fails with the cause.
+  - Alertmanager counts notifications only by kind, so a heartbeat or another alert sent at the same time can be
+    mistaken for the test alert. A failure of any of them fails the module.
+extends_documentation_fragment:
+  - nebula.ha.attributes.declared
+options:
+  address:
+    description: The listen address of the host's Alertmanager.
+    type: str
+    required: true
+  port:
+    description: Its port.
+    type: int
+    default: 2646
+  cloud:
+    description: The cloud's name, for the subject.
+    type: str
+    required: true
+  integrations:
+    description: The kinds of notification to wait for.
+    type: list
+    elements: str
+    choices: [email, webhook]
+    required: true
+  timeout:
+    description: Seconds to wait for the delivery.
+    type: int
+    default: 90
+"""
+
+EXAMPLES = r"""
+- name: Send a test mail
+  nebula.ha.alert_test:
+    address: 192.0.2.11
+    cloud: OpenNebula
+    integrations: [email]
+"""
+
+RETURN = r"""
+seconds:
+  description: The time until the delivery.
+  returned: success, except in check mode
+  type: float
+"""
+
+import socket
+import time
+import uuid
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager import (
+    Alertmanager,
+    AlertmanagerError,
+    find_last_failure,
+)
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import ALERTMANAGER_PORT
+
+UNIT = "nebula-alertmanager.service"
+POLL_S = 0.5
+
+
+def deliver(server: Alertmanager, cloud: str, integrations: list[str], timeout: float) -> float:
+    """Send the alert, and return the seconds until every integration has accepted a notification."""
+    began = time.monotonic()
+    sent_before, failed_before = server.count_requests()
+    host = socket.gethostname()
+    server.send_alert(
+        # The label `test` makes each alert a new one, which is not held back as a repetition.
+        {"alertname": "NebulaTest", "cloud": cloud, "test": uuid.uuid4().hex},
+        {"summary": f"Test alert from {host}", "description": f"Alerts from {host} reach you. Nothing is wrong."},
+        time.time() + timeout,
+    )
+    while True:
+        sent, failed = server.count_requests()
+        waited = time.monotonic() - began
+        if rejected := [kind for kind in integrations if failed[kind] > failed_before[kind]]:
+            raise AlertmanagerError(f"Sending by {' and '.join(rejected)} failed")
+        pending = [kind for kind in integrations if sent[kind] <= sent_before[kind]]
+        if not pending:
+            return waited
+        if waited >= timeout:
+            raise AlertmanagerError(f"Nothing was sent by {' or '.join(pending)} within {timeout:g} s")
+        time.sleep(POLL_S)
+
+
+def main() -> None:
+    """Send the alert."""
+    module = AnsibleModule(
+        argument_spec={
+            "address": {"type": "str", "required": True},
+            "port": {"type": "int", "default": ALERTMANAGER_PORT},
+            "cloud": {"type": "str", "required": True},
+            "integrations": {"type": "list", "elements": "str", "choices": ["email", "webhook"], "required": True},
+            "timeout": {"type": "int", "default": 90},
+        },
+        supports_check_mode=True,
+    )
+    params = module.params
+    if module.check_mode:
+        module.exit_json(changed=True)
+    try:
+        server = Alertmanager(params["address"], params["port"])
+        seconds = deliver(server, params["cloud"], params["integrations"], params["timeout"])
+    except AlertmanagerError as error:
+        _code, log, _error = module.run_command(["journalctl", f"--unit={UNIT}", "--since=-10min", "--output=cat"])
+        cause = f": {why}" if (why := find_last_failure(log)) else ""
+        module.fail_json(msg=f"{error}{cause}. Check the mail and webhook settings, and run site.yml.")
+    module.exit_json(changed=True, seconds=round(seconds, 1))
+
+
+if __name__ == "__main__":
+    main()

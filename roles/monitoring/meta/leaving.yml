@@ -1,0 +1,6 @@
+---
+- nebula-alertmanager.service
+- nebula-prometheus.service
+- nebula-exporter.service
+- nebula-probes.service
+- nebula-node-exporter.service

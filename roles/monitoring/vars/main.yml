@@ -1,0 +1,41 @@
+---
+__monitoring_program: /usr/local/lib/nebula-ha/monitoring
+__monitoring_directory: /etc/nebula-ha/monitoring
+__monitoring_address: "{{ 'one_address' | nebula.ha.setting }}"
+__monitoring_frontends: "{{ 'frontends' | nebula.ha.staying }}"
+__monitoring_evaluates: "{{ inventory_hostname in __monitoring_frontends }}"
+__monitoring_servers: "{{ __monitoring_evaluates and 'one_monitoring' | nebula.ha.setting }}"
+__monitoring_exporter_units: [nebula-node-exporter.service, nebula-probes.service, nebula-exporter.service]
+__monitoring_server_units: [nebula-prometheus.service, nebula-alertmanager.service]
+
+__monitoring_code: >-
+  {{ lookup('nebula.ha.program', 'monitoring', directory=__monitoring_program,
+  launchers={__monitoring_program ~ '/prober': 'prober', __monitoring_program ~ '/exporter': 'exporter'}) }}
+__monitoring_exporter_files:
+  /etc/nebula-ha/monitoring/exporter.json: "{{ 'exporter' | nebula.ha.monitoring_config(health_probe_options) }}"
+  /etc/systemd/system/nebula-probes.service: "{{ lookup('ansible.builtin.template', 'nebula-probes.service.j2') }}"
+  /etc/systemd/system/nebula-exporter.service: "{{ lookup('ansible.builtin.template', 'nebula-exporter.service.j2') }}"
+  /etc/systemd/system/nebula-node-exporter.service: "{{ lookup('ansible.builtin.template', 'nebula-node-exporter.service.j2') }}"
+  /etc/systemd/system-preset/50-nebula-ha-monitoring.preset: "{{ lookup('ansible.builtin.file', 'monitoring.preset', rstrip=false) }}"
+# Also for a site's own Prometheus and Grafana.
+__monitoring_frontend_files:
+  /etc/nebula-ha/monitoring/targets.json: "{{ 'targets' | nebula.ha.monitoring_config }}"
+  /etc/nebula-ha/monitoring/rules.yml: "{{ lookup('ansible.builtin.file', 'rules.yml', rstrip=false) }}"
+  /etc/nebula-ha/monitoring/dashboard.json: "{{ lookup('ansible.builtin.file', 'dashboard.json', rstrip=false) }}"
+__monitoring_server_files:
+  /etc/nebula-ha/monitoring/prometheus.yml: "{{ 'prometheus' | nebula.ha.monitoring_config }}"
+  /etc/nebula-ha/monitoring/mail.tmpl: "{{ lookup('ansible.builtin.file', 'mail.tmpl', rstrip=false) }}"
+  /etc/systemd/system/nebula-prometheus.service: "{{ lookup('ansible.builtin.template', 'nebula-prometheus.service.j2') }}"
+  /etc/systemd/system/nebula-alertmanager.service: "{{ lookup('ansible.builtin.template', 'nebula-alertmanager.service.j2') }}"
+
+__monitoring_sources: "{{ [__monitoring_program ~ '/prober', __monitoring_directory ~ '/exporter.json'] }}"
+__monitoring_units:
+  nebula-node-exporter.service:
+    at_once: true
+    restart: [/etc/systemd/system/nebula-node-exporter.service]
+  nebula-probes.service:
+    at_once: true
+    restart: "{{ __monitoring_sources + ['/etc/systemd/system/nebula-probes.service'] }}"
+  nebula-exporter.service:
+    at_once: true
+    restart: "{{ __monitoring_sources + ['/etc/systemd/system/nebula-exporter.service'] }}"

@@ -1,0 +1,13 @@
+---
+- name: Require a receiver of alerts
+  ansible.builtin.fail:
+    msg: "No alert was sent: set one_alert_email or one_alert_webhook, and run site.yml."
+  when: __test_alert_integrations | length == 0
+  run_once: true
+
+- name: Send a test alert
+  nebula.ha.alert_test:
+    address: "{{ 'one_address' | nebula.ha.setting }}"
+    cloud: "{{ 'one_zone_name' | nebula.ha.setting }}"
+    integrations: "{{ __test_alert_integrations }}"
+    timeout: "{{ test_alert_timeout_s }}"
