@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read and edit ifupdown's configuration. The managed interfaces are in a block at the end of the main file."""
+"""Read and edit ifupdown's configuration. The managed interfaces are in a block at the top of the main file."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
-from .links import BOND, BRIDGE, VLAN, Target, strip_prefix
+from .links import BOND, BRIDGE, VLAN, Links, Target, list_stack, sort_for_start, strip_prefix
 
 MAIN = "/etc/network/interfaces"
 BEGIN, END = "# BEGIN nebula.ha.host_network", "# END nebula.ha.host_network"
@@ -88,7 +88,7 @@ def _remove_block(content: str) -> str:
 
 
 def disable(content: str, names: AbstractSet[str]) -> str:
-    """Comment out the stanzas of these interfaces. Their auto lines stay, and with them the order at boot."""
+    """Comment out the stanzas of these interfaces. Their auto lines stay: only the first one counts at boot."""
     lines = content.split("\n")
     for stanza in parse(content):
         keyword, *listed = stanza.words
@@ -136,16 +136,22 @@ class Ifupdown:
         return ""
 
     def render(
-        self, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
+        self, targets: Mapping[str, Target], links: Links, removed: AbstractSet[str], declared: AbstractSet[str]
     ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
         """Return the new files, and the interfaces whose configuration changes.
 
-        `targets` is in start order. `declared` has the addresses that the inventory sets, or did set.
+        `links` is the planned state. `declared` has the addresses that the inventory sets, or did set.
         """
         files = {path: disable(_remove_block(old), {*targets, *removed}) for path, old in self._files.items()}
         block, changed = [BEGIN], set()
-        for name, target in targets.items():
-            stanzas = self._build_stanzas(name, target, declared)
+        others = (stanza.words for content in files.values() for stanza in parse(content))
+        automatic = {name for keyword, *names in others if keyword == "auto" for name in names}
+        # ifup follows the first auto line of each interface, so the block orders all that the managed ones need.
+        for name in sort_for_start({lower for upper in targets for lower in list_stack(upper, links)}, links):
+            if name not in targets:
+                block += [f"auto {name}", ""] if name in automatic else []
+                continue
+            stanzas = self._build_stanzas(name, targets[name], declared)
             if stanzas != [(stanza.words, stanza.options) for stanza in self._select(name)]:
                 changed.add(name)
             # A bond starts its own ports.
@@ -154,7 +160,7 @@ class Ifupdown:
             for words, options in stanzas:
                 block += [" ".join(words), *(f"    {option}" for option in options)]
             block.append("")
-        files[MAIN] = files[MAIN].rstrip("\n") + "\n\n" + "\n".join([*block, END, ""])
+        files[MAIN] = "\n".join([*block, END, "", files[MAIN].lstrip("\n")])
         if self._cloud_init:
             files[CLOUD_INIT] = "# Written by nebula.ha.host_network.\nnetwork: {config: disabled}\n"
         return dict(files), changed

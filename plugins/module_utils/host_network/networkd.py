@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
 
-from .links import BOND, BRIDGE, VLAN, Target, strip_prefix
+from .links import BOND, BRIDGE, VLAN, Links, Target, strip_prefix
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
@@ -72,7 +72,7 @@ class Networkd:
         return ""
 
     def render(
-        self, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
+        self, targets: Mapping[str, Target], links: Links, removed: AbstractSet[str], declared: AbstractSet[str]
     ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
         """Return the new files, with None for those to delete, and the interfaces whose configuration changes."""
         files: Dict[str, Optional[str]] = {

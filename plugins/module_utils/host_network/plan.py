@@ -106,7 +106,7 @@ def _remove_virtual_ip(link: Link, keepalived: str) -> Link:
 
 def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
     old, new, targets = host.links, layout.build_links(), layout.build_targets()
-    files, changed = backend.render(targets, layout.removed, layout.declared_addresses)
+    files, changed = backend.render(targets, new, layout.removed, layout.declared_addresses)
     changed |= {name for name in targets if any(compare(name, new[name], old))} | (layout.removed & set(old))
     following = backend.after(files)
     restarted = _widen(changed, old, new, backend, following)

@@ -82,6 +82,12 @@ def write(files: Mapping[str, str], transition: Transition) -> dict[str, str]:
     return {path: content for path, content in {**files, **transition.files}.items() if content is not None}
 
 
+def list_boot_order(machine: Machine) -> list[str]:
+    """Return the interfaces as `ifup -a` starts them: in the order of their first auto line."""
+    lines = (line.split() for line in machine.files[MAIN].splitlines())
+    return list(dict.fromkeys(name for words in lines if words[:1] == ["auto"] for name in words[1:]))
+
+
 def list_commands(transition: Transition) -> list[str]:
     return [" ".join(command) for command in (*transition.before, *transition.after)]
 
@@ -95,12 +101,12 @@ def test_ifupdown_moves_the_ip_settings_and_leaves_those_of_the_device() -> None
     machine = Machine({MAIN: INSTALLED})
     assert machine.apply("br0").packages == ["bridge-utils"]
     assert [line.strip() for line in machine.files[MAIN].splitlines() if line and not line.startswith("#")] == [
-        *("source /etc/network/interfaces.d/*", "allow-hotplug eno9"),
         *("auto eno1", "iface eno1 inet manual", "mtu 1500", "post-up ethtool -K eno1 tso off"),
         *("auto br0", "iface br0 inet static", "address 192.0.2.11/24", "gateway 192.0.2.1"),
         *("dns-nameservers 192.0.2.2", "up ip route add 10.0.0.0/8 via 192.0.2.3 dev br0"),
         *("post-up ip link set dev $IFACE mtu 1500", "bridge_ports eno1", "bridge_stp off", "bridge_fd 0"),
         *(f"hwaddress {MAC}", "iface br0 inet6 auto"),
+        *("source /etc/network/interfaces.d/*", "allow-hotplug eno9"),
     ]
 
 
@@ -259,3 +265,25 @@ def test_a_lost_address_or_route_is_a_defect(machine: Machine) -> None:
         "br0 lacks 192.0.2.11/24",
         "the route to default via 192.0.2.1 is missing",
     ]
+
+
+def test_old_auto_lines_do_not_start_a_bridge_before_its_new_bond() -> None:
+    """ifup also starts br0 as the parent of br0.10."""
+    vlan = "auto br0.10\niface br0.10 inet manual\n"
+    bridge = "auto br0\niface br0 inet static\n address 192.0.2.11/24\n bridge_ports eno1\n"
+    machine = Machine({MAIN: vlan + bridge})
+    machine.links["eno1"] = Link(master="br0")
+    machine.links["br0"] = Link("bridge", addresses=("192.0.2.11/24",))
+    machine.links["br0.10"] = Link("vlan", parent="br0", id=10)
+    machine.apply(declared="bond0: {type: bond, ports: [eno1, eno2]}\nbr0: {type: bridge, ports: bond0}")
+    assert [name for name in list_boot_order(machine) if name[0] == "b"] == ["bond0", "br0", "br0.10"]
+
+
+def test_the_operators_bond_starts_before_the_managed_vlan_on_it() -> None:
+    bond = "auto bond0\niface bond0 inet manual\n bond-slaves eno1\n"
+    vlan = "auto vlan5\niface vlan5 inet static\n address 192.0.2.11/24\n vlan-raw-device bond0\n"
+    links = {"eno1": Link(master="bond0"), "bond0": Link("bond")}
+    links["vlan5"] = Link("vlan", parent="bond0", id=5, addresses=("192.0.2.11/24",))
+    machine = Machine({MAIN: bond + vlan}, links)
+    machine.apply("br0")
+    assert list_boot_order(machine) == ["bond0", "vlan5", "br0"]
