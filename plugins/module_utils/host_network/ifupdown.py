@@ -154,9 +154,8 @@ class Ifupdown:
             stanzas = self._build_stanzas(name, targets[name], declared)
             if stanzas != [(stanza.words, stanza.options) for stanza in self._select(name)]:
                 changed.add(name)
-            # A bond starts its own ports.
-            if name not in (port for other in targets.values() if other.link.kind == BOND for port in other.ports):
-                block.append(f"auto {name}")
+            # A bond adds its ports, but does not run their stanzas. With allow-BOND, start() would run them twice.
+            block.append(f"auto {name}")
             for words, options in stanzas:
                 block += [" ".join(words), *(f"    {option}" for option in options)]
             block.append("")

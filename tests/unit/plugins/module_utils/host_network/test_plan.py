@@ -287,3 +287,10 @@ def test_the_operators_bond_starts_before_the_managed_vlan_on_it() -> None:
     machine = Machine({MAIN: bond + vlan}, links)
     machine.apply("br0")
     assert list_boot_order(machine) == ["bond0", "vlan5", "br0"]
+
+
+def test_the_stanzas_of_a_bonds_ports_run_at_boot() -> None:
+    machine = Machine({MAIN: INSTALLED})
+    plan = machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+    started = [command[-1] for command in plan.forward.after if command[0] == "ifup"]
+    assert list_boot_order(machine) == started == ["bond0", "eno1", "eno2", "br0"]
