@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
-from .links import BOND, BRIDGE, VLAN, Links, Target, list_stack, sort_for_start, strip_prefix
+from .links import BOND, BRIDGE, VLAN, Links, Target, list_foreign, list_stack, sort_for_start, strip_prefix
 
 MAIN = "/etc/network/interfaces"
 BEGIN, END = "# BEGIN nebula.ha.host_network", "# END nebula.ha.host_network"
@@ -24,6 +24,7 @@ _DEVICE_COMMAND = re.compile(r"\b(ethtool|mii-tool|tc|brctl|ifenslave|ip l(ink)?
 _SET_MTU = "post-up ip link set dev $IFACE mtu "
 _ADD_VLAN = "pre-up test -d /sys/class/net/$IFACE || ip link add name $IFACE "
 _PORT_LISTS = ("bridge-ports", "bond-slaves", "slaves")
+_ADDRESS_OPTIONS = ("address", "netmask", "broadcast", "gateway")
 
 
 @dataclass(frozen=True)
@@ -171,10 +172,14 @@ class Ifupdown:
         for source in target.sources:
             for stanza in self._select(source):
                 options = [option for option in stanza.options if not _is_device_option(option)]
+                method = stanza.words[2:]
+                if list_foreign(target, declared).intersection(_list_addresses(options)):
+                    method = (method[0], "manual")
+                    options = [option for option in options if _get_key(option) not in _ADDRESS_OPTIONS]
                 ours = len(options) == 1 and options[0].split()[-1] in declared and _list_addresses(options)
-                if not ours and (options or stanza.words[3] != "manual"):
+                if not ours and (options or method[1] != "manual"):
                     pattern = rf"(?<![\w.-]){re.escape(source)}(?![\w.-])"
-                    found.append((stanza.words[2:], [re.sub(pattern, name, option) for option in options]))
+                    found.append((method, [re.sub(pattern, name, option) for option in options]))
         present = {address for _, options in found for address in _list_addresses(options)}
         for address in target.added:
             if strip_prefix(address) not in present:

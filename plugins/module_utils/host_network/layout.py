@@ -101,6 +101,7 @@ class Layout:
             for name, item in interfaces.items()
         }
         self.declared_addresses = {*record.addresses, *(address for own in self._added.values() for address in own)}
+        self._owners = {strip_prefix(address): name for name, own in self._added.items() for address in own}
 
     def check(self) -> List[Problem]:
         """Return all reasons why the host cannot get this layout."""
@@ -168,9 +169,20 @@ class Layout:
         current = self._links[name].mtu if name in self._links else DEFAULT_MTU
         return find_declared_mtu(name, self._interfaces) or inherited or current
 
+    def _find_successor(self, name: str) -> str:
+        """Return the interface that gets an interface's IP settings, or an empty string if they are dropped."""
+        if name == self.source:
+            return self.carrier
+        own = "" if name in self._masters or name in self.removed else name
+        receivers = [
+            self._owners.get(strip_prefix(address), "" if address in self.declared_addresses else own)
+            for address in self._links.get(name, Link()).addresses
+        ]
+        return name if name in receivers else next(filter(None, receivers), own)
+
     def _list_sources(self, name: str) -> Tuple[str, ...]:
-        own = (name,) if name != self.source and name not in self._masters else ()
-        return (self.source, *own) if name == self.carrier else own
+        candidates = dict.fromkeys((self.source, name, *sorted(self.managed | self.removed)))
+        return tuple(other for other in candidates if self._find_successor(other) == name)
 
     def _build_link(self, name: str) -> Link:
         link, interface = self._links.get(name, Link()), self._interfaces.get(name, Interface())

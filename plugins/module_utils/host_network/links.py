@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 from dataclasses import dataclass
 from typing import Any, Dict, Iterable, Iterator, List, Mapping, Set, Tuple
 
@@ -58,6 +59,11 @@ def strip_prefix(address: str) -> str:
     return address.partition("/")[0]
 
 
+def list_foreign(target: Target, declared: Iterable[str]) -> Set[str]:
+    """Return the declared addresses, without prefix lengths, that are withdrawn or belong to another interface."""
+    return set(map(strip_prefix, declared)) - set(map(strip_prefix, target.added))
+
+
 def parse_links(document: Iterable[Mapping[str, Any]]) -> Dict[str, Link]:
     """Convert the output of `ip -json -details address show`."""
     links = {}
@@ -87,6 +93,12 @@ def find_carrier(address: str, links: Links) -> str:
     """Return the interface that has an address, or an empty string."""
     found = (name for name, link in links.items() if address in map(strip_prefix, link.addresses + link.leased))
     return next(found, "")
+
+
+def is_on_link(address: str, link: Link) -> bool:
+    """Return whether an address is in one of an interface's subnets."""
+    subnets = (ipaddress.ip_interface(own).network for own in link.addresses + link.leased)
+    return any(ipaddress.ip_address(address) in subnet for subnet in subnets)
 
 
 def list_lower(name: str, links: Links) -> List[str]:

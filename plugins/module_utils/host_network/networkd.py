@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
 
-from .links import BOND, BRIDGE, VLAN, Links, Target, strip_prefix
+from .links import BOND, BRIDGE, VLAN, Links, Target, list_foreign, strip_prefix
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
@@ -129,6 +129,8 @@ class Networkd:
             if tuple(entries) != _NO_IP:
                 network += entries
             sections += [section for section in found if section[0] not in ("Match", "Network", *_DEVICE_SECTIONS)]
+        foreign = list_foreign(target, declared)
+        sections = [item for item in sections if strip_prefix(dict(item[1]).get("Address", "")) not in foreign]
         present = {strip_prefix(value) for key, value in network + _select(sections, "Address") if key == "Address"}
         added = [("Address", address) for address in target.added if strip_prefix(address) not in present]
         return (network or list(_NO_IP)) + added, sections

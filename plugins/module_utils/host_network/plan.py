@@ -13,7 +13,19 @@ from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Se
 from .declaration import MANAGEMENT, Problem, check_networks, check_structure, parse
 from .ifupdown import Ifupdown
 from .layout import Layout, Record, add_bridge
-from .links import BOND, BRIDGE, DEFAULT_MTU, TAP, Link, Links, compare, find_carrier, sort_for_start, strip_prefix
+from .links import (
+    BOND,
+    BRIDGE,
+    DEFAULT_MTU,
+    TAP,
+    Link,
+    Links,
+    compare,
+    find_carrier,
+    is_on_link,
+    sort_for_start,
+    strip_prefix,
+)
 from .networkd import Networkd
 
 DIRECTORY = "/var/lib/nebula-ha-network"
@@ -95,9 +107,17 @@ def make_plan(bridge: str, declared: Any, addresses: Mapping[str, str], host: Ho
         for name in sorted(layout.managed)
         if (obstacle := backend.find_obstacle(name))
     ]
+    problems = problems or list(_check_routes(host.routes, links, layout.build_links()))
     if problems:
         return Plan(host.links, [replace(problem, variable=variable) for problem in problems])
     return _plan_change(layout, backend, replace(host, links=links))
+
+
+def _check_routes(routes: Sequence[Tuple[str, str, str]], old: Links, new: Links) -> Iterator[Problem]:
+    for to, gateway, name in routes:
+        if is_on_link(gateway, old.get(name, Link())) and not any(is_on_link(gateway, link) for link in new.values()):
+            fix = "keep an address in the gateway's subnet, or first remove the route from the host and its files"
+            yield Problem(f"{name} would lose the route to {to} via {gateway}", fix)
 
 
 def _remove_virtual_ip(link: Link, keepalived: str) -> Link:
@@ -124,7 +144,7 @@ def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
         forward=_build_transition(restarted, files, (old, backend), (new, following), tolerant=False),
         back=replace(back, after=[*back.after, *_restore_unconfigured(restarted, host, backend)]),
         stops_keepalived=bool(vrrp and vrrp[2] in restarted),
-        routes=[(to, gateway) for to, gateway, name in host.routes if name == layout.source],
+        routes=[(to, gateway) for to, gateway, name in host.routes if name in {layout.source, *restarted}],
     )
 
 
@@ -226,7 +246,10 @@ def choose_probes(
         carrier = find_carrier(strip_prefix(addresses.get(network, "")), plan.links)
         return plan.links[carrier].mtu if carrier else 0
 
-    sizes = {gateway: min(find_mtu(MANAGEMENT), DEFAULT_MTU) for _, gateway in plan.routes}
+    sizes = {}
+    for _, gateway in plan.routes:
+        mtus = [link.mtu for link in plan.links.values() if is_on_link(gateway, link)]
+        sizes[gateway] = min(DEFAULT_MTU, *(mtus or [find_mtu(MANAGEMENT)]))
     required = set()
     for peer in peers:
         if mtu := find_mtu(peer["network"]):

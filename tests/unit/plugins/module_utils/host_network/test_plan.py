@@ -3,13 +3,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.module_utils.host_network.ifupdown import CLOUD_INIT, MAIN, Ifupdown
+from ansible_collections.nebula.ha.plugins.module_utils.host_network.ifupdown import CLOUD_INIT, MAIN, Ifupdown, parse
 from ansible_collections.nebula.ha.plugins.module_utils.host_network.links import Link
 from ansible_collections.nebula.ha.plugins.module_utils.host_network.networkd import PREFIX, Networkd
 from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import (
@@ -61,11 +62,13 @@ class Machine:
     files: dict[str, str]
     links: dict[str, Link] = field(default_factory=lambda: dict(NICS))
     netplan: str = "/run/systemd/network/10-netplan-eno1.network"
+    networks: dict[str, tuple[str, str]] = field(default_factory=dict)
+    routes: list[tuple[str, str, str]] = field(default_factory=lambda: [("default", "192.0.2.1", "eno1")])
 
     def plan(self, bridge: str = "", declared: str = "") -> Plan:
         own = {path: content for path, content in self.files.items() if path.startswith("/etc/network/")}
-        backend = Ifupdown(own) if own else Networkd({"eno1": (self.netplan, NETPLAN)}, self.files)
-        host = Host(self.links, [backend], self.files, [("default", "192.0.2.1", "eno1")])
+        backend = Ifupdown(own) if own else Networkd({"eno1": (self.netplan, NETPLAN), **self.networks}, self.files)
+        host = Host(self.links, [backend], self.files, self.routes)
         return make_plan(bridge, yaml.safe_load(declared), ADDRESSES, host)
 
     def apply(self, bridge: str = "", declared: str = "") -> Plan:
@@ -294,3 +297,56 @@ def test_the_stanzas_of_a_bonds_ports_run_at_boot() -> None:
     plan = machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     started = [command[-1] for command in plan.forward.after if command[0] == "ifup"]
     assert list_boot_order(machine) == started == ["bond0", "eno1", "eno2", "br0"]
+
+
+PUBLIC = "br1: {type: bridge, ports: eno2, addresses: 203.0.113.11/24, mtu: 1400}"
+
+
+def configure_second_nic(machine: Machine) -> None:
+    machine.links["eno2"] = Link(addresses=("203.0.113.11/24",))
+    machine.routes.append(("default", "203.0.113.1", "eno2"))
+    network = "[Network]\nDNS=203.0.113.2\nGateway=203.0.113.1\n[Address]\nAddress=203.0.113.11/24\n"
+    machine.networks["eno2"] = ("/etc/systemd/network/10-eno2.network", network)
+    if MAIN in machine.files:
+        machine.files[MAIN] += "iface eno2 inet static\n address 203.0.113.11\n netmask 255.255.255.0\n"
+        machine.files[MAIN] += " gateway 203.0.113.1\n dns-nameservers 203.0.113.2\n"
+
+
+def list_users(machine: Machine, address: str) -> list[str]:
+    """Return the managed interfaces whose configuration has an address."""
+    if MAIN in machine.files:
+        found = [(stanza.interface, " ".join(stanza.options)) for stanza in parse(machine.files[MAIN])]
+    else:
+        found = [(path.removeprefix(PREFIX).removesuffix(".network"), text) for path, text in machine.files.items()]
+    return [name for name, text in found if name in machine.links and address in re.split(r"[\s=/]", text)]
+
+
+def test_gateway_and_dns_follow_a_declared_address(machine: Machine) -> None:
+    configure_second_nic(machine)
+    for declared, holder in (
+        (PUBLIC, "br1"),
+        ("eno2: {addresses: 203.0.113.11/24}", "eno2"),
+        ("eno2: {}\neno3: {addresses: 203.0.113.11/24}", "eno3"),
+    ):
+        machine.apply(declared=declared)
+        assert [list_users(machine, f"203.0.113.{number}") for number in (11, 1, 2)] == [[holder]] * 3
+
+
+def test_the_routes_of_all_restarted_interfaces_are_verified(machine: Machine) -> None:
+    configure_second_nic(machine)
+    plan = machine.plan(declared=PUBLIC)
+    assert ("default", "203.0.113.1") in plan.routes
+    assert choose_probes(plan, ADDRESSES, [], machine.links)[0] == {"192.0.2.1": 1500, "203.0.113.1": 1400}
+    assert ("default", "203.0.113.1") not in machine.plan("br0").routes
+
+
+def test_an_address_is_removed_only_when_no_route_needs_it(machine: Machine) -> None:
+    configure_second_nic(machine)
+    machine.apply(declared=PUBLIC)
+    machine.routes[-1] = ("default", "203.0.113.1", "br1")
+    plan = machine.plan(declared="br1: {type: bridge, ports: eno2}")
+    assert not plan.changed
+    assert "br1 would lose the route to default via 203.0.113.1" in plan.problems[0].problem
+    machine.routes.pop()
+    machine.apply(declared="br1: {type: bridge, ports: eno2}")
+    assert list_users(machine, "203.0.113.11") == []
