@@ -81,7 +81,9 @@ class ActionModule(ActionBase):
         future = host_network.foresee(found, args["plans"])
         faults += host_network.check_plans(args["plans"])
         faults += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
-        faults += check_networks(self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts)
+        faults += check_networks(
+            self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts, settings.dedicated
+        )
         faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         faults += ceph_faults

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Iterator, List, Mapping, Sequence, Set
+from typing import Any, Iterator, List, Mapping, Optional, Sequence, Set
 
 from ..declarations.attributes import Attributes, get_string, get_vectors
 from .findings import Finding
@@ -22,8 +22,13 @@ def check_networks(
     found: Mapping[str, Mapping[str, Any]],
     addresses: Mapping[str, str],
     groups: Mapping[str, Sequence[str]],
+    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
 ) -> List[Finding]:
-    """Find networks that cannot be created or would disconnect a node. The last three arguments are keyed by host."""
+    """Find networks that cannot be created or would disconnect a node.
+
+    `found`, `addresses` and `groups` are keyed by host. `dedicated` has the addresses by network, then by host.
+    """
+    protected = {"address": addresses, **{f"{kind} address": own for kind, own in (dedicated or {}).items()}}
     databases = [facts.get("database") for host, facts in found.items() if "frontends" in groups.get(host, ())]
     new_cloud = databases and all(database and not database.get("populated") for database in databases)
     findings = []
@@ -35,11 +40,16 @@ def check_networks(
             )
         for host, facts in found.items():
             if "nodes" in groups.get(host, ()):
-                findings += _check_uplink(name, network, host, addresses.get(host, ""), facts.get("interfaces") or {})
+                for label, own in protected.items():
+                    findings += _check_uplink(
+                        name, network, host, label, own.get(host, ""), facts.get("interfaces") or {}
+                    )
     return list(dict.fromkeys(findings))
 
 
-def _check_uplink(name: str, network: Attributes, host: str, address: str, interfaces: Interfaces) -> Iterator[Finding]:
+def _check_uplink(
+    name: str, network: Attributes, host: str, label: str, address: str, interfaces: Interfaces
+) -> Iterator[Finding]:
     carriers = _find_carriers(address, interfaces)
     # An address range can override these attributes of its network.
     for override in get_vectors(network, "AR") or [{}]:
@@ -54,10 +64,10 @@ def _check_uplink(name: str, network: Attributes, host: str, address: str, inter
                 VARIABLE,
                 "",
                 host,
-                f"{name} has PHYDEV {device}, and {port} carries the node's address {address}: the first VM would "
+                f"{name} has PHYDEV {device}, and {port} carries the node's {label} {address}: the first VM would "
                 f"move {port} into a bridge and disconnect the node",
-                "create the bridge first, with the address on it (one_bridge: br0 does that), then declare "
-                "VN_MAD: bridge and that BRIDGE without PHYDEV, or use another interface",
+                "create the bridge first, with the address on it (see one_bridge and one_interfaces), then declare "
+                "VN_MAD: bridge and that BRIDGE without PHYDEV, or use another interface or VLAN",
             )
 
 

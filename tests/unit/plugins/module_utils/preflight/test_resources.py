@@ -123,3 +123,16 @@ def test_preflight_checks_networks_against_the_nodes(tmp_path):
     task = {"nebula.ha.preflight_machines": {"found": {"n": {"facts": {"interfaces": PLAIN}}}}}
     _code, text, _found = Play(tmp_path).run("localhost", task)
     assert "n: one_networks: guests has PHYDEV eth0" in text
+
+
+@pytest.mark.parametrize("network", ["storage", "migration"])
+def test_preflight_protects_the_dedicated_addresses(tmp_path, network):
+    networks = {f"v{vlan}": {"VN_MAD": "802.1Q", "PHYDEV": "eth0", "VLAN_ID": vlan} for vlan in (20, 30)}
+    given = {"one_networks": networks, "one_subnet": "192.0.2.0/24", f"one_{network}_subnet": "198.51.100.0/24"}
+    inventory = {"all": {"vars": given}, "nodes": {"hosts": {"n": {"one_address": "192.0.2.21"}}}}
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
+    interfaces = {**PLAIN, "eth0.20": {"addresses": ["198.51.100.21"], "parent": "eth0"}}
+    task = {"nebula.ha.preflight_machines": {"found": {"n": {"facts": {"interfaces": interfaces}}}}}
+    _code, text, _found = Play(tmp_path).run("localhost", task)
+    assert f"v20 has PHYDEV eth0, and eth0.20 carries the node's {network} address 198.51.100.21" in text
+    assert "v30 has" not in text
