@@ -59,6 +59,14 @@ class Interface:
 Interfaces = Mapping[str, Interface]
 
 
+def choose_interim_mtu(mtu: int) -> int:
+    """Return an MTU to give a bridge before its own, because it follows its ports' MTU until its own is changed.
+
+    A lower one would also lower the MTU of the VLANs on the bridge, for good.
+    """
+    return mtu + 1 if mtu < MAX_MTU else mtu - 1
+
+
 def _choose(value: Any, choices: Sequence[str]) -> str:
     if word(value) not in choices:
         raise InvalidValueError("it is not a valid choice", f"choose from {', '.join(choices)}")

@@ -155,7 +155,10 @@ class Layout:
             yield Problem(f"{name} would lose the address {lost[0]}", fix)
 
     def _check_mtus(self) -> Iterator[Problem]:
-        for name in sorted(self.managed):
+        # The kernel lowers a VLAN's MTU with its parent's, and does not raise it again in a rollback.
+        lowered = {name for name in self.managed & set(self._links) if self._find_mtu(name) < self._links[name].mtu}
+        above = {name for name, link in self._links.items() if link.parent in lowered} - self.removed
+        for name in sorted(self.managed | above):
             declared = self._interfaces.get(name, Interface())
             parent = declared.parent if declared.type else self._links[name].parent
             if parent and self._find_mtu(name) > self._find_mtu(parent):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import posixpath
 from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
 
+from .declaration import choose_interim_mtu
 from .links import BOND, BRIDGE, VLAN, Links, Target, list_foreign, strip_prefix
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
@@ -160,5 +161,5 @@ def _build_netdev(name: str, target: Target) -> List[Section]:
         VLAN: ("VLAN", [("Id", str(link.id))]),
     }
     # A bridge follows its ports' MTU until its own is changed, so the .network file must find another value.
-    initial = [("MTUBytes", str(link.mtu - 1))] if link.kind == BRIDGE else []
+    initial = [("MTUBytes", str(choose_interim_mtu(link.mtu)))] if link.kind == BRIDGE else []
     return [("NetDev", [("Name", name), ("Kind", link.kind), *initial]), details[link.kind]]

@@ -10,7 +10,7 @@ import re
 from dataclasses import asdict, dataclass, field, replace
 from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
-from .declaration import MANAGEMENT, Problem, check_networks, check_structure, parse
+from .declaration import MANAGEMENT, Problem, check_networks, check_structure, choose_interim_mtu, parse
 from .ifupdown import Ifupdown
 from .layout import Layout, Record, add_bridge
 from .links import (
@@ -214,8 +214,7 @@ def _build_transition(
         if name in rebuilt:
             before += [_set(name, "down"), _set(name, "type", "bond", "mode", new[name].mode)]
         if old[name].kind == BRIDGE:
-            # A bridge follows its ports' MTU until its own is changed.
-            before += [_set(name, "mtu", str(mtu)) for mtu in (new[name].mtu - 1, new[name].mtu)]
+            before += [_set(name, "mtu", str(mtu)) for mtu in (choose_interim_mtu(new[name].mtu), new[name].mtu)]
         elif old[name].mtu != new[name].mtu:
             before.append(_set(name, "mtu", str(new[name].mtu)))
         if not new[name].up:

@@ -350,3 +350,21 @@ def test_an_address_is_removed_only_when_no_route_needs_it(machine: Machine) -> 
     machine.routes.pop()
     machine.apply(declared="br1: {type: bridge, ports: eno2}")
     assert list_users(machine, "203.0.113.11") == []
+
+
+def test_an_mtu_is_not_lowered_below_that_of_an_unmanaged_vlan(machine: Machine) -> None:
+    machine.links["eno1"] = replace(NICS["eno1"], mtu=9000)
+    machine.links["eno1.30"] = Link("vlan", parent="eno1", id=30, mtu=9000)
+    bridge = "br0: {type: bridge, ports: eno1, mtu: 1500, networks: management}"
+    assert [(item.problem, item.fix) for item in machine.plan(declared=bridge).problems] == [
+        ("eno1.30 has mtu 9000, but eno1 below it has 1500", "set mtu: 9000 for eno1")
+    ]
+    machine.apply(declared=f"{bridge}\neno1: {{mtu: 9000}}")
+
+
+def test_a_bridge_never_gets_a_lower_mtu_than_its_vlans(machine: Machine) -> None:
+    machine.apply("br0")
+    plan = machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+    for transition in (plan.forward, plan.back):
+        assert [command[-1] for command in transition.before if command[4:6] == ["br0", "mtu"]] == ["1501", "1500"]
+    assert "1499" not in str(machine.files)
