@@ -231,6 +231,10 @@ class Ifupdown:
         """Return no commands: ifup returns when it is done."""
         return []
 
+    def keep_masters(self, links: Links) -> List[List[str]]:
+        """Return no commands: ifup changes only the interfaces that it is given."""
+        return []
+
     def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
         """Return the commands that apply the configuration to these interfaces."""
         ifup, commands = ["ifup", *(["--ignore-errors"] if tolerant else [])], []

@@ -9,7 +9,7 @@ import posixpath
 from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
 
 from .declaration import choose_interim_mtu
-from .links import BOND, BRIDGE, VLAN, Links, Target, list_foreign, strip_prefix
+from .links import BOND, BRIDGE, VLAN, Link, Links, Target, list_foreign, strip_prefix
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
@@ -19,6 +19,8 @@ _DEVICE_KEYS = (
     *("Bond", "Bridge", "VLAN", "MACVLAN", "MACVTAP", "IPVLAN", "VXLAN", "KeepMaster"),
     *("PrimarySlave", "ActiveSlave", "BindCarrier", "LLDP", "EmitLLDP"),
 )
+_MASTER_KEYS = ("Bond", "Bridge", "VRF", "BatmanAdvanced", "KeepMaster")
+_WRITE_KEEP_MASTER = r'mkdir -p "$1" && printf "[Network]\nKeepMaster=yes\n" >"$1/nebula-ha.conf"'
 _NO_IP = (("LinkLocalAddressing", "no"), ("IPv6AcceptRA", "no"))
 
 Entry = Tuple[str, str]
@@ -147,6 +149,20 @@ class Networkd:
     def await_start(self, name: str) -> List[List[str]]:
         """Return the command that waits until networkd has configured an interface."""
         return [["/lib/systemd/systemd-networkd-wait-online", f"--interface={name}:off", "--timeout=15"]]
+
+    def keep_masters(self, links: Links) -> List[List[str]]:
+        """Return the commands that keep interfaces in OpenNebula's bridges when networkd reloads.
+
+        A reload reconfigures all of netplan's interfaces, because each daemon-reload rewrites their files. The drop-ins
+        must outlast a rollback, which reloads too. They are in /run, and so vanish with those bridges at the next boot.
+        """
+        names = set()
+        for name, (path, content) in self._networks.items():
+            master = links.get(name, Link()).master
+            keys = dict(_select(parse(content), "Network"))
+            if master and not self.knows(master) and not any(keys.get(key) for key in _MASTER_KEYS):
+                names.add(posixpath.basename(path))
+        return [["sh", "-c", _WRITE_KEEP_MASTER, "-", f"/run/systemd/network/{name}.d"] for name in sorted(names)]
 
     def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
         """Return the commands that apply the configuration. A restart of networkd would affect all interfaces."""

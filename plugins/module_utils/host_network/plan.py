@@ -220,7 +220,7 @@ def _build_transition(
         if not new[name].up:
             before.append(_set(name, "down"))
     starting = [name for name in sort_for_start(names & new.keys(), new) if new[name].up]
-    after = following.start(starting, set(staying), tolerant)
+    after = following.keep_masters(new) + following.start(starting, set(staying), tolerant)
     # OpenNebula puts a network's PHYDEV into a bridge that is not in the system's configuration.
     after += [
         _set(name, "master", new[name].master) for name in staying if new[name].master and new[name].master not in names

@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import re
+import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -368,3 +370,20 @@ def test_a_bridge_never_gets_a_lower_mtu_than_its_vlans(machine: Machine) -> Non
     for transition in (plan.forward, plan.back):
         assert [command[-1] for command in transition.before if command[4:6] == ["br0", "mtu"]] == ["1501", "1500"]
     assert "1499" not in str(machine.files)
+
+
+@pytest.mark.parametrize("declared", ["", "eno2: {}"])
+def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Path, declared: str) -> None:
+    machine = Machine({})
+    machine.links |= {"eno2": Link(master="onebr1"), "eno3": Link(master="own")}
+    machine.links |= {"onebr1": Link("bridge"), "own": Link("bridge")}
+    machine.networks["eno2"] = ("/run/systemd/network/10-netplan-eno2.network", "[Match]\nName=eno2\n")
+    # KeepMaster would override Bridge.
+    machine.networks["eno3"] = ("/etc/systemd/network/10-eno3.network", "[Network]\nBridge=own\n")
+    plan = machine.apply("br0", declared)
+    for directory, transition in ((tmp_path / "forward", plan.forward), (tmp_path / "back", plan.back)):
+        for command in transition.after[: transition.after.index(["networkctl", "reload"])]:
+            subprocess.run([word.replace("/run/systemd/network", str(directory)) for word in command], check=True)
+        assert {path.parent.name: path.read_text() for path in directory.glob("*/*.conf")} == {
+            "10-netplan-eno2.network.d": "[Network]\nKeepMaster=yes\n"
+        }
