@@ -180,7 +180,8 @@ def read_networks(document: Sequence[Mapping[str, Any]]) -> Dict[str, Tuple[str,
 def observe(module: AnsibleModule) -> Host:
     """Read the host's interfaces and their configuration."""
     document = query_ip(module, "-details", "address", "show")
-    paths = [RECORD, KEEPALIVED, ifupdown.CLOUD_INIT, *glob.glob(f"{networkd.PREFIX}*")]
+    paths = [RECORD, KEEPALIVED, ifupdown.CLOUD_INIT, networkd.NETPLAN_WAIT, networkd.OWN_WAIT]
+    paths += glob.glob(f"{networkd.PREFIX}*")
     files = {path: read(path) for path in paths if os.path.isfile(path)}
     backends: List[Backend] = []
     if is_active(module, "systemd-networkd.service"):

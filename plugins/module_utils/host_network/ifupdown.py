@@ -231,6 +231,10 @@ class Ifupdown:
         """Return no commands: ifup returns when it is done."""
         return []
 
+    def render_boot_wait(self, carrier: str) -> Dict[str, str]:
+        """Return no files: the boot waits for ifup."""
+        return {}
+
     def keep_masters(self, links: Links) -> List[List[str]]:
         """Return no commands: ifup changes only the interfaces that it is given."""
         return []

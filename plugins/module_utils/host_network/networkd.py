@@ -12,6 +12,9 @@ from .declaration import choose_interim_mtu
 from .links import BOND, BRIDGE, VLAN, Link, Links, Target, list_foreign, strip_prefix
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
+NETPLAN_WAIT = "/run/systemd/system/systemd-networkd-wait-online.service.d/10-netplan.conf"
+OWN_WAIT = "/etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf"
+_WAIT_ONLINE = "/lib/systemd/systemd-networkd-wait-online"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
 # Sections and keys of [Network] that configure the device. All others are IP settings, which move with the address.
 _DEVICE_SECTIONS = ("Link", "Bridge", "BridgeFDB", "BridgeMDB", "BridgeVLAN", "SR-IOV")
@@ -148,7 +151,14 @@ class Networkd:
 
     def await_start(self, name: str) -> List[List[str]]:
         """Return the command that waits until networkd has configured an interface."""
-        return [["/lib/systemd/systemd-networkd-wait-online", f"--interface={name}:off", "--timeout=15"]]
+        return [[_WAIT_ONLINE, f"--interface={name}:off", "--timeout=15"]]
+
+    def render_boot_wait(self, carrier: str) -> Dict[str, str]:
+        """Return the drop-in that replaces netplan's wait for interfaces that may no longer have an address."""
+        if not self._files.keys() & {NETPLAN_WAIT, OWN_WAIT}:
+            return {}
+        command = f"{_WAIT_ONLINE} --interface={carrier}:routable"
+        return {OWN_WAIT: f"# Written by nebula.ha.host_network.\n[Service]\nExecStart=\nExecStart={command}\n"}
 
     def keep_masters(self, links: Links) -> List[List[str]]:
         """Return the commands that keep interfaces in OpenNebula's bridges when networkd reloads.

@@ -44,7 +44,7 @@ class Host:
     links: Links
     # The supported programs that the host runs, in order of preference.
     backends: Sequence[Backend]
-    # The contents of all files that a plan may change, by path.
+    # The contents of all files that a plan may read or change, by path.
     files: Mapping[str, str] = field(default_factory=dict)
     # IPv4 routes over a gateway, as destination, gateway and interface.
     routes: Sequence[Tuple[str, str, str]] = ()
@@ -130,6 +130,7 @@ def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
     changed |= {name for name in targets if any(compare(name, new[name], old))} | (layout.removed & set(old))
     following = backend.after(files)
     restarted = _widen(changed, old, new, backend, following)
+    files.update(backend.render_boot_wait(layout.carrier))
     files[RECORD] = json.dumps(asdict(layout.build_record()), indent=2) + "\n"
     vrrp = _VRRP_INTERFACE.search(host.files.get(KEEPALIVED, ""))
     if vrrp and vrrp[2] == layout.source:

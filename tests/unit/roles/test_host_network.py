@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 from tests.unit.roles.pretended import ROOT
@@ -98,3 +99,17 @@ def test_opennebula_keeps_empty_bridges(tmp_path: Path) -> None:
     files = [str(settings), str(tmp_path / "absent")]
     assert play(tmp_path, {"host_network_of": "drivers", "__host_network_driver_files": files}) == (0, [])
     assert settings.read_text() == ":vlan_mtu: 1500\n:keep_empty_bridge: true\n"
+
+
+@pytest.mark.parametrize("content", [None, "old"])
+def test_the_rollback_at_boot_handles_a_drop_in_without_its_directory(tmp_path: Path, content: str | None) -> None:
+    back, drop_in = tmp_path / "pending/back", tmp_path / "etc/systemd/system/a.service.d/b.conf"
+    back.mkdir(parents=True)
+    (back / "paths").write_text(f"{drop_in}\n")
+    if content:
+        (back / "0").write_text(content)
+    program = (ROOT / "roles/host_network/files/network-change").read_text()
+    program = 'systemctl() { echo "systemctl $*"; }\n' + program.replace("/var/lib/nebula-ha-network", str(tmp_path))
+    subprocess.run(["bash", "-c", program, "-", "boot"], check=True)
+    assert (drop_in.read_text() if drop_in.exists() else None) == content
+    assert (tmp_path / "last.log").read_text() == "Rolling back at boot.\nsystemctl daemon-reload\n"

@@ -387,3 +387,15 @@ def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Pa
         assert {path.parent.name: path.read_text() for path in directory.glob("*/*.conf")} == {
             "10-netplan-eno2.network.d": "[Network]\nKeepMaster=yes\n"
         }
+
+
+def test_netplans_wait_at_boot_follows_the_address() -> None:
+    directory = "systemd/system/systemd-networkd-wait-online.service.d"
+    machine = Machine({f"/run/{directory}/10-netplan.conf": "[Service]\n"})
+    for bridge in ("br0", "br1"):
+        machine.apply(bridge)
+        assert machine.files[f"/etc/{directory}/20-nebula-ha.conf"].splitlines()[-2:] == [
+            "ExecStart=",
+            f"ExecStart=/lib/systemd/systemd-networkd-wait-online --interface={bridge}:routable",
+        ]
+    assert "wait-online" not in str(Machine({}).plan("br0").forward.files)
