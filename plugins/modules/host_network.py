@@ -164,16 +164,34 @@ def read_interfaces_files(path: str, files: Dict[str, str]) -> Dict[str, str]:
     return files
 
 
+def find_networkd_files(pattern: str) -> List[str]:
+    """Return networkd's files in the order in which it reads them. One in /etc hides those of the same name."""
+    found = (path for directory in NETWORKD_DIRECTORIES for path in glob.glob(f"{directory}/{pattern}"))
+    paths = {os.path.basename(path): path for path in found}
+    return [paths[name] for name in sorted(paths)]
+
+
+def read_with_drop_ins(path: str) -> str:
+    """Return the content of one of networkd's files, followed by that of its drop-ins."""
+    return "\n".join(map(read, [path, *find_networkd_files(f"{os.path.basename(path)}.d/*.conf")]))
+
+
+def read_netdevs() -> Dict[str, Tuple[str, str]]:
+    """Return the path of the .netdev file in effect for each interface, and its content with all drop-ins."""
+    netdevs: Dict[str, Tuple[str, str]] = {}
+    for path in filter(read, find_networkd_files("*.netdev")):
+        content = read_with_drop_ins(path)
+        netdevs.setdefault(networkd.find_netdev_name(content), (path, content))
+    return netdevs
+
+
 def read_networks(document: Sequence[Mapping[str, Any]]) -> Dict[str, Tuple[str, str]]:
     """Return the path of the .network file in effect for each interface, and its content with all drop-ins."""
     networks = {}
     for item in document:
         match = re.search(r"(?m)^NETWORK_FILE=(.+)$", read(f"/run/systemd/netif/links/{item['ifindex']}"))
         if match:
-            patterns = (f"{directory}/{os.path.basename(match[1])}.d/*.conf" for directory in NETWORKD_DIRECTORIES)
-            drop_ins = {os.path.basename(path): path for pattern in patterns for path in glob.glob(pattern)}
-            paths = [match[1], *(drop_ins[name] for name in sorted(drop_ins))]
-            networks[item["ifname"]] = (match[1], "\n".join(map(read, paths)))
+            networks[item["ifname"]] = (match[1], read_with_drop_ins(match[1]))
     return networks
 
 
@@ -185,7 +203,7 @@ def observe(module: AnsibleModule) -> Host:
     files = {path: read(path) for path in paths if os.path.isfile(path)}
     backends: List[Backend] = []
     if is_active(module, "systemd-networkd.service"):
-        backends.append(networkd.Networkd(read_networks(document), dict(files)))
+        backends.append(networkd.Networkd(read_networks(document), dict(files), read_netdevs()))
     if module.get_bin_path("ifup") and not os.path.isdir("/usr/share/ifupdown2"):
         own = read_interfaces_files(ifupdown.MAIN, {})
         backends.append(ifupdown.Ifupdown(own, os.path.isdir(os.path.dirname(ifupdown.CLOUD_INIT))))

@@ -54,14 +54,24 @@ def _select(sections: Sequence[Section], name: str) -> List[Entry]:
     return [entry for section, entries in sections if section == name for entry in entries]
 
 
+def find_netdev_name(content: str) -> str:
+    """Return the interface that a .netdev file creates, or an empty string."""
+    return dict(_select(parse(content), "NetDev")).get("Name", "")
+
+
 class Networkd:
-    """The .network file in effect for each interface, as its path and its content with all drop-ins."""
+    """The .network and .netdev file in effect for each interface, as its path and its content with all drop-ins."""
 
     rebuilds_bonds = False
     packages: Mapping[str, str] = {}
 
-    def __init__(self, networks: Mapping[str, Tuple[str, str]], files: Mapping[str, str]) -> None:
-        self._networks, self._files = networks, files
+    def __init__(
+        self,
+        networks: Mapping[str, Tuple[str, str]],
+        files: Mapping[str, str],
+        netdevs: Optional[Mapping[str, Tuple[str, str]]] = None,
+    ) -> None:
+        self._networks, self._files, self._netdevs = networks, files, netdevs or {}
 
     def _read(self, name: str) -> List[Section]:
         return parse(self._files.get(f"{PREFIX}{name}.network") or self._networks.get(name, ("", ""))[1])
@@ -72,9 +82,10 @@ class Networkd:
 
     def find_obstacle(self, name: str) -> str:
         """Return why an interface's configuration cannot be taken over, or an empty string."""
-        path = self._networks.get(name, ("", ""))[0]
-        if path and posixpath.basename(path) < posixpath.basename(f"{PREFIX}{name}.network"):
-            return f"{path} sorts before {PREFIX}{name}.network"
+        for suffix, found in (("network", self._networks), ("netdev", self._netdevs)):
+            path, own = found.get(name, ("", ""))[0], f"{PREFIX}{name}.{suffix}"
+            if path and posixpath.basename(path) < posixpath.basename(own):
+                return f"{path} sorts before {own}"
         return ""
 
     def render(
@@ -88,7 +99,9 @@ class Networkd:
         for name, target in targets.items():
             own = {f"{PREFIX}{name}.network": self._build_network(name, targets, removed, declared)}
             if target.defined:
-                own[f"{PREFIX}{name}.netdev"] = _build_netdev(name, target)
+                path = f"{PREFIX}{name}.netdev"
+                current = self._files.get(path) or self._netdevs.get(name, ("", ""))[1]
+                own[path] = _build_netdev(name, target.link, parse(current))
             for path, sections in own.items():
                 files[path] = format_sections(sections)
                 if parse(files[path] or "") != parse(self._files.get(path, "")):
@@ -143,7 +156,7 @@ class Networkd:
 
     def after(self, files: Mapping[str, Optional[str]]) -> Networkd:
         """Return the configuration with these files in place."""
-        return Networkd(self._networks, {path: content for path, content in files.items() if content})
+        return Networkd(self._networks, {path: content for path, content in files.items() if content}, self._netdevs)
 
     def stop(self, names: Sequence[str]) -> List[List[str]]:
         """Return no commands: networkd has no hooks."""
@@ -179,13 +192,24 @@ class Networkd:
         return [["networkctl", "reload"], *(["networkctl", "reconfigure", name] for name in names if name in existing)]
 
 
-def _build_netdev(name: str, target: Target) -> List[Section]:
-    link = target.link
-    details: Mapping[str, Section] = {
-        BOND: ("Bond", [("Mode", link.mode), ("MIIMonitorSec", "100ms")]),
-        BRIDGE: ("Bridge", [("STP", "no")]),
-        VLAN: ("VLAN", [("Id", str(link.id))]),
-    }
-    # A bridge follows its ports' MTU until its own is changed, so the .network file must find another value.
-    initial = [("MTUBytes", str(choose_interim_mtu(link.mtu)))] if link.kind == BRIDGE else []
-    return [("NetDev", [("Name", name), ("Kind", link.kind), *initial]), details[link.kind]]
+def _build_netdev(name: str, link: Link, current: Sequence[Section]) -> List[Section]:
+    """Merge the declaration into the current .netdev file, which the new one shadows."""
+    if dict(_select(current, "NetDev")).get("Kind") != link.kind:
+        current = []
+    device = [entry for entry in _select(current, "NetDev") if entry[0] not in ("Name", "Kind", "MTUBytes")]
+    if link.kind == BRIDGE:
+        # A bridge follows its ports' MTU until its own is changed, so the .network file must find another value.
+        device.append(("MTUBytes", str(choose_interim_mtu(link.mtu))))
+    section = {BOND: "Bond", BRIDGE: "Bridge", VLAN: "VLAN"}[link.kind]
+    details = _select(current, section)
+    if link.kind == BOND:
+        # The kernel does not create a bond with an option that its mode lacks, such as ARP monitoring with 802.3ad.
+        same_mode = dict(details).get("Mode", "balance-rr") == link.mode
+        details = [("Mode", link.mode), *(entry for entry in details if same_mode and entry[0] != "Mode")]
+        if not dict(details).keys() & {"MIIMonitorSec", "ARPIntervalSec"}:
+            details.append(("MIIMonitorSec", "100ms"))
+    elif link.kind == VLAN:
+        details = [("Id", str(link.id)), *(entry for entry in details if entry[0] != "Id")]
+    elif "STP" not in dict(details):
+        details.append(("STP", "no"))
+    return [("NetDev", [("Name", name), ("Kind", link.kind), *device]), (section, details)]

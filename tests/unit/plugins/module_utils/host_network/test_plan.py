@@ -65,11 +65,13 @@ class Machine:
     links: dict[str, Link] = field(default_factory=lambda: dict(NICS))
     netplan: str = "/run/systemd/network/10-netplan-eno1.network"
     networks: dict[str, tuple[str, str]] = field(default_factory=dict)
+    netdevs: dict[str, tuple[str, str]] = field(default_factory=dict)
     routes: list[tuple[str, str, str]] = field(default_factory=lambda: [("default", "192.0.2.1", "eno1")])
 
     def plan(self, bridge: str = "", declared: str = "") -> Plan:
         own = {path: content for path, content in self.files.items() if path.startswith("/etc/network/")}
-        backend = Ifupdown(own) if own else Networkd({"eno1": (self.netplan, NETPLAN), **self.networks}, self.files)
+        networks = {"eno1": (self.netplan, NETPLAN), **self.networks}
+        backend = Ifupdown(own) if own else Networkd(networks, self.files, self.netdevs)
         host = Host(self.links, [backend], self.files, self.routes)
         return make_plan(bridge, yaml.safe_load(declared), ADDRESSES, host)
 
@@ -399,3 +401,32 @@ def test_netplans_wait_at_boot_follows_the_address() -> None:
             f"ExecStart=/lib/systemd/systemd-networkd-wait-online --interface={bridge}:routable",
         ]
     assert "wait-online" not in str(Machine({}).plan("br0").forward.files)
+
+
+@pytest.mark.parametrize(
+    ("declared", "existing", "expected"),
+    [
+        ("type: bridge", "[Bridge] STP=true VLANFiltering=yes", "[Bridge] STP=true VLANFiltering=yes"),
+        (
+            "type: bond, mode: lacp",
+            "[Bond] Mode=802.3ad LACPTransmitRate=fast TransmitHashPolicy=layer3+4",
+            "[Bond] Mode=802.3ad LACPTransmitRate=fast TransmitHashPolicy=layer3+4 MIIMonitorSec=100ms",
+        ),
+        ("type: bond", "[Bond] Mode=active-backup ARPIntervalSec=1", "[Bond] Mode=active-backup ARPIntervalSec=1"),
+        (
+            "type: bond, mode: lacp",
+            "[Bond] Mode=active-backup ARPIntervalSec=1",
+            "[Bond] Mode=802.3ad MIIMonitorSec=100ms",
+        ),
+    ],
+)
+def test_networkd_keeps_the_settings_of_an_existing_device(declared: str, existing: str, expected: str) -> None:
+    kind, machine = yaml.safe_load(f"{{{declared}}}")["type"], Machine({})
+    content = f"[NetDev] Name=x Kind={kind} MACAddress={MAC} {existing}".replace(" ", "\n")
+    machine.links |= {"x": Link(kind), "eno2": Link(master="x")}
+    machine.netdevs["x"] = ("/etc/systemd/network/00-bond.netdev", content)
+    assert "00-bond.netdev sorts before" in machine.plan(declared=f"x: {{{declared}, ports: eno2}}").problems[0].problem
+    machine.netdevs["x"] = ("/run/systemd/network/10-netplan-x.netdev", content)
+    machine.apply(declared=f"x: {{{declared}, ports: eno2}}")
+    written = " ".join(machine.files[f"{PREFIX}x.netdev"].split())
+    assert f"MACAddress={MAC}" in written and written.endswith(expected)
