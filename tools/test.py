@@ -80,7 +80,7 @@ def lint() -> Iterator[Step]:
 
 
 def unit() -> Iterator[Step]:
-    folders = ("unit", "contract", "drift", "failover", "faults", "guests", "interrupt", "simulator", "zone")
+    folders = ("unit", "contract", "drift", "failover", "faults", "guests", "interrupt", "monitoring", "simulator", "zone")
     yield Step("fireedge", pytest("tests/fireedge"), waits=True)
     yield Step("clients", pytest(*CLOCKED), waits=True)
     ignored = (f"--ignore={path}" for path in CLOCKED)

@@ -301,7 +301,7 @@ def mail_addresses(value: Any) -> List[str]:
     items = value if isinstance(value, (list, tuple)) else [value]
     joined = ",".join(text(item) for item in items if not empty(item))
     found = []
-    for entry in texts(re.sub(r'(?:"[^"]*"|[^,;<>@"])*<([^<>]*)>', r",\1,", joined)):
+    for entry in texts(re.sub(r'(?:"[^"]*"|[^,;<>"])*<([^<>]*)>', r",\1,", joined)):
         local, _at, domain = re.sub("^mailto:", "", entry, flags=re.IGNORECASE).rpartition("@")
         if not domain or not _MAILBOX.fullmatch(local):
             raise InvalidValueError(f"{entry} is not a mail address", "write it as ops@example.org")

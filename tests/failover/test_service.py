@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons import events
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
@@ -28,6 +29,18 @@ def test_a_failed_node_is_fenced_evacuated_and_released(site):
     assert (site.cloud.marks, site.waits) == ({0: ""}, "")
     assert site.cloud.commands == [("migrate", 7, MANAGER)]
     assert (site.directory / "closed").read_text() == "node0\n"
+
+
+def test_fencing_and_restarts_are_recorded_for_monitoring(site):
+    site.fail_node0()
+    site.poll()
+    fenced, restarted = events.read(site.config.events)
+    assert (fenced.host, fenced.message) == ("node0", "node0 was fenced: it was powered off through its BMC")
+    assert (restarted.host, restarted.vm.endswith(" (7)"), restarted.message.endswith("on node1")) == (
+        "node0",
+        True,
+        True,
+    )
 
 
 def test_a_stopped_vm_leaves_a_fenced_node_and_stays_off(site):

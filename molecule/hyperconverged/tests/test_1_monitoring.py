@@ -23,6 +23,12 @@ from tests.zone.ask import wait_for
 IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
 
 
+def terminate(site: Site, name: str) -> None:
+    """Wait until the VM is gone, because OpenNebula removes the image's snapshot, which a new VM would clone."""
+    site.call("one.vm.action", "terminate-hard", site.running(name).number)
+    assert wait_for(lambda: name not in site.guests(), bool, 120)
+
+
 def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailbox: Mailbox) -> None:
     began = time.monotonic()
     run("playbooks/test_alert.yml", inventory).must_succeed()
@@ -76,7 +82,7 @@ def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp
             assert visitor.errors() == []
             visitor.driver.save_screenshot(str(ROOT / "tests" / "output" / "status-page.png"))
         finally:
-            site.call("one.vm.action", "terminate-hard", guest.number)
+            terminate(site, guest.name)
 
 
 @whole
@@ -97,7 +103,7 @@ def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
     os.kill(qemu.running(site, guest).pid, signal.SIGKILL)
     (mail,) = wait_for(lambda: mailbox.since(began), bool, 150)
     assert mail.subject == f"[OpenNebula] VM crashes ({guest.number}) was restarted"
-    site.call("one.vm.action", "terminate-hard", site.running("crashes").number)
+    terminate(site, guest.name)
 
 
 @whole

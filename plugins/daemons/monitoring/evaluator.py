@@ -33,7 +33,7 @@ class Evaluator:
             return Tracker.load(json.loads(self._config.state.read_text(encoding="utf-8")))
         except FileNotFoundError:
             return Tracker()
-        except (OSError, ValueError, KeyError, TypeError) as error:
+        except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
             log(f"Ignoring {self._config.state}, which cannot be read: {error}", WARNING)
             return Tracker()
 

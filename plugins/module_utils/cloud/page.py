@@ -51,6 +51,7 @@ table{border-collapse:collapse;width:100%;font-size:.925rem}
 th{text-align:left;color:var(--dim);font-weight:600;font-size:.8rem}
 th,td{padding:.5rem .75rem .5rem 0;border-bottom:1px solid var(--edge);vertical-align:top}
 td{overflow-wrap:anywhere;font-variant-numeric:tabular-nums}
+td strong,td[data-is=Address]{white-space:nowrap}
 @media(max-width:44rem){thead{display:none}tr{display:block;border-bottom:1px solid var(--edge);padding:.6rem 0}
 td{display:flex;gap:.75rem;border:0;padding:.1rem 0}
 td::before{content:attr(data-is);flex:0 0 6rem;color:var(--dim);font-size:.8rem}}

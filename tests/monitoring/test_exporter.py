@@ -1,0 +1,119 @@
+"""The prober, the exporter's HTTP interface, and the status page in Chromium."""
+
+import base64
+import contextlib
+import json
+import threading
+import time
+from dataclasses import replace
+from http.client import HTTPConnection
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, exporter, prober
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import write_json
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
+from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
+from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
+from hypothesis import given, seed, settings
+from hypothesis import strategies as st
+from selenium.webdriver.common.by import By
+
+from tests.client.browser import Visitor
+from tests.monitoring.timeline import ROOT, Timeline, configure, down, vms
+from tests.ports import free_port
+
+HERE = "127.0.0.1"
+SESSION = "oneadmin:pass-word"
+HTML = "<img src=x onerror=alert(1)></td><script>alert(2)</script>"
+
+
+@pytest.fixture
+def config(tmp_path):
+    probes = complete_probes({"monitoring": {"address": HERE}})
+    return configure(tmp_path, hosts={"fe1": {"address": HERE, "groups": ["caches"]}}, port=free_port(), probes=probes)
+
+
+@pytest.fixture
+def server(config, monkeypatch):
+    script = ROOT / "plugins/daemons/monitoring/status.js"
+    monkeypatch.setitem(exporter.FILES, "/status/status.js", (script, exporter.SCRIPT))
+    write_json(config.login, {"salt": "s", "digest": digest_session(SESSION, "s")})
+    with exporter.Exporter(config) as running:
+        threading.Thread(target=running.serve_forever, daemon=True).start()
+        yield running
+        running.shutdown()
+
+
+def status(config, path, session=""):
+    with contextlib.closing(HTTPConnection(HERE, config.port, timeout=60)) as connection:
+        connection.request(
+            "GET", path, headers={"Authorization": f"Basic {base64.b64encode(session.encode()).decode()}"}
+        )
+        return connection.getresponse().status
+
+
+def test_probe_results_and_events_reach_the_collector(config, server):
+    assert collector.fetch(HERE, config.port) == {"msg": "nebula-probes has no results"}
+    probes = complete_probes({"cache": {"address": HERE, "port": str(free_port())}})
+    prober.Prober(replace(config, probes=probes)).run_once()
+    events.record(config.events, "node1", "fenced")
+    found = collector.fetch(HERE, config.port)
+    assert found["looks"]["cache"] == {"failure": "connection refused"}
+    assert [event["message"] for event in found["events"]] == ["fenced"]
+
+
+def test_outdated_results_are_not_served(config, server):
+    write_json(config.results, {"probed": time.monotonic() - exporter.STALE_S - 1, "looks": {}})
+    assert "outdated" in collector.fetch(HERE, config.port)["msg"]
+
+
+def test_a_stopped_exporter_is_not_a_failed_host(config):
+    assert collector.fetch(HERE, config.port) == {"msg": "nebula-exporter does not respond (connection refused)"}
+
+
+@pytest.mark.parametrize(
+    ("name", "age", "failure", "due"),
+    [("web", 0, None, True), ("login", 100, None, False), ("login", 20, "refused", True), ("login", 120, None, True)],
+)
+def test_costly_probes_run_less_often_until_they_fail(name, age, failure, due):
+    assert prober.is_due(name, age, {"failure": failure}) == due
+
+
+def test_the_configuration_has_no_private_key():
+    pem = "-----BEGIN {0}-----\n{0}\n-----END {0}-----\n"
+    login = {"address": HERE, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}
+    text = json.dumps(complete_probes({"frontend": {"address": HERE, "login": login}}))
+    assert ("CERTIFICATE" in text, "PRIVATE" in text) == (True, False)
+
+
+@pytest.mark.parametrize("path", ["/status/", "/status/status.js", "/status/graphs/hour", "/status/../probes"])
+@pytest.mark.parametrize("session", ["", "oneadmin:wrong", "oneadmin:"])
+def test_the_page_needs_a_login(config, server, path, session):
+    assert status(config, "/status/status.js", SESSION) == 200
+    assert status(config, path, session) == 401
+
+
+@seed(37)
+@settings(max_examples=100, deadline=None, database=None)
+@given(st.one_of(st.text(), st.binary().map(lambda raw: f"Basic {base64.b64encode(b':' + raw).decode()}")))
+def test_any_authorization_header_gives_a_printable_session_or_none(header):
+    session = parse_authorization(header)
+    assert not session or (":" in session and session.isprintable())
+
+
+def test_the_page_is_live_and_shows_html_as_text(config, server, tmp_path):
+    cloud = Timeline(tmp_path)
+    cloud.record("node1", f"Restarting {HTML} on node2", HTML)
+    cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
+    server.evaluator.publish(cloud.snapshot)
+    with contextlib.closing(Visitor(tmp_path / "home", HERE, None)) as visitor:
+        visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status")
+        server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
+        for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
+            visitor.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
+            assert visitor.driver.execute_script("return document.body.innerText").count(HTML) >= 2
+            assert visitor.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
+        assert visitor.errors() == []
+        server.evaluator.page = ""
+        visitor.wait_until("!document.getElementById('stale').hidden")

@@ -1,0 +1,98 @@
+"""A host's failure is one incident, from which nothing unrelated disappears."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import Evaluator
+from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
+
+from tests.monitoring.timeline import Timeline, down, vms
+from tests.unit.plugins.module_utils.cloud.clouds import fails
+
+WEB = VmStatus(7, "web", "node1")
+MOVED = VmStatus(7, "web", "node2")
+EXPOSED = MOVED.unprotected("capacity", "would find too little spare capacity")
+
+
+@pytest.fixture
+def cloud(tmp_path):
+    return Timeline(tmp_path).run(20, vms(WEB))
+
+
+def uncovered(cloud):
+    return [line.split('"')[1] for line in cloud.series("nebula_problem") if 'covered="false"' in line]
+
+
+def test_a_brief_gap_is_no_incident(cloud):
+    assert cloud.run(30, down("node1")).series("nebula_host_failed") == []
+    assert cloud.run(10).run(30, down("node1")).series("nebula_host_failed") == []
+
+
+def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
+    cloud.run(10, down("node1"), vms(WEB)).record("node1", "node1 was fenced")
+    cloud.run(10, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
+    (incident,) = cloud.run(20, down("node1"), vms(EXPOSED)).series("nebula_host_failed")
+    for words in ("These VMs ran on it: web (7).", "node1 was fenced.", "on node2.", "Check the host's power"):
+        assert words in incident
+    assert (uncovered(cloud), cloud.series("nebula_vm_restarted")) == ([], [])
+
+
+def test_a_host_that_is_fenced_and_back_at_once_is_reported(cloud):
+    cloud.record("node1", "node1 was fenced")
+    (incident,) = cloud.run(40, vms(MOVED)).series("nebula_host_failed")
+    assert "web (7)" in incident
+    assert "node1 responds again" in incident
+    assert cloud.run(60, vms(MOVED)).series("nebula_host_failed") == []
+    assert cloud.run(300, vms(MOVED)).history[-30:] == [cloud.history[-1]] * 30
+
+
+def test_an_incident_lasts_until_the_host_has_recovered(cloud):
+    cloud.run(60, down("node1")).run(300, fails("node1", "libvirt"))
+    assert (len(cloud.series("nebula_host_failed")), uncovered(cloud)) == (1, [])
+    assert cloud.run(50).series("nebula_host_failed") == []
+
+
+def test_a_problem_that_outlasts_the_recovery_is_reported_by_itself(cloud):
+    cloud.run(60, down("node1")).run(900, fails("node1", "libvirt"))
+    assert (cloud.series("nebula_host_failed"), uncovered(cloud)) == ([], ["hypervisor_down"])
+
+
+def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
+    lost = VmStatus(7, "web", "node1", "down", "node_failed", "is on node1", "Bring node1 back.")
+    cloud.run(60, down("node1"), vms(lost), fails("cache1", "cache"))
+    assert sorted(uncovered(cloud)) == ["cache_dead", "vm_down"]
+    assert "Bring node1 back." in cloud.series("nebula_host_failed")[0]
+
+
+def test_an_earlier_problem_is_not_covered(cloud):
+    cloud.run(120, vms(EXPOSED)).run(60, down("node1"), vms(EXPOSED))
+    assert uncovered(cloud) == ["vm_unprotected"]
+
+
+def test_an_isolated_frontend_blames_no_other_host(cloud):
+    cloud.run(120, down("fe2", "fe3", "node1", "node2"))
+    assert cloud.series("nebula_host_failed") == cloud.series("nebula_problem") == []
+    assert 'host="fe1"' in cloud.series("nebula_isolated")[0]
+    assert cloud.run(10, down("node1")).series("nebula_host_failed") == []
+
+
+def test_a_restart_of_the_exporter_keeps_the_incident(cloud):
+    cloud.record("node1", "node1 was fenced")
+    before = cloud.run(60, down("node1")).series("nebula_host_failed")
+    cloud.evaluator = Evaluator(cloud.config)
+    assert cloud.run(10, down("node1")).series("nebula_host_failed") == before != []
+
+
+def test_a_damaged_state_file_is_ignored(cloud):
+    cloud.config.state.write_text('{"incidents": 1}')
+    cloud.evaluator = Evaluator(cloud.config)
+    assert len(cloud.run(40, down("node1")).series("nebula_host_failed")) == 1
+
+
+def test_events_are_bounded_and_never_raise(tmp_path, capsys):
+    path = tmp_path / "events.json"
+    path.write_text("")
+    for number in range(events.KEPT + 1):
+        events.record(path, "node1", str(number))
+    assert [one.message for one in events.read(path)] == [str(number + 1) for number in range(events.KEPT)]
+    events.record(tmp_path / "missing" / "events.json", "node1", "lost")
+    assert "Cannot record" in capsys.readouterr().err

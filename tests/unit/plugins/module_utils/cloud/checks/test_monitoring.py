@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks of the monitoring services."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import monitoring
+
+from tests.ports import free_port
+
+from ..clouds import Fault, check, check_texts, says
+
+FAULTS: dict[str, Fault] = {
+    "Prometheus is down": (
+        says("fe2", "monitoring", down={"nebula-prometheus": "connection refused"}),
+        ["monitoring_down"],
+        "degraded",
+        ("fe2", "degraded", "monitoring service down"),
+    ),
+    "mail is rejected": (
+        says("fe1", "monitoring", undelivered=["email"]),
+        ["alerts_undelivered"],
+        "healthy",
+        ("fe1", "healthy", "leader"),
+    ),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_fault(fault):
+    check(FAULTS[fault])
+
+
+def test_texts(fixtures):
+    check_texts(fixtures / "cloud/verdicts/monitoring.txt", FAULTS, monitoring.KINDS)
+
+
+def test_the_probe_names_each_service_that_is_down(monkeypatch):
+    for name in ("ALERTMANAGER_PORT", "EXPORTER_PORT", "NODE_EXPORTER_PORT", "PROMETHEUS_PORT"):
+        monkeypatch.setattr(monitoring, name, free_port())
+    found = monitoring.probe_monitoring({"address": "127.0.0.1", "servers": True, "timeout": 5})
+    assert list(found["down"]) == [
+        "nebula-exporter",
+        "nebula-node-exporter",
+        "nebula-alertmanager",
+        "nebula-prometheus",
+    ]
