@@ -80,11 +80,10 @@ def lint() -> Iterator[Step]:
 
 
 def unit() -> Iterator[Step]:
-    folders = ("unit", "contract", "drift", "failover", "faults", "guests", "interrupt", "monitoring", "simulator", "zone")
     yield Step("fireedge", pytest("tests/fireedge"), waits=True)
     yield Step("clients", pytest(*CLOCKED), waits=True)
     ignored = (f"--ignore={path}" for path in CLOCKED)
-    yield behind("unit", pytest(*existing(*(f"tests/{name}" for name in folders)), *ignored))
+    yield behind("unit", pytest(*existing(*(f"tests/{name}" for name in UNIT_DIRECTORIES)), *ignored))
 
 
 def daemons() -> Iterator[Step]:
@@ -111,6 +110,18 @@ def contract() -> Iterator[Step]:
     yield Step("contract", python("-m", "tests.contract", "--quick"), waits=True)
 
 
+UNIT_DIRECTORIES = (
+    "unit",
+    "contract",
+    "drift",
+    "failover",
+    "faults",
+    "guests",
+    "interrupt",
+    "monitoring",
+    "simulator",
+    "zone",
+)
 # Unit tests with bounds in seconds: behind others they would measure how busy those are.
 CLOCKED = ("tests/client", "tests/unit/plugins/module_utils/zone", "tests/unit/plugins/modules/test_zone_health.py")
 # Scenarios without machines.

@@ -80,6 +80,11 @@ def test_costly_probes_run_less_often_until_they_fail(name, age, failure, due):
     assert prober.is_due(name, age, {"failure": failure}) == due
 
 
+def test_a_large_cloud_is_read_less_often():
+    result = {"failure": None, "status": {"vms": [{}] * 2000}}
+    assert [prober.is_due("protection", age, result) for age in (20, 100)] == [False, True]
+
+
 def test_the_configuration_has_no_private_key():
     pem = "-----BEGIN {0}-----\n{0}\n-----END {0}-----\n"
     login = {"address": HERE, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}

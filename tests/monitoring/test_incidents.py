@@ -6,7 +6,7 @@ from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import E
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
 
 from tests.monitoring.timeline import Timeline, down, vms
-from tests.unit.plugins.module_utils.cloud.clouds import fails
+from tests.unit.plugins.module_utils.cloud.clouds import DAY, NOW, fails, says
 
 WEB = VmStatus(7, "web", "node1")
 MOVED = VmStatus(7, "web", "node2")
@@ -30,8 +30,8 @@ def test_a_brief_gap_is_no_incident(cloud):
 def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
     cloud.run(10, down("node1"), vms(WEB)).record("node1", "node1 was fenced")
     cloud.run(10, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
-    (incident,) = cloud.run(20, down("node1"), vms(EXPOSED)).series("nebula_host_failed")
-    for words in ("These VMs ran on it: web (7).", "node1 was fenced.", "on node2.", "Check the host's power"):
+    (incident,) = cloud.run(20, down("node1"), vms(MOVED)).series("nebula_host_failed")
+    for words in ("These VMs ran on it: web (7).", "node1 was fenced.", "on node2.", "Check its power"):
         assert words in incident
     assert (uncovered(cloud), cloud.series("nebula_vm_restarted")) == ([], [])
 
@@ -64,8 +64,42 @@ def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
 
 
 def test_an_earlier_problem_is_not_covered(cloud):
-    cloud.run(120, vms(EXPOSED)).run(60, down("node1"), vms(EXPOSED))
-    assert uncovered(cloud) == ["vm_unprotected"]
+    """Nor is it resolved, although the host no longer reports it."""
+    cloud.run(120, fails("node1", "libvirt")).run(60, down("node1"))
+    assert uncovered(cloud) == ["hypervisor_down"]
+    assert uncovered(cloud.run(10)) == []
+
+
+def test_a_vm_stays_down_while_its_state_is_unknown(cloud):
+    lost = VmStatus(7, "web", "node1", "down", "restart", "keeps failing", "Fix it.")
+    cloud.run(10, vms(lost)).run(60, vms(), fails("fe1", "protection"))
+    assert sorted(uncovered(cloud)) == ["ha_status_unknown", "vm_down"]
+    assert uncovered(cloud.run(10, vms(WEB))) == []
+
+
+def test_a_certificate_that_expires_sooner_resolves_nothing(cloud):
+    for days in (20, 3):
+        cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
+    assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
+    assert uncovered(cloud.run(10)) == []
+
+
+@pytest.mark.parametrize(("dead", "blamed"), [("node1", "node1"), ("cache1", "")])
+def test_an_effect_is_attributed_to_a_host_of_its_kind_even_if_it_came_first(cloud, dead, blamed):
+    cloud.run(10, vms(EXPOSED)).run(60, down(dead), vms(EXPOSED))
+    assert f'code="vm_unprotected",severity="advice",host="{blamed}"' in cloud.history[-1]
+
+
+def test_a_later_restart_of_a_dead_hosts_vm_is_reported(cloud):
+    cloud.run(600, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
+    assert len(cloud.run(10, down("node1"), vms(MOVED)).series("nebula_vm_restarted")) == 1
+
+
+def test_fencing_from_before_monitoring_changes_nothing(tmp_path):
+    cloud = Timeline(tmp_path)
+    cloud.events.append(events.Event(NOW - DAY, "node1", "node1 was fenced"))
+    (incident,) = cloud.run(10, vms(WEB)).run(40, down("node1")).series("nebula_host_failed")
+    assert ("web (7)" in incident, "fenced" in incident) == (True, False)
 
 
 def test_an_isolated_frontend_blames_no_other_host(cloud):

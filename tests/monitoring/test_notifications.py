@@ -27,6 +27,12 @@ from tests.zone.ask import wait_for
 
 HERE = "127.0.0.1"
 UNPACKED = ROOT / ".cache/prometheus-alertmanager"
+# Debian's build reads its default templates from /usr/share.
+LAUNCHER = (
+    *("unshare", "--map-root-user", "--mount", "sh", "-c"),
+    'mount --bind "$0/usr/share" /usr/share && exec "$0/usr/bin/prometheus-alertmanager" "$@"',
+    UNPACKED,
+)
 PASSWORD = "p\"a's\\s {{ wörd }} #"
 WAIT_S = 120
 
@@ -73,7 +79,7 @@ def start(tmp_path):
                 "cluster.listen-address": "",
             }
             process = subprocess.Popen(
-                [UNPACKED / "usr/bin/prometheus-alertmanager", *(f"--{k}={v}" for k, v in options.items())],
+                [*LAUNCHER, *(f"--{k}={v}" for k, v in options.items())],
                 env={"PATH": os.environ["PATH"], "SSL_CERT_FILE": mailbox.certificate},
                 stderr=stack.enter_context((tmp_path / "log").open("w")),
             )

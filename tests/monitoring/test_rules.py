@@ -68,6 +68,14 @@ def test_a_failed_host_is_one_alert_until_it_has_recovered(cloud, expect):
     expect(convert(cloud.history), {40: [], **dict.fromkeys(range(60, 940, 40), failed), 980: [], 1090: []})
 
 
+def test_a_restarted_prometheus_ignores_what_has_ended_meanwhile(cloud, expect):
+    """Prometheus marks a series as ended only if it sees that happen."""
+    series = convert(cloud.run(60, down("node1")).run(200).history)
+    series = [{**one, "values": one["values"].replace("stale", "_")} for one in series]
+    recorded = {"series": 'nebula:host_failed{cloud="One",host="node2"}', "values": "1"}
+    expect([*series, recorded], {100: ['{alertname="NebulaHostFailed",host="node1"}'], 160: []})
+
+
 def test_an_election_is_no_alert_but_a_lasting_outage_is(cloud, expect):
     cloud.run(60, login("login")).run(60).run(120, login("login"))
     outage = ['{alertname="NebulaOutage",code="web_login_refused"}']
@@ -94,6 +102,13 @@ def test_a_certificate_is_alerted_a_month_ahead(cloud, expect, days, alerted):
     cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
     alert = ['{alertname="NebulaAdvice",host="lb1",code="certificate_aging"}']
     expect(convert(cloud.history * 370), {3500: [], 3650: alert * alerted})
+
+
+def test_each_vm_that_stays_down_is_a_new_alert(cloud, expect):
+    first, second = (VmStatus(one, "db", "node1", "down", "restart", "keeps failing", "Fix it.") for one in (1, 2))
+    series = convert(cloud.run(200, vms(first)).run(200, vms(first, second)).history)
+    firing = {190: ['{subject="db (1)"}'], 390: ['{subject="db (1)"}', '{subject="db (2)"}']}
+    expect(series, firing, query='count by (subject) (ALERTS{alertstate="firing",code="vm_down"})')
 
 
 def test_a_restarted_vm_is_reported(cloud, expect):

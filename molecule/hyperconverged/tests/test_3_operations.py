@@ -28,11 +28,12 @@ LIST_ALERTS = "promtool query instant http://127.0.0.1:2645 'ALERTS{severity=~\"
 OFFER_UPDATE = """
 mkdir -p /var/tmp/lab-update/p/DEBIAN && cd /var/tmp/lab-update
 for version in 1 2; do
-  printf 'Package: lab-update\\nVersion: %s\\nArchitecture: all\\nMaintainer: lab\\nDescription: lab\\n' $version >p/DEBIAN/control
+  printf '%s: %s\\n' Package lab-update Version $version Architecture all Maintainer x Description x >p/DEBIAN/control
   dpkg-deb --build p $version.deb
 done
 dpkg --install 1.deb
-{ cat p/DEBIAN/control; echo Filename: 2.deb; stat -c 'Size: %s' 2.deb; sha256sum 2.deb | sed 's/ .*//; s/^/SHA256: /'; } >Packages
+cp p/DEBIAN/control Packages
+printf '%s: %s\\n' Filename 2.deb Size $(stat -c %s 2.deb) SHA256 $(sha256sum 2.deb | cut -c-64) >>Packages
 echo 'deb [trusted=yes] file:/var/tmp/lab-update ./' >/etc/apt/sources.list.d/lab-update.list
 """
 

@@ -8,7 +8,8 @@ An incident begins when a host stays unreachable or is fenced. It ends when the 
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
@@ -28,6 +29,13 @@ SKEW_S = 30.0
 RECENT_S = 300.0
 # Problems of the whole cloud that the outage of one host explains.
 EFFECTS = frozenset({"ceph_degraded", "ceph_noout", "vm_unprotected", "vm_group_conflict"})
+UNANSWERED = ("machine_unreachable", "machine_unknown")
+# The codes that replace a code when its problem gets worse.
+WORSE = {
+    "certificate_aging": ("certificate_ending", "certificate_expired"),
+    "certificate_ending": ("certificate_expired",),
+    "ceph_nearly_full": ("ceph_osd_full",),
+}
 
 
 @dataclass
@@ -83,48 +91,68 @@ class Tracker:
 
     def _open(self, snapshot: Snapshot, hosts: set[str]) -> None:
         now, failed = snapshot.time, dict(self.down_since)
-        for event, reported in self.events.items():
-            if not event.vm and not reported and now - event.time < RECENT_S and event.host in hosts:
+        for event in self._list_new_fencing(now):
+            if event.host in hosts:
                 failed[event.host] = min(event.time, failed.get(event.host, event.time))
         for name, since in failed.items():
             if name not in self.incidents and now - since >= DELAY_S:
                 self.incidents[name] = Incident(since, self.vms.get(name, []), now, now)
 
+    def _list_new_fencing(self, now: float) -> list[Event]:
+        return [
+            one for one, reported in self.events.items() if not one.vm and not reported and now - one.time < RECENT_S
+        ]
+
     def _remember_vms(self, snapshot: Snapshot, hosts: set[str]) -> None:
         if protection := snapshot.health["protection"]:
-            fenced = {event.host for event, reported in self.events.items() if not event.vm and not reported}
+            fenced = {event.host for event in self._list_new_fencing(snapshot.time)}
             for name in hosts - snapshot.unreachable - fenced:
                 self.vms[name] = [f"{vm['name']} ({vm['id']})" for vm in protection["vms"] if vm["node"] == name]
 
     def _attribute(self, snapshot: Snapshot) -> None:
-        problems = snapshot.health["problems"]
         earlier = {_identify(finding.problem): finding for finding in self.findings}
         self.findings = []
-        for problem in problems:
+        for problem in snapshot.health["problems"]:
             before = earlier.get(_identify(problem))
-            since = before.since if before else snapshot.time
             host = problem["machine"] or ""
             # An effect keeps its host when the host is back, as while Ceph recovers.
             if not host and problem["code"] in EFFECTS:
-                host = before.host if before else _find_cause(problem, problems, snapshot.unreachable)
-            incident = self.incidents.get(host)
-            covered = incident is not None and since >= incident.since - SKEW_S
-            self.findings.append(Finding(problem, host, since, covered))
+                host = (before.host if before else "") or _find_cause(problem, snapshot)
+            finding = Finding(problem, host, before.since if before else snapshot.time)
+            self.findings.append(replace(finding, covered=self._is_covered(finding, snapshot)))
+        current = {_identify(finding.problem) for finding in self.findings}
+        self.findings += [one for key, one in earlier.items() if key not in current and self._persists(one, snapshot)]
+
+    def _is_covered(self, finding: Finding, snapshot: Snapshot) -> bool:
+        """Return whether a problem began with its host's failure or return. Advice is late enough to be news."""
+        incident = self.incidents.get(finding.host)
+        if incident is None or finding.problem["severity"] == "advice" or finding.since < incident.since - SKEW_S:
+            return False
+        own = finding.problem["machine"] or finding.host not in snapshot.unreachable
+        return bool(own) or finding.since < incident.since + RECOVERY_S
+
+    def _persists(self, finding: Finding, snapshot: Snapshot) -> bool:
+        """Return whether a problem is missing only because it is invisible or worse, so that it is not resolved."""
+        code, host, health = finding.problem["code"], finding.problem["machine"], snapshot.health
+        if finding.problem.get("vm") and health["protection"] is None:
+            return health["leader"] is None or bool({"ha_status_unknown", *UNANSWERED} & set(health["codes"]))
+        if host in self.down_since:
+            return not finding.covered and finding.since < self.down_since[host] - SKEW_S
+        return any(one["machine"] == host and one["code"] in WORSE.get(code, ()) for one in health["problems"])
 
     def _follow(self, name: str, incident: Incident, snapshot: Snapshot) -> None:
         now = snapshot.time
         for event, reported in self.events.items():
-            if (
-                not reported
-                and event.time >= incident.since - SKEW_S
-                and (event.host == name or event.vm in incident.vms)
-            ):
+            # A VM that has moved is started on its new node.
+            moved = event.vm in incident.vms and event.time < incident.since + RECENT_S
+            own = event.host == name or (moved and event.host not in self.incidents)
+            if own and not reported and event.time >= incident.since - SKEW_S:
                 incident.events.append(event)
                 self.events[event] = True
                 incident.last_effect = now
         if name in snapshot.unreachable:
             incident.last_down = incident.last_effect = now
-        if any(one.covered and one.host == name and one.problem["severity"] != "advice" for one in self.findings):
+        if any(one.covered and one.host == name for one in self.findings):
             incident.last_effect = now
         if now - incident.last_effect >= CALM_S or now - incident.last_down >= RECOVERY_S:
             del self.incidents[name]
@@ -157,15 +185,22 @@ class Tracker:
         )
 
 
+def find_subject(problem: Problem) -> str:
+    """Return what tells a problem from others with its code and host: its VM, or the name of Ceph's health check."""
+    check = re.match(r"Ceph reports (\w+),", problem["sentence"])
+    return check[1] if check else str(problem.get("vm", ""))
+
+
 def _identify(problem: Problem) -> tuple[str, str, str]:
-    return problem["code"], problem["machine"] or "", problem.get("vm", "")
+    return problem["code"], problem["machine"] or "", find_subject(problem)
 
 
-def _find_cause(effect: Problem, problems: Sequence[Problem], unreachable: frozenset[str]) -> str:
-    """Return the only host that is down or whose component of that kind is, or an empty string."""
-    hosts = unreachable or {
-        one["machine"]
-        for one in problems
-        if one["machine"] and one["part"] == effect["part"] and one["severity"] != "advice"
-    }
-    return str(next(iter(hosts))) if len(hosts) == 1 else ""
+def _find_cause(effect: Problem, snapshot: Snapshot) -> str:
+    """Return the only host on which the effect's kind of component is not healthy, or an empty string."""
+    hosts = [
+        host["name"]
+        for host in snapshot.health["machines"]
+        for part in host["parts"]
+        if part["part"] == effect["part"] and part["state"] != "healthy"
+    ]
+    return str(hosts[0]) if len(hosts) == 1 else ""

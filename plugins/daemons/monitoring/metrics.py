@@ -13,11 +13,13 @@ from ...module_utils.zone.problems import listed
 from ...module_utils.zone.protection import DOWN, abridge
 from ..events import Event
 from .collector import Snapshot
-from .incidents import Incident, Problem, Tracker
+from .incidents import Incident, Problem, Tracker, find_subject
 
 Sample = tuple[Mapping[str, str], float]
 # The most VMs, events or problems that one message names.
 NAMED = 50
+# Beyond this many problems, those of VMs are merged.
+SUBJECTS = 200
 
 
 def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float) -> str:
@@ -75,12 +77,15 @@ def _format_labels(labels: Mapping[str, str]) -> str:
 
 
 def _problems(tracker: Tracker) -> Iterator[Sample]:
-    groups: dict[tuple[str, bool], list[Problem]] = {}
-    for finding in tracker.findings:
-        groups.setdefault((finding.host, finding.covered), []).append(finding.problem)
-    for (host, covered), problems in groups.items():
+    """Each subject is an alert of its own. Advice on VMs is merged, because it often applies to all of them."""
+    groups: dict[tuple[str, bool, str], list[Problem]] = {}
+    for number, finding in enumerate(tracker.findings):
+        merged = "vm" in finding.problem and (finding.problem["severity"] == "advice" or number >= SUBJECTS)
+        subject = "" if merged else find_subject(finding.problem)
+        groups.setdefault((finding.host, finding.covered, subject), []).append(finding.problem)
+    for (host, covered, subject), problems in groups.items():
         for problem in group_problems(problems, NAMED):
-            labels = {"code": problem["code"], "severity": problem["severity"], "host": host}
+            labels = {"code": problem["code"], "severity": problem["severity"], "host": host, "subject": subject}
             text = {"message": problem["sentence"], "action": problem["next_step"]}
             yield {**labels, "covered": str(covered).lower(), **text}, 1
 
@@ -104,13 +109,18 @@ def _describe(host: str, incident: Incident, snapshot: Snapshot, tracker: Tracke
     if incident.vms:
         history.append(f"These VMs ran on it: {abridge(incident.vms, NAMED)}.")
     history += map(_format_event, incident.events[:NAMED])
+    if host not in snapshot.unreachable:
+        advice = [f"{host} responds again, and is recovering. Find out why it failed: journalctl --boot=-1"]
+    else:
+        advice = [f"{host} does not respond. Check its power and network. When it is back, it rejoins by itself."]
+    # The host's own problems say no more than that, and their remedies are for a host that is up.
+    waiting = set(incident.vms) - {event.vm for event in incident.events}
     problems = [
         one.problem
         for one in tracker.findings
-        if (one.covered and one.host == host)
-        or (one.problem["code"] == "vm_down" and one.problem["vm"] in incident.vms)
+        if (one.covered and one.host == host and not one.problem["machine"])
+        or (one.problem["code"] == "vm_down" and one.problem["vm"] in waiting)
         or one.problem["code"] == "failover_waits"
     ]
-    lines = [f"- {one['sentence']}\n  {one['next_step']}" for one in group_problems(problems, NAMED)[:NAMED]]
-    back = [] if host in snapshot.unreachable else [f"{host} responds again."]
-    return {"host": host, "history": "\n".join(history), "problems": "\n".join([*back, *lines])}
+    advice += (f"- {one['sentence']}\n  {one['next_step']}" for one in group_problems(problems, NAMED)[:NAMED])
+    return {"host": host, "history": "\n".join(history), "problems": "\n".join(advice)}

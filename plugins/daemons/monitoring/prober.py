@@ -37,6 +37,8 @@ SLOW_S = {
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
 }
+# The probe `protection` reads all VMs from oned, at no more than this average rate.
+VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
 MAX_LAG = 100
 
@@ -80,6 +82,8 @@ def _read_session(config: Config) -> str:
 def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
     """Return whether a probe that last ran `age` seconds ago runs in this round."""
     failed = result is not None and result["failure"] is not None
+    if name == "protection" and result and result.get("status"):
+        return age >= len(result["status"]["vms"]) / VMS_PER_S
     return failed or age >= SLOW_S.get(name, 0.0)
 
 

@@ -15,6 +15,17 @@
     state: removable
   when: remove_of == 'ceph_check' and __remove_ceph_hosts | length > 0 and inventory_hostname == __remove_ceph_admin
 
+# Monitoring expects the hosts until the end of the run, which may be hours away if Ceph has to move data.
+- name: Silence the alerts of the leaving hosts
+  nebula.ha.alert_silence:
+    servers: "{{ remove_frontends | reject('in', __remove_hosts) | map('nebula.ha.host_address', hostvars) | list }}"
+    host: "{{ item }}"
+    duration: 14400
+  loop: "{{ __remove_hosts }}"
+  when:
+    - remove_of == 'ceph' and 'one_monitoring' | nebula.ha.setting
+    - inventory_hostname == remove_frontends | reject('in', __remove_hosts) | first
+
 - name: Remove leaving hosts from Ceph
   ansible.builtin.include_tasks: ceph.yml
   when: remove_of == 'ceph' and __remove_ceph_hosts | length > 0
