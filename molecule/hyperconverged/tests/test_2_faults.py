@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import os
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
@@ -44,7 +45,7 @@ def strike(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures
 
 
 @pytest.fixture
-def fail_host(strike: Strike, mailbox: Mailbox, figures: list[str]) -> Callable[[Host, str], None]:
+def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) -> Callable[[Host, str], None]:
     """Inject a fault into one host, and require a brief outage and one prompt mail that reports the failover."""
 
     def inject(host: Host, fault: str) -> None:
@@ -53,12 +54,21 @@ def fail_host(strike: Strike, mailbox: Mailbox, figures: list[str]) -> Callable[
         assert outage.stall < STALL_S
         assert outage.back < BACK_S
         assert outage.api_pause < API_PAUSE_S
+        assert_virtual_ip_is_announced(site)
         (mail,) = wait_for(lambda: mailbox.since(outage.struck, f"] {host.name} has failed"), bool, MAIL_S)
         figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.struck:.0f} s")
         assert mail.at - outage.struck < MAIL_S
         assert f"These VMs ran on it: on-{host.name} (" in mail.text
 
     return inject
+
+
+def assert_virtual_ip_is_announced(site: Site) -> None:
+    """A node forwards packets, so a client with an outdated ARP entry would work until that node fails."""
+    neighbor = subprocess.check_output(["ip", "neighbor", "show", str(site.lab.floating)], text=True)
+    script = f"if ip address show br0 | grep -qw {site.lab.floating}; then cat /sys/class/net/br0/address; fi"
+    (holder,) = filter(None, (site.shell(host.name, script).strip() for host in site.lab.of("balancers")))
+    assert holder in neighbor
 
 
 def list_unresolved(mailbox: Mailbox) -> list[str]:
