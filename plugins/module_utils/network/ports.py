@@ -251,11 +251,21 @@ PORTS: Tuple[Port, ...] = (
         switches=monitoring.EXPORTER_SWITCHES,
     ),
     *(
-        Port("monitoring", service, number, *rest, ("frontends",), switches=monitoring.SERVER_SWITCHES)
-        for service, number, rest in (
-            ("Prometheus", monitoring.PROMETHEUS_PORT, (_TCP, LOOPBACK, (ITSELF,), "queries")),
-            ("Alertmanager", monitoring.ALERTMANAGER_PORT, (_TCP, OWN, ("frontends",), "alerts and silences")),
-            ("Alertmanager", monitoring.GOSSIP_PORT, (("tcp", "udp"), OWN, ("frontends",), "cluster")),
+        Port(
+            "monitoring",
+            service,
+            number,
+            protocols,
+            listens,
+            (source,),
+            purpose,
+            ("frontends",),
+            switches=monitoring.SERVER_SWITCHES,
+        )
+        for service, number, protocols, listens, source, purpose in (
+            ("Prometheus", monitoring.PROMETHEUS_PORT, _TCP, LOOPBACK, ITSELF, "queries"),
+            ("Alertmanager", monitoring.ALERTMANAGER_PORT, _TCP, OWN, "frontends", "alerts and silences"),
+            ("Alertmanager", monitoring.GOSSIP_PORT, ("tcp", "udp"), OWN, "frontends", "cluster"),
         )
     ),
 )

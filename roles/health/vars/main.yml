@@ -5,7 +5,7 @@ __health_probes:
   settings: "{{ health_cloud }}"
   # Front-ends and nodes must resolve node names to deploy or migrate VMs.
   names: >-
-    {{ groups['nodes'] | default([]) | difference(health_leaving)
+    {{ groups['nodes'] | default([]) | reject('in', health_leaving) | list
     if inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else [] }}
   balancer: "{{ __health_balancer if inventory_hostname in groups['balancers'] | default([]) else none }}"
   cache: "{{ __health_cache if inventory_hostname in groups['caches'] | default([]) else none }}"
@@ -41,7 +41,7 @@ __health_frontend:
   login: "{{ __health_login if __health_balancers and groups['sunstones'] | default([]) else none }}"
 
 # The login check connects to the load balancers' address with the name on the certificate, as users do.
-__health_balancers: "{{ groups['balancers'] | default([]) | difference(health_leaving) }}"
+__health_balancers: "{{ groups['balancers'] | default([]) | reject('in', health_leaving) | list }}"
 __health_login_address: "{{ health_cloud.floating_address or __health_balancers | first | nebula.ha.host_address(hostvars) }}"
 __health_login:
   address: "{{ __health_login_address }}"

@@ -1,6 +1,6 @@
 ---
 argument_specs:
-  variables:
+  main:
     short_description: Run continuous health checks with Prometheus, Alertmanager and a status page
     description:
       - Runs on all hosts of the cloud. Without the variables that enable monitoring, it only stops the services of an earlier run.
