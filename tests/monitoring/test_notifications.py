@@ -70,7 +70,8 @@ def start(tmp_path):
                 one_alerts_ignored="ha_paused",
             )
             document = config.configure_alertmanager(values, "fe1")
-            document["route"].update(group_wait="1s", group_interval="1s")
+            for route in (document["route"], *document["route"]["routes"]):
+                route.update(group_wait="1s", group_interval="1s")
             (tmp_path / "config.yml").write_text(json.dumps(document).replace(config.DIRECTORY, str(FILES)))
             options = {
                 "config.file": tmp_path / "config.yml",

@@ -49,7 +49,8 @@ def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) 
     """Inject a fault into one host, and require a brief outage and one prompt mail that reports the failover."""
 
     def inject(host: Host, fault: str) -> None:
-        assert wait_for(lambda: host.name not in list_unresolved(mailbox), bool, RESOLVED_S)
+        # An Alertmanager that is cut off while a mail is due sends it late.
+        assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
         outage = strike([host], fault)
         assert outage.stall < STALL_S
         assert outage.back < BACK_S

@@ -86,6 +86,13 @@ def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, An
             "group_interval": "15s",
             "repeat_interval": "1m",
         },
+        # A group of its own, so that this message never waits for the interval of the host's other alerts.
+        {
+            "matchers": ['alertname="NebulaHostFailed"'],
+            "group_by": ["cloud", "alertname", "host"],
+            "group_wait": "5s",
+            "group_interval": "15s",
+        },
         {
             "matchers": [f'alertname=~"{EVENT_ALERTS}"'],
             "receiver": "events",
