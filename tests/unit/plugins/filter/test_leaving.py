@@ -6,17 +6,21 @@ from __future__ import annotations
 import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils.leaving import COLLECTION, leaving_units
 
+MONITORING = [
+    f"nebula-{name}.service" for name in ("alertmanager", "prometheus", "exporter", "probes", "node-exporter")
+]
+
 
 def test_what_was_started_last_stops_first() -> None:
     units = leaving_units(["frontends", "balancers", "all"])
-    assert units[0] == "keepalived"
+    assert units[: len(MONITORING) + 1] == [*MONITORING, "keepalived"]
     assert units.index("opennebula") < units.index("mariadb")
     assert units[-1] == "nebula-firewall"
     assert len(units) == len(set(units))
 
 
 def test_a_cache_ends_no_database() -> None:
-    assert leaving_units(["caches"]) == ["memcached", "nebula-firewall"]
+    assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall"]
 
 
 def test_the_units_of_every_role_are_stopped() -> None:

@@ -122,7 +122,7 @@ def test_every_port_for_machines_is_closed_to_a_stranger() -> None:
         if port.listens in {ports.LOOPBACK, ports.OUTSIDE} or port.service == "sshd" or ports.USERS in port.sources:
             continue
         for protocol in port.protocols:
-            of = made("one1", everything, addresses=addresses)
+            of = rules(PORTS, "one1", everything, addresses, {"one_monitoring": True}, FLOATING)
             assert not let_in(of, STRANGER, port.number, protocol), port
             assert let_in(of, "192.0.2.12", port.number, protocol), port
             closed += 1

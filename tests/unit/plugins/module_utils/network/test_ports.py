@@ -33,7 +33,8 @@ def test_every_row_can_be_read_by_a_firewall(port: ports.Port) -> None:
     places = {ports.ALL, ports.OWN, ports.FLOATING, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
     assert port.listens in places
     assert set(port.groups) <= set(ports.GROUPS) and port.groups
-    assert set(port.sources) <= {*ports.GROUPS, ports.USERS, ports.CONTROLLER, ports.ITSELF} and port.sources
+    assert port.sources
+    assert set(port.sources) <= {*ports.GROUPS, ports.USERS, ports.CONTROLLER, ports.ITSELF, ports.SCRAPERS}
     # What is nobody else's business is where nobody else comes
     assert (port.sources == (ports.ITSELF,)) == (port.listens in {ports.LOOPBACK, ports.OUTSIDE})
 
