@@ -233,9 +233,9 @@ def disks(value: Any) -> List[str]:
 def host_disks(value: Any) -> List[str]:
     """Read entries of the form HOST:DISK."""
     entries = [] if isinstance(value, bool) else [entry.partition(":") for entry in texts(value)]
-    if isinstance(value, bool) or not all(host and "/" not in host and texts(disk) for host, _, disk in entries):
+    if isinstance(value, bool) or not all(host and "/" not in host and texts(disk) for host, _sep, disk in entries):
         raise InvalidValueError("it does not name hosts and disks", "write HOST:DISK, such as one1:/dev/sdb")
-    return [f"{host}:{disks(disk)[0]}" for host, _, disk in entries]
+    return [f"{host}:{disks(disk)[0]}" for host, _sep, disk in entries]
 
 
 def mount_source(value: Any) -> str:

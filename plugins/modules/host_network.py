@@ -96,7 +96,6 @@ import os
 import re
 import shlex
 import shutil
-import subprocess
 import time
 from dataclasses import asdict
 from pathlib import Path
@@ -117,15 +116,17 @@ from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import
     list_defects,
     make_plan,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.system.ping import PING_OVERHEAD, find_unresponsive
 
 # The role installs this program, and describes these directories in it.
 PROGRAM = "/usr/local/lib/nebula-ha/network-change"
-STAGED, PENDING, REVERTING, CONFIRMED = (Path(DIRECTORY, name) for name in ("staged", "pending", "reverting", "done"))
+STAGED = Path(DIRECTORY, "staged")
+PENDING = Path(DIRECTORY, "pending")
+REVERTING = Path(DIRECTORY, "reverting")
+CONFIRMED = Path(DIRECTORY, "done")
 LOG = Path(DIRECTORY, "last.log")
 UNIT = "nebula-network-change.service"
 NETWORKD_DIRECTORIES = ("/usr/lib/systemd/network", "/run/systemd/network", "/etc/systemd/network")
-# The IPv4 and ICMP headers.
-PING_OVERHEAD = 28
 POLL_S = 0.3
 # The share of the timeout after which a change that fails its checks is given up. The rest is for the confirmation.
 VERIFY_SHARE = 0.75
@@ -209,19 +210,6 @@ def observe(module: AnsibleModule) -> Host:
         backends.append(ifupdown.Ifupdown(own, os.path.isdir(os.path.dirname(ifupdown.CLOUD_INIT))))
         files.update(own)
     return Host(parse_links(document), backends, files, read_routes(module))
-
-
-def find_unresponsive(sizes: Mapping[str, int]) -> List[str]:
-    """Ping all addresses at once, with unfragmented packets of the given sizes."""
-    pings = {
-        address: subprocess.Popen(
-            ["ping", "-n", "-c1", "-w2", "-i0.3", "-Mdo", f"-s{size - PING_OVERHEAD}", address],
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-        )
-        for address, size in sizes.items()
-    }
-    return [address for address, ping in pings.items() if ping.wait() != 0]
 
 
 def is_unconfirmed() -> bool:

@@ -51,6 +51,7 @@ class Balancer:
             "balancer_web_servers": hosts,
             "balancer_web_server_port": free_port(),
             "balancer_api_servers": hosts,
+            "balancer_status_servers": [],
             "balancer_api_server_port": zone.ports["oned"],
             "balancer_flow_server_port": zone.ports["flow"],
             "balancer_gate_server_port": zone.ports["gate"],

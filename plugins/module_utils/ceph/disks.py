@@ -81,7 +81,7 @@ class Plan:
 
 def select_wipes(host: str, entries: Sequence[str]) -> list[str]:
     """Return a host's disks among the HOST:DISK entries of one_ceph_wipe."""
-    return [disk for name, _, disk in (entry.partition(":") for entry in entries) if name == host]
+    return [disk for name, _colon, disk in (entry.partition(":") for entry in entries) if name == host]
 
 
 def plan_disks(

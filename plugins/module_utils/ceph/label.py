@@ -45,7 +45,7 @@ def parse_label(block: bytes) -> Label | None:
 
     with suppress(struct.error, KeyError, ValueError):
         read_string()  # the description
-        meta = {read_string(): read_string() for _ in range(read_number())}
+        meta = {read_string(): read_string() for _entry in range(read_number())}
         if meta["ready"] == "ready":
             return Label(uuid, meta["ceph_fsid"], int(meta["whoami"]))
     return Label(uuid)

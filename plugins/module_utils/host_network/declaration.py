@@ -181,7 +181,7 @@ def find_masters(interfaces: Interfaces) -> Dict[str, str]:
 
 def _is_in_loop(name: str, interfaces: Interfaces) -> bool:
     seen = set(interfaces[name].lower)
-    for _ in interfaces:
+    for _round in interfaces:
         seen |= {lower for other in seen & set(interfaces) for lower in interfaces[other].lower}
     return name in seen
 

@@ -180,7 +180,7 @@ class Ifupdown:
                 if not ours and (options or method[1] != "manual"):
                     pattern = rf"(?<![\w.-]){re.escape(source)}(?![\w.-])"
                     found.append((method, [re.sub(pattern, name, option) for option in options]))
-        present = {address for _, options in found for address in _list_addresses(options)}
+        present = {address for _family, options in found for address in _list_addresses(options)}
         for address in target.added:
             if strip_prefix(address) not in present:
                 found.append((("inet6" if ":" in address else "inet", "static"), [f"address {address}"]))

@@ -125,7 +125,7 @@ class Networkd:
         device += [("VLAN", other) for other in sorted(defined) if targets[other].link.parent == name]
         if target.rewired and target.link.master:
             device.append(("Bond" if targets[target.link.master].link.kind == BOND else "Bridge", target.link.master))
-        elif not {"Bond", "Bridge"} & {key for key, _ in device}:
+        elif not {"Bond", "Bridge"} & {key for key, _entries in device}:
             # OpenNebula may add the interface to a bridge, as a network's PHYDEV.
             device.append(("KeepMaster", "yes"))
         network, sections = self._collect_ip_settings(target, declared)

@@ -247,7 +247,7 @@ def choose_probes(
         return plan.links[carrier].mtu if carrier else 0
 
     sizes = {}
-    for _, gateway in plan.routes:
+    for _destination, gateway in plan.routes:
         mtus = [link.mtu for link in plan.links.values() if is_on_link(gateway, link)]
         sizes[gateway] = min(DEFAULT_MTU, *(mtus or [find_mtu(MANAGEMENT)]))
     required = set()

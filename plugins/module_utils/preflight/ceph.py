@@ -69,7 +69,7 @@ def _check_settings(cloud: Cloud) -> Iterator[Finding]:
 
 def _check_wipes(cloud: Cloud, hosts: Sequence[str]) -> Iterator[Finding]:
     for entry in cloud.values.get(WIPE, ()):
-        name, _, disk = entry.partition(":")
+        name, _colon, disk = entry.partition(":")
         disks = cloud.hosts[name].get(DISKS) if name in hosts else None
         if not isinstance(disks, list) or disk not in disks:
             fix = f"write HOST:DISK with a disk from that host's {DISKS}, such as {hosts[0]}:/dev/sdb"

@@ -161,7 +161,7 @@ class Domains:
 
 def _is_qemu(pid: str) -> bool:
     try:
-        name, _, rest = Path("/proc", pid.strip(), "stat").read_text(errors="replace").rpartition(") ")
+        name, _end, rest = Path("/proc", pid.strip(), "stat").read_text(errors="replace").rpartition(") ")
     except OSError:
         return False
     # The main thread is a zombie while another thread is still blocked in a write.
