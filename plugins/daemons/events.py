@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from .journal import WARNING, log
+from .json_file import write_json
 
 KEPT = 200
 
@@ -44,8 +45,6 @@ def record(path: Path, host: str, message: str, vm: str = "") -> None:
     """Add an event. A failure is only logged, because it must not stop a failover."""
     found = [*read(path), Event(time.time(), host, message, vm)][-KEPT:]
     try:
-        new = path.with_suffix(".new")
-        new.write_text(json.dumps([asdict(event) for event in found]), encoding="utf-8")
-        new.replace(path)
+        write_json(path, [asdict(event) for event in found])
     except OSError as error:
         log(f"Cannot record an event in {path}: {error}", WARNING)

@@ -10,8 +10,8 @@ from http.client import HTTPConnection
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.json_file import write_json
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, exporter, prober
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import write_json
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
 from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus

@@ -50,10 +50,3 @@ class Config:
     def has_prometheus(self) -> bool:
         """Whether this host runs Prometheus."""
         return bool(self.probes["monitoring"]["servers"])
-
-
-def write_json(path: Path, document: object) -> None:
-    """Replace a file atomically."""
-    new = path.with_suffix(".new")
-    new.write_text(json.dumps(document), encoding="utf-8")
-    new.replace(path)

@@ -9,8 +9,9 @@ import json
 import time
 
 from ..journal import WARNING, log
+from ..json_file import write_json
 from .collector import Snapshot, collect, evaluate
-from .config import Config, write_json
+from .config import Config
 from .incidents import Tracker
 from .metrics import format_metrics
 from .status_page import render_status

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from ...module_utils.cloud.grouping import group_problems
 from ...module_utils.zone.problems import listed
-from ...module_utils.zone.protection import DOWN, abridge
+from ...module_utils.zone.protection import DOWN, PROTECTED, UNPROTECTED, abridge
 from ..events import Event
 from .collector import Snapshot
 from .incidents import Incident, Problem, Tracker, find_subject
@@ -47,7 +47,7 @@ def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float
         ),
         "vms": (
             "The VMs that should run, by protection.",
-            [({"state": state}, states.count(state)) for state in ("protected", "unprotected", DOWN) if protection],
+            [({"state": state}, states.count(state)) for state in (PROTECTED, UNPROTECTED, DOWN) if protection],
         ),
         "node_spare_memory_bytes": (
             "A node's memory that is not allocated to VMs.",

@@ -24,9 +24,10 @@ from ...module_utils.zone.client import (
     poll_again,
     read_session,
 )
-from ...module_utils.zone.judge import judge
+from ...module_utils.zone.judge import DEFAULT_MAX_LAG, judge
 from ...module_utils.zone.model import ExpectedServer
-from .config import Config, write_json
+from ..json_file import write_json
+from .config import Config
 from .login import digest_session
 
 INTERVAL_S = 20.0
@@ -40,7 +41,6 @@ SLOW_S = {
 # The probe `protection` reads all VMs from oned, at no more than this average rate.
 VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
-MAX_LAG = 100
 
 
 def probe_zone(config: Config) -> ProbeValues:
@@ -48,10 +48,10 @@ def probe_zone(config: Config) -> ProbeValues:
     servers = [ExpectedServer(one["name"], one["endpoint"]) for one in config.servers]
     session = _read_session(config)
     poll = look([one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port)
-    verdict = judge(poll.answers, servers, MAX_LAG, (), poll.machines)
+    verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
     if not verdict.healthy or any(server.lag for server in verdict.servers):
         poll = poll_again(poll, session, ZONE_TIMEOUT_S)
-        verdict = judge(poll.answers, servers, MAX_LAG, poll.earlier, poll.machines)
+        verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
     return verdict.as_dict()
 
 
