@@ -282,6 +282,16 @@
         name: nebula.ha.balancer
         rolespec_validate: false
 
+- name: Set up backups
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role backup
+      ansible.builtin.import_role:
+        name: nebula.ha.backup
+        rolespec_validate: false
+
 - name: Set up monitoring
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true

@@ -112,6 +112,7 @@ def contract() -> Iterator[Step]:
 
 UNIT_DIRECTORIES = (
     "unit",
+    "backup",
     "contract",
     "drift",
     "failover",

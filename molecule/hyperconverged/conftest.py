@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -13,6 +14,7 @@ from testinfra.host import Host as Machine
 
 from lab.hosts import access
 from lab.hosts.plan import Lab
+from tests.backup.server import BackupServer
 from tests.drift.play import run
 from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
 from tests.monitoring.mailbox import Mailbox
@@ -54,4 +56,14 @@ def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) 
         access.put(site.lab, host, "usr/local/share/ca-certificates/smtp.crt", server.certificate.read_bytes())
         site.shell(host.name, "update-ca-certificates --fresh && systemctl restart nebula-alertmanager")
     with server:
+        yield server
+
+
+@pytest.fixture(scope="session")
+def backup_server(site: Site) -> Iterator[BackupServer]:
+    """Run the SFTP server that the inventory names, with the key that the cloud asks its operator to authorize."""
+    with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
+        refusal = site.shell("one1", "nebula-backup check 2>&1 || true")
+        for key in re.findall(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
+            server.authorize(key)
         yield server

@@ -64,7 +64,8 @@ _value:
   description:
     - A dictionary with the keys state, sentence, web, api, reads, flow, gate, address, leader, holder, package, bare
       (front-ends responded, but none has OpenNebula installed), machines (each with its parts), zone, problems (each
-      with code, severity, machine, sentence and next_step), codes and protection (of the VMs; null if unknown).
+      with code, severity, machine, sentence and next_step), codes, protection (of the VMs; null if unknown) and
+      backups (null if disabled or unknown).
   type: dict
 """
 

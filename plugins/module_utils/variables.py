@@ -18,6 +18,8 @@ from dataclasses import dataclass
 from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import urlsplit
 
+from .backup.location import parse_location
+from .backup.schedule import parse_time
 from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
 from .opennebula.rebalancing import OFF
@@ -350,6 +352,26 @@ def ip_networks(value: Any) -> List[str]:
     return found
 
 
+def backup_repository(value: Any) -> str:
+    """Read the location of a restic repository."""
+    return str(parse_location(text(value)))
+
+
+def times_of_day(value: Any) -> List[str]:
+    """Read times of day as HH:MM."""
+    found = []
+    for item in value if isinstance(value, (list, tuple)) else [value]:
+        if isinstance(item, int) and not isinstance(item, bool):
+            found.append(parse_time(int(item)))
+        elif not empty(item):
+            # YAML reads 2.30 as the number 2.3.
+            spelled = f"{item:.2f}" if isinstance(item, float) else text(item)
+            found += map(parse_time, texts(re.sub(r"(?i)\s+(?=[ap]m\b)", "", spelled)))
+    if not found:
+        raise InvalidValueError("it has no time of day", 'write a time such as "02:00"')
+    return sorted(set(found))
+
+
 def nested(value: Any) -> Any:
     """Copy nested mappings and lists, which makes Ansible render the expressions in them."""
     if isinstance(value, Mapping):
@@ -394,6 +416,10 @@ BY_NAME: Mapping[str, Reader] = {
     "one_alert_webhook": http_url,
     "one_heartbeat_url": http_url,
     "one_prometheus_servers": ip_networks,
+    "one_backup_repository": backup_repository,
+    "one_backup_schedule": times_of_day,
+    "one_backup_password": keep_unchanged,
+    "one_backup_s3_secret": keep_unchanged,
     "one_datastore_fstype": word,
     "one_election_timeout_ms": number,
     "one_election_timeout_step_ms": number,

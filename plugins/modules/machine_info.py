@@ -224,6 +224,11 @@ options:
         description: Whether the host also runs Prometheus and Alertmanager.
         type: bool
         default: false
+  backup:
+    description:
+      - Probe the front-end's backup service. It has no suboptions.
+    type: dict
+    version_added: 0.5.0
   node:
     description:
       - Probe the host as a hypervisor node.
@@ -253,7 +258,7 @@ looks:
     - The result of each probe, by name. C(failure) is set if the probe failed.
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
-      login, failover, bmcs, ha_manager and protection (front-end), libvirt (node), monitoring,
+      login, failover, bmcs, ha_manager and protection (front-end), libvirt (node), monitoring, backup,
       and share, ceph, blocklist and ceph_cluster (storage).
   returned: always
   type: dict

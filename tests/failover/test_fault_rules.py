@@ -154,6 +154,13 @@ def test_priority_decides_who_gets_scarce_capacity() -> None:
     assert steps(state) == [(Action.MOVE, "vm2")]
 
 
+@pytest.mark.parametrize("lcm_state", [69, 70])
+def test_a_backup_is_ended_only_on_a_fenced_node(lcm_state: int) -> None:
+    state = cloud(vm(1, state=lcm_state))
+    assert steps(silence(state, OFF)) == [(Action.END_BACKUP, "vm1")]
+    assert steps(silence(state)) == FENCE
+
+
 @pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
 def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
     state = replace(cloud(vm(1, record(MIGRATE, MANAGER), state=lcm_state)), interrupted=frozenset({1}))

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from ...module_utils.zone.placement import ACTIVE, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from ...module_utils.zone.vm_pool import BACKING_UP
 from .desired import (
     FAILED,
     FAILOVER_ATTRIBUTE,
@@ -98,6 +99,11 @@ def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) 
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
     own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
     steps = [Step(Action.FINISH, node, guest) for guest in own if is_stuck(guest, state)]
+    steps += [
+        Step(Action.END_BACKUP, node, guest, message=f"Ending the interrupted backup of {guest}")
+        for guest in own
+        if guest.vm_state == ACTIVE and guest.state in BACKING_UP
+    ]
     # A VM in another state may be about to run again, as after a snapshot.
     wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
     # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.

@@ -64,6 +64,8 @@ class Action(Enum):
     # Repeat an operation that failed or was interrupted, or declare it successful.
     RETRY = "retry"
     FINISH = "finish"
+    # Declare the backup of a VM on a fenced node as failed.
+    END_BACKUP = "end backup"
     # Give up a failed start, and claim the VM.
     RESET = "reset"
     # Resume a paused VM on a working node.

@@ -19,7 +19,8 @@ from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF, read_err
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
-SUCCESS, RETRY = 1, 2
+FAILURE, SUCCESS, RETRY = 0, 1, 2
+RECOVERIES = {Action.RETRY: RETRY, Action.END_BACKUP: FAILURE}
 # The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
 INTERVALS_S = {
     Action.CLAIM: 3.0,
@@ -28,6 +29,7 @@ INTERVALS_S = {
     Action.STOP: 3.0,
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
+    Action.END_BACKUP: 3.0,
     Action.RESET: 10.0,
     Action.UNPAUSE: 60.0,
     Action.MIGRATE: 600.0,
@@ -143,7 +145,7 @@ class VmSteps:
             # Enforce the capacity, and keep the datastore.
             client.call("one.vm.migrate", guest.id, target, action is Action.MIGRATE, True, -1, 0)
         else:
-            client.call("one.vm.recover", guest.id, RETRY if action is Action.RETRY else SUCCESS)
+            client.call("one.vm.recover", guest.id, RECOVERIES.get(action, SUCCESS))
         if action is Action.RESET and self._reaches(guest, RUNNING):
             # OpenNebula has no direct way from a failed boot to POWEROFF.
             client.call("one.vm.action", "poweroff-hard", guest.id)

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..zone.problems import ADVICE, Health, Severity, counted, summarize
-from .checks import CHECKS, KINDS
+from .checks import CHECKS, KINDS, backup
 from .checks.vms import protection
 from .model import Cloud, Host
 from .view import Problem, View, url
@@ -86,6 +86,7 @@ class CloudHealth:
     zone: Mapping[str, Any] | None
     problems: tuple[Problem, ...]
     protection: Mapping[str, Any] | None = None
+    backups: Mapping[str, Any] | None = None
 
     def codes(self) -> tuple[str, ...]:
         """Return the distinct problem codes in report order."""
@@ -117,6 +118,7 @@ class CloudHealth:
             "machines": [host.as_dict() for host in self.machines],
             "zone": self.zone,
             "protection": self.protection,
+            "backups": self.backups,
             "problems": [problem.as_dict() for problem in self.problems],
             "codes": list(self.codes()),
         }
@@ -166,6 +168,7 @@ def evaluate_cloud(
         zone=zone,
         problems=problems,
         protection=protection(view),
+        backups=backup.summary(view),
     )
 
 

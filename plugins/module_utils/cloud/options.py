@@ -48,5 +48,6 @@ def spec() -> dict[str, Any]:
         "ceph": part(conf=path, user=text, pool=text),
         "ceph_cluster": part(monitors={"type": "list", "elements": "str", "default": []}),
         "monitoring": part(address=text, servers={"type": "bool", "default": False}),
+        "backup": {"type": "dict"},
         "node": part(uri={"type": "str", "default": "qemu:///system"}),
     }

@@ -39,9 +39,11 @@ def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
 
 
 def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
-    """Return the line on VM protection, unless that is unknown or no VMs run."""
-    protection = verdict.get("protection")
-    return [str(protection["sentence"])] if protection and protection["total"] else []
+    """Return the lines on VM protection, unless that is unknown or no VMs run, and on backups, if there are any."""
+    protection, backups = verdict.get("protection"), verdict.get("backups")
+    return [
+        str(part["sentence"]) for part in (protection if protection and protection["total"] else None, backups) if part
+    ]
 
 
 def _machine_row(host: Mapping[str, Any]) -> dict[str, str]:

@@ -56,6 +56,8 @@ class Series:
     own_ports: Tuple[Port, ...]
     # Whether oned has the optimizer OneDRS.
     has_drs: bool = False
+    # Whether the role backup supports the series.
+    has_backups: bool = False
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -146,6 +148,7 @@ _TABLE = (
         gate_address="server.bind",
         api_protocols=("xmlrpc", "grpc"),
         has_drs=True,
+        has_backups=True,
         web="fireedge",
         own_ports=(
             Port(

@@ -92,5 +92,16 @@ TABLE = (
     ),
     Workaround(22, "a VM's log has gaps or is missing", "all", ("vm_logs", "fireedge"), "vm_logs"),
     Workaround(23, "VMs hang in BOOT on a node without KVM after its failure", "7.4.0", ("frontend",), "qemu_parallel"),
+    Workaround(
+        24,
+        "a VM with Ceph disks and a shared system datastore cannot be backed up",
+        "7.4.0",
+        ("backup",),
+        "ceph_backup",
+    ),
+    Workaround(25, "a VM loses writes if its node fails during a full backup", "7.4.0", ("backup",), "live_backup"),
+    Workaround(
+        26, "a VM stays in BACKUP after a change of leader or the loss of its node", "7.4.0", ("backup", "vm_failover")
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

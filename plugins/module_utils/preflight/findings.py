@@ -22,6 +22,8 @@ SECRETS = (
     "one_ceph_secret",
     "one_enterprise_token",
     "one_smtp_password",
+    "one_backup_password",
+    "one_backup_s3_secret",
     "one_alert_webhook",
     "one_heartbeat_url",
 )

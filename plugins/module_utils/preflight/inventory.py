@@ -13,6 +13,7 @@ from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple
 from ..network.ports import map_host_groups
 from ..zone.model import DEFAULT_PORT
 from .addresses import check_addresses
+from .backup import check_backup
 from .ceph import check_ceph_inventory
 from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
@@ -93,6 +94,7 @@ def check_inventory(
     findings += check_ceph_inventory(cloud)
     findings += check_vm_groups(cloud)
     findings += check_monitoring(cloud)
+    findings += check_backup(cloud)
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))
     if "one_datastore_source" not in cloud.unresolved:
         findings += check_rebalancing_storage(cloud.text("one_rebalance"), cloud.has_shared_storage)

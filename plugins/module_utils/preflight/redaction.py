@@ -21,6 +21,8 @@ _EMBEDDED = (
     re.compile(
         r"""((?:pass(?:word|wd)?|secret|token|signature)\s*=\s*)(?:"[^"]*"|'[^']+'|[^\s,]*[^\s,'])""", re.IGNORECASE
     ),
+    # A password in the place of a user, as in sftp:user:password@host
+    re.compile(r"((?i:sftp):[^\s:/@]+:|(?i:s3):(?![^\s@]*//))\S+(?=@)"),
     # A cephx key
     re.compile(r"()AQ[A-Za-z0-9+/]{36}=="),
 )

@@ -48,6 +48,7 @@ from .model import (
     template_value,
 )
 from .refusals import Cause, cause_of
+from .xml_names import without_namespaces
 
 Document = TypeVar("Document")
 # Template update mode that keeps the attributes not given.
@@ -228,7 +229,7 @@ class Client:
         if not isinstance(value, list) or len(value) < 2 or not isinstance(value[0], bool):
             raise self._error(method, FailureKind.PROTOCOL, "the response does not have oned's format")
         if value[0]:
-            return value[1]
+            return without_namespaces(value[1]) if isinstance(value[1], str) else value[1]
         number = value[2] if len(value) > 2 and isinstance(value[2], int) else None
         kind = FailureKind.CREDENTIALS if number == Errno.AUTHENTICATION else FailureKind.ERROR
         detail = str(value[1]).strip() or f"errno {number} without a message"

@@ -21,6 +21,8 @@ STARTS = (2, 60)
 START_FAILED = (36, 61)
 # A migrating VM is assigned to its target host from the start, while it still runs (4) or is saved (7) on the source.
 MOVES = (4, 7)
+# A running VM (69) or one that is off (70) is being backed up.
+BACKING_UP = (69, 70)
 # A VM in one of these states is stopped, but keeps its host and its share of the host's capacity.
 SUSPENDED = 5
 POWEROFF = 8

@@ -48,6 +48,12 @@ __frontend_restricted:
   - name: VM_RESTRICTED_ATTR
     value: NIC/VLAN_TAGGED_ID
 
+# A restore trusts the first attribute. All users can read the backup datastore's attributes, and oned encrypts only restic's password.
+__frontend_backup_attributes: >-
+  {{ ([{'name': 'VM_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RESTORED_FROM'}] if __one_backups else [])
+  + ([{'name': 'DATASTORE_ENCRYPTED_ATTR', 'value': 'RESTIC_S3_SECRET_ACCESS_KEY'}]
+  if 'one_backup_repository' | nebula.ha.setting is match('s3:') else []) }}
+
 # With -p, the driver of nodes without KVM runs a host's actions in parallel, as the KVM driver does (docs/upstream.md, defect 23).
 __frontend_qemu_arguments: ["-t 15 -r 0 kvm", "-t 15 -r 0 kvm -p"]
 __frontend_qemu_parallel: "{{ 'qemu_parallel' | nebula.ha.works_around }}"

@@ -14,6 +14,7 @@
     ceph: "{{ __health_probes.ceph }}"
     ceph_cluster: "{{ __health_probes.ceph_cluster }}"
     monitoring: "{{ __health_probes.monitoring }}"
+    backup: "{{ __health_probes.backup }}"
   register: __health_machine
   failed_when: false
   ignore_unreachable: true

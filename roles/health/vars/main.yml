@@ -17,6 +17,7 @@ __health_probes:
   ceph: "{{ health_ceph if health_ceph and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else none }}"
   ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else none }}"
   monitoring: "{{ __health_monitoring if __one_exporters else none }}"
+  backup: "{{ {} if __one_backups and inventory_hostname in 'frontends' | nebula.ha.staying else none }}"
 
 __health_balancer:
   socket: "{{ health_balancer_socket }}"

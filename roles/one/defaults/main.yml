@@ -200,6 +200,34 @@ one_monitoring: false
 # Addresses or networks of the site's own Prometheus servers, which may scrape the cloud's exporters.
 one_prometheus_servers: []
 
+# Where restic stores backups, outside the cloud, as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET. Empty for none.
+one_backup_repository: ""
+
+# The password that encrypts the backups, from the vault. Without a default.
+# one_backup_password:
+
+# The times of day at which a backup starts, in the front-ends' time zone.
+one_backup_schedule:
+  - 02:00
+
+# Days for which backups are kept.
+one_backup_keep_days: 14
+
+# Whether VMs are backed up unless their attribute NEBULA_HA_BACKUP says otherwise.
+one_backup_vms: true
+
+# Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM.
+one_backup_incremental: true
+
+# The access key ID of an S3 repository.
+one_backup_s3_key: ""
+
+# The secret access key of an S3 repository. Keep it in the vault.
+one_backup_s3_secret: ""
+
+# The region of an S3 repository.
+one_backup_s3_region: us-east-1
+
 # Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it was
 # created. Other leaders cannot start VMs from it, and it is lost with that host.
 one_images_without_share: false

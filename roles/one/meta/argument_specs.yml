@@ -295,6 +295,44 @@ argument_specs:
         type: list
         elements: str
         default: []
+      one_backup_repository:
+        description: Where restic stores backups, outside the cloud, as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET. Empty for none.
+        type: str
+        default: ""
+      one_backup_password:
+        description: The password that encrypts the backups, from the vault. Without a default.
+        type: str
+        no_log: true
+      one_backup_schedule:
+        description: The times of day at which a backup starts, in the front-ends' time zone.
+        type: list
+        elements: str
+        default: ["02:00"]
+      one_backup_keep_days:
+        description: Days for which backups are kept.
+        type: int
+        default: 14
+      one_backup_vms:
+        description: Whether VMs are backed up unless their attribute NEBULA_HA_BACKUP says otherwise.
+        type: bool
+        default: true
+      one_backup_incremental:
+        description: Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM.
+        type: bool
+        default: true
+      one_backup_s3_key:
+        description: The access key ID of an S3 repository.
+        type: str
+        default: ""
+      one_backup_s3_secret:
+        description: The secret access key of an S3 repository. Keep it in the vault.
+        type: str
+        default: ""
+        no_log: true
+      one_backup_s3_region:
+        description: The region of an S3 repository.
+        type: str
+        default: us-east-1
       one_images_without_share:
         description:
           - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it

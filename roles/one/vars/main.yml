@@ -23,3 +23,5 @@ __one_exporters: "{{ 'one_monitoring' | nebula.ha.setting or 'one_prometheus_ser
 __one_monitoring_switches:
   one_monitoring: "{{ 'one_monitoring' | nebula.ha.setting }}"
   one_prometheus_servers: "{{ 'one_prometheus_servers' | nebula.ha.setting }}"
+
+__one_backups: "{{ 'one_backup_repository' | nebula.ha.setting | length > 0 }}"

@@ -126,6 +126,18 @@ one_timezone: Etc/UTC
 # Exporters for the site's own Prometheus:
 # one_prometheus_servers: [192.0.2.200]
 
+# --- Backups (docs/backup.md) ---
+# A restic repository outside the cloud. The playbook secrets adds one_backup_password to the vault.
+# one_backup_repository: sftp:backup@nas.example.org:/srv/cloud
+# one_backup_schedule: ["02:00"]
+# one_backup_keep_days: 14
+# one_backup_vms: true
+# OpenNebula refuses to take snapshots of VMs with incremental backups.
+# one_backup_incremental: true
+# For a repository such as s3:https://s3.example.org/bucket. Put one_backup_s3_secret into the vault.
+# one_backup_s3_key: ACCESSKEY
+# one_backup_s3_region: us-east-1
+
 # --- Zone and database ---
 # one_zone_name: OpenNebula
 # one_db_name: opennebula

@@ -15,6 +15,7 @@ from typing import Any
 
 from ..probes import Probes
 from . import (
+    backup,
     balancer,
     bmc,
     cache,
@@ -46,6 +47,7 @@ CHECKS = (
     bmc.CHECKS,
     frontend.CHECKS,
     vms.CHECKS,
+    backup.CHECKS,
     monitoring.CHECKS,
 )
 

@@ -105,7 +105,7 @@ def probe_protection(options: probes.Options) -> probes.ProbeValues | None:
     if not _has_status_command():
         return {"outdated": True}
     text = probes.output("runuser", "-u", bmc.SERVICE_USER, "--", COMMAND, "status", "--json")
-    return {"status": json.loads(text, object_hook=_defuse)}
+    return {"status": json.loads(text, object_hook=defuse)}
 
 
 def _read_mode(options: probes.Options) -> str:
@@ -119,7 +119,7 @@ def _has_status_command() -> bool:
     return any(one.name in launcher and any(one.rglob("vm_failover/status.py")) for one in Path(PROGRAM).glob("lib-*"))
 
 
-def _defuse(values: dict[str, Any]) -> dict[str, Any]:
+def defuse(values: dict[str, Any]) -> dict[str, Any]:
     """Keep users' text, such as names and requirements, from controlling the terminal or becoming a template."""
 
     def clean(text: str) -> str:

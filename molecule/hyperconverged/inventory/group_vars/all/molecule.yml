@@ -23,6 +23,11 @@ kvm_node_qemu_conf:
 # The hosts share the lab machine's disk, which may be fuller than Ceph likes.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 
+# The tests run the backup server on this machine, and start the backups themselves. The test double has no backup jobs.
+one_backup_repository: "sftp://backup@{{ lab_subnet | ansible.utils.nthhost(1) }}:2222//srv/backups"
+one_backup_schedule: "{{ (lookup('ansible.builtin.pipe', 'date -u +%-H -r /var/lib/nebula-lab/hci/source') | int + 12) % 24 }}:00"
+one_backup_vms: "{{ (lookup('ansible.builtin.file', '/var/lib/nebula-lab/hci/source') | from_json).kind != 'standin' }}"
+
 # The tests run the mail server on this machine.
 one_alert_email: ops@lab.invalid
 one_smtp_server: "{{ lab_subnet | ansible.utils.nthhost(1) }}:2525"

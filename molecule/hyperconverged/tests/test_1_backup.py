@@ -1,0 +1,71 @@
+"""Backups of the control plane, to a server that fails in several ways."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.backup.server import BackupServer
+from tests.backup.steps import back_up
+from tests.drift.play import run
+from tests.guests.cloud import Site
+from tests.guests.hyperconverged import health, whole
+from tests.monitoring.mailbox import Mailbox
+from tests.zone.ask import wait_for
+
+CONFIG = "/etc/nebula-ha/backup/config.json"
+
+
+def fail_to_back_up(inventory: Path) -> str:
+    (failure, *_others) = run("playbooks/backup.yml", inventory).failures
+    return failure
+
+
+def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
+    backup = back_up(inventory)
+    assert f"  {backup}  " in site.shell("one3", "nebula-backup list").partition("images: 1")[0]
+    report = wait_for(lambda: health(inventory), lambda found: found["backups"]["saved"], 30)
+    assert report["backups"]["age"] < 120
+    assert not {code for code in report["codes"] if "backup" in code}
+    assert backup_server.checksums()
+
+
+def test_only_root_and_oneadmin_can_read_the_credentials(site: Site) -> None:
+    found = site.shell("one2", "stat -c '%a %U' /etc/nebula-ha/backup/*")
+    assert found.splitlines() == ["600 root", "600 oneadmin"]
+
+
+def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server: BackupServer) -> None:
+    script = "runuser -u oneadmin -- ssh-agent ssh -o ControlPath=none -A nebula-backup 'echo ${SSH_AUTH_SOCK:-none}'"
+    assert site.shell("one1", script).split() == ["none"]
+
+
+@whole
+def test_a_failing_repository_is_an_alert_and_harms_no_backup(
+    site: Site, inventory: Path, backup_server: BackupServer, mailbox: Mailbox
+) -> None:
+    before = backup_server.checksums()
+    backup_server.stop()
+    try:
+        assert "Connection refused" in fail_to_back_up(inventory)
+    finally:
+        backup_server.start()
+    (mail,) = wait_for(lambda: [one for one in mailbox.since(0) if "The last backup failed" in one.text], bool, 600)
+    assert "Connection refused" in mail.text
+
+    with backup_server.full():
+        assert "restic" in fail_to_back_up(inventory)
+
+    leader = site.leader().name
+    site.shell(
+        leader, f"""cp -p {CONFIG} /root/; sed -i 's/"password": "/&x/' {CONFIG}; systemctl restart nebula-backup"""
+    )
+    try:
+        assert "one_backup_password is not the password" in fail_to_back_up(inventory)
+    finally:
+        site.shell(leader, f"cp -p /root/config.json {CONFIG}; systemctl restart nebula-backup")
+    assert before.items() <= backup_server.checksums().items()
+
+    back_up(inventory)
+    assert "backup_failed" not in wait_for(
+        lambda: health(inventory)["codes"], lambda codes: "backup_failed" not in codes, 30
+    )

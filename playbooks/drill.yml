@@ -1,0 +1,15 @@
+---
+# Injects one fault at a time into a healthy cloud, after asking for confirmation (-e drill_confirm=true skips that), and writes the
+# measured outages to drill.html.
+#
+# Hosts are selected by a regular expression, because an inventory may omit some groups.
+- name: Run a drill
+  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the role drill
+      ansible.builtin.import_role:
+        name: nebula.ha.drill
+        rolespec_validate: false

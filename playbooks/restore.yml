@@ -1,0 +1,31 @@
+---
+# Restores one VM (-e restore_vm=ID_OR_NAME), the control plane under running VMs (-e restore_control_plane=true), or the whole cloud on
+# new hosts (-e restore_cloud=true). --check shows what would be lost. -e restore_confirm=true resumes HA afterwards.
+- name: Check the request
+  hosts: frontends
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the role restore (request)
+      ansible.builtin.import_role:
+        name: nebula.ha.restore
+        rolespec_validate: false
+      vars:
+        restore_of: request
+
+# The file is chosen at parse time, because skipping all tasks of site.yml takes long.
+- name: Restore the control plane
+  import_playbook: "restore/{{ 'cloud' if restore_cloud | default(false) | bool else 'zone' }}.yml"
+
+- name: Restore images and VMs
+  hosts: frontends
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the role restore (data)
+      ansible.builtin.import_role:
+        name: nebula.ha.restore
+        rolespec_validate: false
+      vars:
+        restore_of: data

@@ -1,0 +1,28 @@
+---
+# site.yml cannot run while an interrupted restore keeps oned from starting.
+- name: Look for an interrupted restore
+  hosts: frontends
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Look for the drop-in that keeps oned from starting
+      ansible.builtin.stat:
+        path: /etc/systemd/system/opennebula.service.d/nebula-restore.conf
+      register: __restore_interrupted
+
+# Declared images would take the names of the restored ones.
+- name: Deploy the new hosts
+  import_playbook: nebula.ha.site
+  vars:
+    resources_images: {}
+    resources_templates: {}
+  when:
+    - not ansible_check_mode
+    - groups['frontends'] | map('extract', hostvars, ['__restore_interrupted', 'stat', 'exists']) | select | list | length == 0
+
+- name: Restore the control plane
+  import_playbook: zone.yml
+
+- name: Apply the inventory to the restored cloud
+  import_playbook: nebula.ha.site
+  when: not ansible_check_mode

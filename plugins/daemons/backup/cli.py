@@ -1,0 +1,100 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The command nebula-backup."""
+
+from __future__ import annotations
+
+import argparse
+import fcntl
+import json
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from ...module_utils.zone.client import CallError, CredentialsError
+from . import commands
+from .config import CONFIG, Config
+from .restore.control_plane import ControlPlaneRestore, read_position
+from .service import Service
+from .system import BackupError
+
+# A restore that a killed playbook has started may still be running.
+LOCK = Path("/run/nebula-restore.lock")
+
+
+def parse_arguments(arguments: list[str]) -> argparse.Namespace:
+    """Parse the command line."""
+    parser = argparse.ArgumentParser("nebula-backup", description="Back up and restore the cloud. Run this as root.")
+    actions = parser.add_subparsers(dest="command", metavar="COMMAND", required=True)
+    actions.add_parser("run", help="make a backup now").add_argument("--timeout", type=int, default=86400)
+    actions.add_parser("list", help="list the backups")
+    actions.add_parser("check", help="check that the repository is usable")
+    vm = actions.add_parser("restore-vm", help="restore a VM as a new VM")
+    vm.add_argument("vm", help="its ID or name")
+    confirm = actions.add_parser("confirm", help="resume HA and pruning after a restore of the control plane")
+    actions.add_parser("serve", help="run the service (internal)")
+    actions.add_parser("position", help="show how recent the local database is (internal)")
+    zone = actions.add_parser("restore-zone", help="run a step of nebula.ha.restore (internal)")
+    zone.add_argument("step", choices=["plan", "prepare", "load", "finish"])
+    zone.add_argument("--whole", action="store_true")
+    for command in (vm, zone):
+        command.add_argument("--backup", default="", help="as listed (default: the latest)")
+    for command in (vm, confirm):
+        command.add_argument("--dry-run", action="store_true", help="only show what would change")
+    return parser.parse_args(arguments)
+
+
+def _restore(config: Config, options: argparse.Namespace) -> Iterator[str]:
+    with LOCK.open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if options.command == "restore-vm":
+            yield from commands.restore_vm(config, options.vm.strip(), options.backup.strip(), options.dry_run)
+            return
+        restore = ControlPlaneRestore(config, options.backup.strip(), options.whole)
+        if options.step == "plan":
+            yield json.dumps({"backup": restore.backup.id, "lines": restore.plan()})
+        elif options.step == "prepare":
+            yield from restore.prepare()
+        elif options.step == "load":
+            restore.load()
+        else:
+            yield from restore.finish()
+
+
+def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
+    if options.command == "serve":
+        Service(config).run()
+    elif options.command == "run":
+        yield from commands.back_up(config, options.timeout)
+    elif options.command == "list":
+        yield from commands.list_backups(config)
+    elif options.command == "check":
+        yield from commands.check(config)
+    elif options.command == "confirm":
+        yield from commands.confirm(config, options.dry_run)
+    elif options.command == "position":
+        yield json.dumps(read_position(config))
+    else:
+        yield from _restore(config, options)
+
+
+def main(arguments: list[str]) -> int:
+    """Run the service or a command."""
+    options = parse_arguments(arguments)
+    try:
+        config = Config.read()
+    except OSError as error:
+        print(
+            f"Cannot read {CONFIG}: {error.strerror}. Set one_backup_repository, and run this as root.", file=sys.stderr
+        )
+        return 1
+    try:
+        for line in _execute(config, options):
+            print(line, flush=True)
+    except (BackupError, CallError, CredentialsError) as error:
+        print(f"{error}.", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:
+        return 0 if options.command == "serve" else 1
+    return 0

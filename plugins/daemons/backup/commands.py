@@ -1,0 +1,114 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The operator's commands. Each yields lines of output, and raises BackupError if it fails."""
+
+from __future__ import annotations
+
+import time
+import uuid
+from collections.abc import Iterator
+
+from ...module_utils.zone.client import CallError
+from ..vm_failover.pause import PAUSE_ATTRIBUTE
+from . import catalog, datastore
+from .backup_run import open_repository
+from .config import Config
+from .model import DONE
+from .restic import Repository
+from .restore import vm as vm_restore
+from .restore.control_plane import open_datastore
+from .state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
+from .system import BackupError
+from .zone import Zone, wait_for
+
+# The first word of the output of a command that has changed nothing, which the playbooks look for.
+UNCHANGED = "Nothing"
+
+
+def check(config: Config) -> Iterator[str]:
+    """Check that backups can be written, and create the repository on first use."""
+    state = State.parse(Zone(config).attributes().get(STATE_ATTRIBUTE, ""))
+    try:
+        open_repository(config, create=False)
+    except BackupError:
+        if state.location:
+            raise
+        open_repository(config, create=True)
+        yield f"{config.repository} was created."
+    if config.vms and config.nodes:
+        datastore.check_server(config)
+    yield f"{config.repository} is ready."
+
+
+def back_up(config: Config, timeout: float) -> Iterator[str]:
+    """Ask the leader's service for a backup, and wait for it across changes of leader."""
+    zone = Zone.of_leader(config)
+    attributes, request = zone.attributes(), uuid.uuid4().hex[:12]
+    # Replacing a pending request would leave its sender waiting.
+    if (pending := attributes.get(REQUEST_ATTRIBUTE)) and pending != State.parse(
+        attributes.get(STATE_ATTRIBUTE, "")
+    ).request:
+        _await_request(config, pending, timeout)
+        zone = Zone.of_leader(config)
+    began = time.monotonic()
+    zone.set_attributes({REQUEST_ATTRIBUTE: request})
+    if error := _await_request(config, request, timeout).error:
+        raise BackupError(error)
+    yield f"The backup was completed in {time.monotonic() - began:.0f} s."
+
+
+def _await_request(config: Config, request: str, timeout: float) -> State:
+    def read() -> State | None:
+        try:
+            state = State.parse(Zone.of_leader(config).attributes().get(STATE_ATTRIBUTE, ""))
+        except CallError:
+            return None
+        return state if state.request == request else None
+
+    return wait_for(read, "the backup, which goes on (on the leader: journalctl -u nebula-backup)", timeout)
+
+
+def list_backups(config: Config) -> Iterator[str]:
+    """List the control plane's backups, which needs no zone, and then the VMs'."""
+    snapshots = Repository.of(config).snapshots()
+    backups = catalog.list_backups(snapshots)
+    yield "Control plane:" if backups else "The control plane has no backup."
+    for backup in backups:
+        yield f"  {backup.id}  {catalog.format_time(backup.time)}  images: {len(backup.values(catalog.USES)) - 1}"
+    try:
+        zone = Zone.of_leader(config, timeout=0)
+    except BackupError:
+        yield "The VMs' backups are not listed, because the zone has no leader."
+        return
+    for number, own in sorted(vm_restore.read_backups(config, zone).items()):
+        vm = zone.vm(number)
+        yield f"VM {vm}{', deleted' if vm.state == DONE else ''}:"
+        yield from (f"  {backup.name:<8}  {catalog.format_time(backup.point.time)}" for backup in own)
+
+
+def restore_vm(config: Config, name: str, wanted: str, dry_run: bool) -> Iterator[str]:
+    """Restore one VM."""
+    zone = Zone.of_leader(config)
+    backups = vm_restore.read_backups(config, zone)
+    backup = vm_restore.select_backup(backups[vm_restore.find_vm(zone, backups, name)], wanted)
+    restore = vm_restore.VmRestore(config, zone, backup)
+    if restore.is_complete():
+        yield f"{UNCHANGED} to do: backup {backup.name} is already restored as VM {zone.vm(restore.result)}."
+    elif dry_run:
+        yield restore.describe()
+    else:
+        open_datastore(config, zone)
+        yield restore.execute()
+
+
+def confirm(config: Config, dry_run: bool) -> Iterator[str]:
+    """Accept a restored control plane."""
+    zone = Zone.of_leader(config)
+    if not zone.attributes().get(RESTORED_ATTRIBUTE):
+        yield f"{UNCHANGED} to confirm: no restore is pending."
+    elif dry_run:
+        yield "HA, fencing and the pruning of backups would be resumed."
+    else:
+        zone.set_attributes({RESTORED_ATTRIBUTE: "", PAUSE_ATTRIBUTE: ""})
+        yield "HA, fencing and the pruning of backups are active again."

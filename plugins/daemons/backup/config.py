@@ -1,0 +1,53 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The settings that the role backup writes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ...module_utils.backup.location import Location, parse_location
+
+CONFIG = "/etc/nebula-ha/backup/config.json"
+HOME = "/var/lib/one"
+AUTH = f"{HOME}/.one/one_auth"
+DATASTORES = f"{HOME}/datastores"
+# The name of an SFTP repository's server in oneadmin's SSH configuration.
+SERVER = "nebula-backup"
+
+
+@dataclass(frozen=True)
+class Config:
+    """The contents of the configuration file."""
+
+    name: str
+    # The endpoint of each front-end by name, in the inventory's order.
+    frontends: Mapping[str, str]
+    nodes: Sequence[str] = ()
+    database: str = "opennebula"
+    repository: str = ""
+    password: str = field(default="", repr=False)
+    schedule: Sequence[str] = ("02:00",)
+    keep_days: int = 14
+    # Whether VMs without the attribute NEBULA_HA_BACKUP are backed up.
+    vms: bool = True
+    incremental: bool = True
+    s3_key: str = ""
+    s3_secret: str = field(default="", repr=False)
+    s3_region: str = ""
+    public_key: str = ""
+    socket: str = "/run/mysqld/mysqld.sock"
+
+    @classmethod
+    def read(cls, path: str = CONFIG) -> Config:
+        """Load the configuration from a JSON file."""
+        return cls(**json.loads(Path(path).read_text(encoding="utf-8")))
+
+    @property
+    def location(self) -> Location:
+        """The parsed repository."""
+        return parse_location(self.repository)

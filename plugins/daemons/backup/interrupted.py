@@ -1,0 +1,73 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""End the VM backups that died with an earlier leader. OpenNebula would leave such VMs in the state BACKUP."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from pathlib import Path
+
+from ..journal import WARNING, log
+from .config import DATASTORES
+from .model import Vm
+from .system import BackupError, remote, run
+from .zone import Zone
+
+# The operation code of one.vm.recover.
+FAILURE = 0
+# A backup is abandoned if it had no driver in this many polls, which covers the gaps between its steps.
+POLLS = 2
+NODE_TIMEOUT_S = 60
+# The node may still be exporting the disks. Afterwards, libvirt's backup job and the staged files must go.
+CLEAN_UP = """
+pgrep -f '{pattern}' >/dev/null && echo busy && exit
+virsh="virsh --connect qemu:///system"
+$virsh domjobinfo one-{id} 2>/dev/null | grep -q 'Operation: *Backup' && $virsh domjobabort one-{id}
+rm -rf {directory}/backup
+"""
+
+
+def has_driver(vm: Vm) -> bool:
+    """Return whether one of OpenNebula's backup drivers runs on this front-end for a VM."""
+    pattern = re.compile(rf"/remotes/\S*backup\S* \S+:\S*/{vm.id}/? ")
+    for path in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            if pattern.search(path.read_bytes().replace(b"\0", b" ").decode(errors="replace")):
+                return True
+    return False
+
+
+class Recovery:
+    """Watch the backups that were in progress when a term began, until each has ended."""
+
+    def __init__(self, zone: Zone) -> None:
+        self._zone = zone
+        # The polls without a driver, by VM and the start of its backup.
+        self._idle: dict[tuple[int, int], int] | None = None
+
+    def poll(self) -> None:
+        """Report each abandoned backup as failed, which returns its VM to its earlier state."""
+        if self._idle is None:
+            self._idle = {(vm.id, vm.since): 0 for vm in self._zone.vms() if vm.is_backing_up}
+        for key in list(self._idle):
+            vm = self._zone.vm(key[0])
+            self._idle[key] = 0 if has_driver(vm) else self._idle[key] + 1
+            if not vm.is_backing_up or vm.since != key[1]:
+                del self._idle[key]
+            elif self._idle[key] >= POLLS and _clean_up(vm):
+                log(f"The backup of VM {vm} was interrupted by a change of leader: ending it", WARNING)
+                self._zone.call("one.vm.recover", vm.id, FAILURE)
+
+
+def _clean_up(vm: Vm) -> bool:
+    """Remove a backup's remains from its node. Return False while the node is still working on it."""
+    # The brackets keep the pattern from matching this script.
+    script = CLEAN_UP.format(pattern=f"/{vm.id}/+[b]ackup/", id=vm.id, directory=f"{DATASTORES}/{vm.datastore}/{vm.id}")
+    try:
+        return b"busy" not in run(remote(vm.node, "sh -s"), given=script.encode(), timeout=NODE_TIMEOUT_S)
+    except BackupError as error:
+        # The VM's next backup replaces the staged files.
+        log(f"Cannot clean up after the backup of VM {vm}: {error}", WARNING)
+        return True

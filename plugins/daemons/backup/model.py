@@ -1,0 +1,187 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parse the VMs, images and backups in OpenNebula's documents. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element
+
+from ...module_utils.zone.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUNNING
+
+# The attribute with which a VM or an image opts in or out.
+BACKUP_ATTRIBUTE = "NEBULA_HA_BACKUP"
+# OpenNebula's modes, by the value of that attribute.
+FULL, INCREMENT = "FULL", "INCREMENT"
+MODES = {"full": FULL, "increment": INCREMENT, "incremental": INCREMENT}
+# A VM's STATE.
+HOLD, DONE = 2, 6
+# An image's TYPE and STATE.
+BACKUP_TYPE = 6
+READY, USED, DISABLED, LOCKED, ERROR, USED_PERSISTENT = 1, 2, 3, 4, 5, 8
+WITHOUT_DATA = ("SWAP", "CDROM", "RBD_CDROM", "FILESYSTEM")
+
+
+def number(item: Element, path: str, default: int = -1) -> int:
+    """Read an integer from a document."""
+    text = (item.findtext(path) or "").strip()
+    return int(text) if text.lstrip("-").isdecimal() else default
+
+
+def opts_in(template: Element | None, default: bool) -> bool:
+    """Evaluate BACKUP_ATTRIBUTE. In doubt, a value asks for a backup."""
+    value = ("" if template is None else template.findtext(BACKUP_ATTRIBUTE) or "").strip().lower()
+    return value not in ("no", "false", "off", "0") if value else default
+
+
+@dataclass(frozen=True)
+class Disk:
+    """A disk that holds data."""
+
+    size_mb: int
+    in_ceph: bool
+    volatile: bool
+
+
+@dataclass(frozen=True)
+class Vm:
+    """A VM. `node` is empty until it has been deployed, and `job` and `chain` are -1 if it has none."""
+
+    id: int
+    name: str
+    state: int
+    lcm_state: int
+    wanted: bool = True
+    disks: tuple[Disk, ...] = ()
+    node: str = ""
+    datastore: int = 0
+    driver: str = ""
+    created: int = 0
+    # When its last operation began.
+    since: int = 0
+    job: int = -1
+    # The backup image to which its next increment would be added.
+    chain: int = -1
+    has_filesystem: bool = False
+    # The mode that it asks for, or an empty string, and how its file systems are frozen.
+    mode: str = ""
+    freeze: str = "NONE"
+    ended: int = 0
+    error: str = ""
+
+    @classmethod
+    def parse(cls, item: Element, default: bool = True) -> Vm:
+        """Read a VM element. `default` tells whether VMs are backed up unless they opt out."""
+        record = next(reversed(item.findall("HISTORY_RECORDS/HISTORY")), Element("HISTORY"))
+        disks = [(disk, disk.findtext("TYPE", "").upper()) for disk in item.findall("TEMPLATE/DISK")]
+        return cls(
+            id=number(item, "ID"),
+            name=item.findtext("NAME", ""),
+            state=number(item, "STATE"),
+            lcm_state=number(item, "LCM_STATE"),
+            wanted=opts_in(item.find("USER_TEMPLATE"), default),
+            disks=tuple(
+                Disk(number(disk, "SIZE", 0), disk.findtext("DISK_TYPE", "").upper() == "RBD", kind == "FS")
+                for disk, kind in disks
+                if kind not in WITHOUT_DATA
+            ),
+            node=record.findtext("HOSTNAME", ""),
+            datastore=number(record, "DS_ID", 0),
+            driver=record.findtext("TM_MAD", ""),
+            created=number(item, "STIME", 0),
+            since=number(record, "STIME", 0),
+            job=number(item, "BACKUPS/BACKUP_CONFIG/BACKUP_JOB_ID"),
+            chain=number(item, "BACKUPS/BACKUP_CONFIG/INCREMENTAL_BACKUP_ID"),
+            has_filesystem=any(kind == "FILESYSTEM" for _disk, kind in disks),
+            mode=MODES.get(item.findtext(f"USER_TEMPLATE/{BACKUP_ATTRIBUTE}", "").strip().lower(), ""),
+            freeze=item.findtext("BACKUPS/BACKUP_CONFIG/FS_FREEZE") or "NONE",
+            ended=number(item, "ETIME", 0),
+            error=item.findtext("USER_TEMPLATE/ERROR", ""),
+        )
+
+    @property
+    def is_on_node(self) -> bool:
+        """Whether the VM is in a state from which OpenNebula can back it up, now or soon."""
+        return self.state in (ACTIVE, POWEROFF) and bool(self.node)
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the VM runs and is in no operation."""
+        return (self.state, self.lcm_state) == (ACTIVE, RUNNING)
+
+    @property
+    def is_backing_up(self) -> bool:
+        """Whether OpenNebula considers a backup of the VM to be in progress."""
+        return self.state == ACTIVE and self.lcm_state in BACKING_UP
+
+    def __str__(self) -> str:
+        return f"{self.name} ({self.id})"
+
+
+@dataclass(frozen=True)
+class Point:
+    """A state to which a VM can be restored. `increment` is -1 for a backup without increments."""
+
+    time: int
+    increment: int
+    snapshot: str
+
+
+@dataclass(frozen=True)
+class Image:
+    """An image. One of the type BACKUP holds a full backup of `vm` and its increments, as `points`."""
+
+    id: int
+    name: str
+    state: int
+    datastore: int
+    source: str = ""
+    created: int = 0
+    size_mb: int = 0
+    persistent: bool = False
+    wanted: bool = True
+    vm: int = -1
+    points: tuple[Point, ...] = ()
+    job: int = -1
+    owner: int = 0
+    error: str = ""
+
+    @classmethod
+    def parse(cls, item: Element) -> Image:
+        """Read an IMAGE element."""
+        source, created = item.findtext("SOURCE", ""), number(item, "REGTIME", 0)
+        is_backup = number(item, "TYPE") == BACKUP_TYPE
+        increments = tuple(
+            Point(number(one, "DATE"), number(one, "ID"), one.findtext("SOURCE", ""))
+            for one in item.findall("BACKUP_INCREMENTS/INCREMENT")
+        )
+        return cls(
+            id=number(item, "ID"),
+            name=item.findtext("NAME", ""),
+            state=number(item, "STATE"),
+            datastore=number(item, "DATASTORE_ID"),
+            source=source,
+            created=created,
+            size_mb=number(item, "SIZE", 0),
+            persistent=number(item, "PERSISTENT") == 1,
+            wanted=opts_in(item.find("TEMPLATE"), True),
+            vm=number(item, "VMS/ID") if is_backup else -1,
+            points=(increments or (Point(created, -1, source),)) if is_backup else (),
+            job=number(item, "TEMPLATE/BACKUP_JOB_ID"),
+            owner=number(item, "UID"),
+            error=item.findtext("TEMPLATE/ERROR", ""),
+        )
+
+    @property
+    def latest(self) -> int:
+        """The time of a backup's last increment."""
+        return max(point.time for point in self.points)
+
+    @property
+    def is_usable_backup(self) -> bool:
+        """Whether this is a backup that is not being deleted."""
+        return bool(self.points) and self.state in (READY, USED, USED_PERSISTENT)
+
+    def __str__(self) -> str:
+        return f"{self.name} ({self.id})"

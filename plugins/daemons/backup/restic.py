@@ -1,0 +1,124 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The restic repositories below the configured location, with the commands of restic 0.14 and later."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import Any
+
+from ...module_utils.backup.location import S3
+from .config import SERVER, Config
+from .system import BULK_S, BackupError, Command, run
+
+CONTROL_PLANE, VMS = "control-plane", "vms"
+# The length of the IDs that restic shows and OpenNebula stores.
+SHORT = 8
+# The file name of a snapshot that was read from a stream.
+STREAM = "data"
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    """A snapshot. Most of its tags have the form NAME=VALUE."""
+
+    id: str
+    time: float
+    tags: tuple[str, ...] = ()
+    paths: tuple[str, ...] = ()
+
+    def values(self, name: str) -> list[str]:
+        """Return the values of all tags with a name."""
+        return [tag[len(name) + 1 :] for tag in self.tags if tag.startswith(f"{name}=")]
+
+    def value(self, name: str) -> str:
+        """Return the value of a tag, or an empty string."""
+        return next(iter(self.values(name)), "")
+
+
+def parse_snapshots(items: Iterable[Mapping[str, Any]] | None) -> list[Snapshot]:
+    """Convert the output of `restic snapshots --json`, oldest first."""
+
+    def read_time(text: str) -> float:
+        return datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp()
+
+    found = [
+        Snapshot(one["id"][:SHORT], read_time(one["time"]), tuple(one.get("tags") or ()), tuple(one["paths"]))
+        for one in items or ()
+    ]
+    return sorted(found, key=lambda snapshot: snapshot.time)
+
+
+class Repository:
+    """One repository. restic runs as oneadmin, who has the SSH key and may read storage with root_squash."""
+
+    def __init__(self, url: str, environment: Mapping[str, str], as_oneadmin: bool = True) -> None:
+        self._command = Command((), as_oneadmin, {"RESTIC_REPOSITORY": url, **environment})
+
+    @classmethod
+    def of(cls, config: Config, directory: str = CONTROL_PLANE) -> Repository:
+        """Return the repository in a directory of the configured location."""
+        location, environment = config.location, {"RESTIC_PASSWORD": config.password}
+        if location.kind != S3:
+            return cls(f"sftp:{SERVER}:{location.path}/{directory}", environment)
+        environment.update(
+            AWS_ACCESS_KEY_ID=config.s3_key, AWS_SECRET_ACCESS_KEY=config.s3_secret, AWS_DEFAULT_REGION=config.s3_region
+        )
+        return cls(f"{location}/{directory}", environment)
+
+    def command(self, *arguments: str) -> Command:
+        """Return a restic command for this repository."""
+        return replace(self._command, arguments=["restic", "--quiet", *arguments], title=f"restic {arguments[0]}")
+
+    def identify(self, create: bool = False) -> str:
+        """Return the repository's ID, which survives a move to another location."""
+        try:
+            return str(json.loads(run(self.command("cat", "config", "--no-lock")))["id"][:SHORT])
+        except BackupError as error:
+            if not create or "wrong password" in str(error):
+                raise
+        # restic reports an unreachable repository like a missing one. It never initializes one that exists.
+        run(self.command("init"))
+        return self.identify()
+
+    def snapshots(self) -> list[Snapshot]:
+        """List all snapshots, oldest first."""
+        return parse_snapshots(json.loads(run(self.command("snapshots", "--json", "--no-lock"))))
+
+    def save_stream(self, producer: Command, tags: Iterable[str]) -> str:
+        """Save a command's output and return the snapshot's ID. A failed command leaves an unused one."""
+        backup = self.command("backup", "--json", "--stdin", f"--stdin-filename={STREAM}", *_tag_options(tags))
+        return _read_snapshot_id(run(producer, backup, timeout=BULK_S))
+
+    def save_files(self, paths: Iterable[str], tags: Iterable[str]) -> str:
+        """Save files and return the snapshot's ID."""
+        return _read_snapshot_id(run(self.command("backup", "--json", *_tag_options(tags), *paths), timeout=BULK_S))
+
+    def stream(self, snapshot: str) -> Command:
+        """Return the command that prints what save_stream has saved."""
+        return self.command("dump", "--no-lock", snapshot, f"/{STREAM}")
+
+    def unlock(self) -> None:
+        """Remove the locks of processes that have died. restic waits 30 minutes for those of another host."""
+        run(self.command("unlock"))
+
+    def forget(self, snapshots: Collection[str]) -> None:
+        """Delete snapshots and their data."""
+        if snapshots:
+            run(self.command("forget", "--prune", *sorted(snapshots)), timeout=BULK_S)
+
+
+def _tag_options(tags: Iterable[str]) -> list[str]:
+    return [f"--tag={tag}" for tag in tags]
+
+
+def _read_snapshot_id(output: bytes) -> str:
+    found = re.search(rb'"snapshot_id":"([0-9a-f]+)"', output)
+    if found is None:
+        raise BackupError("restic backup did not report a snapshot")
+    return found[1].decode()[:SHORT]

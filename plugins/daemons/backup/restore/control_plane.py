@@ -1,0 +1,221 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of a control-plane restore on one front-end. The role restore stops and starts the zone between them."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+import re
+import shutil
+import tarfile
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from ....module_utils.zone.client import CallError
+from .. import catalog, datastore, images
+from ..backup_run import explain, open_repository
+from ..config import HOME, Config
+from ..database import Database
+from ..model import DONE, Image, Vm
+from ..restic import Repository
+from ..state import RESTORED_ATTRIBUTE
+from ..system import BULK_S, PATH, SERVICE_USER, BackupError, Command, require_space, run, summarize
+from ..zone import ZONE, Zone
+from . import report, zone_reset
+from .merge import LIVING, Merge
+from .survey import take_survey
+from .vm import VmRestore, read_backups
+from .vm_records import START
+from .vm_template import RECREATE_ATTRIBUTE
+
+DIRECTORY = Path("/var/lib/nebula-backup")
+SCRATCH = "nebula_restore"
+# The key of the encrypted attributes in the database.
+KEY = Path(HOME, ".one/one_key")
+# onedb refuses to run while this file exists, which a killed oned leaves.
+ONED_LOCK = Path("/var/lock/one/one")
+FSCK_LOG = "/var/log/one/onedb-fsck.log"
+
+
+def read_position(config: Config) -> dict[str, object]:
+    """Tell how well this front-end is suited to prepare a restore, and whether its zone is an unconfirmed restore."""
+    database, applied, restored = Database(config.socket, config.database), -1, ""
+    with contextlib.suppress(BackupError):
+        if database.identify():
+            (row,) = database.query("SELECT MAX(log_index) AS last FROM {db}.logdb WHERE applied = 1")
+            zone = database.documents("zone_pool").get(ZONE)
+            applied = -1 if zone is None else int(row["last"] or 0)
+            restored = "" if zone is None else zone.findtext(f"TEMPLATE/{RESTORED_ATTRIBUTE}", "")
+    prepared = "".join(path.stem for path in DIRECTORY.glob("*.sql"))
+    return {"name": config.name, "prepared": prepared, "applied": applied, "restored": restored}
+
+
+class ControlPlaneRestore:
+    """The restore of one backup. With `whole`, VMs whose disks are gone are restored too."""
+
+    def __init__(self, config: Config, wanted: str, whole: bool) -> None:
+        self._config = config
+        self._whole = whole
+        self._database = Database(config.socket, config.database)
+        self._repository = Repository.of(config)
+        try:
+            snapshots = self._repository.snapshots()
+        except BackupError as error:
+            raise BackupError(explain(config, str(error))) from None
+        self.backup = catalog.select_backup(snapshots, wanted)
+        self._parts = catalog.list_parts(self.backup, snapshots)
+        # The edited database. While it exists, the front-ends' own may be partly replaced.
+        self._prepared = DIRECTORY / f"{self.backup.id}.sql"
+
+    def plan(self) -> list[str]:
+        """Tell what the restore would change. Only a scratch database is written."""
+        if self._prepared.exists():
+            return [f"The interrupted restore of {self.backup.id} continues."]
+        with self._merge() as (_restored, lines):
+            return lines
+
+    def prepare(self) -> list[str]:
+        """Write the edited database to a file, while oned is stopped everywhere. Return what stays inconsistent."""
+        if self._prepared.exists():
+            return []
+        with self._merge() as (restored, _lines):
+            zone_reset.keep_passwords(restored)
+            zone_reset.reset_zone(restored, self._config, self.backup)
+            zone_reset.reset_raft(restored, self._database)
+            DIRECTORY.mkdir(0o700, exist_ok=True)
+            require_space("", str(DIRECTORY), 2 * restored.size_mb(), "The restore")
+            unrepaired = _recount(restored)
+            restored.verify()
+            partial = self._prepared.with_suffix(".partial")
+            run(restored.dump(), Command(["dd", f"of={partial}", "conv=fsync"]), timeout=BULK_S)
+        partial.replace(self._prepared)
+        return unrepaired
+
+    def load(self) -> None:
+        """Replace this front-end's database and key. The saved configuration is kept as an archive, for reference."""
+        (files,) = (part for part in self._parts if catalog.FILES in part.tags)
+        archive = run(self._repository.stream(files.id))
+        (DIRECTORY / f"{self.backup.id}-files.tar").write_bytes(archive)
+        with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+            key = (tar.extractfile(str(KEY.relative_to("/"))) or io.BytesIO()).read()
+        if key != KEY.read_bytes():
+            shutil.copy(KEY, DIRECTORY / f"one_key-{time.time():.0f}")
+            KEY.write_bytes(key)
+        self._database.load(Command(["cat", str(self._prepared)]))
+        os.sync()
+
+    def finish(self) -> Iterator[str]:
+        """Put back the images that are missing and, for a whole cloud, the VMs. The zone must be running."""
+        zone = Zone.of_leader(self._config)
+        datastores, saved = zone.datastores(), {part.value(images.IMAGE): part.id for part in self._parts}
+        for image in images.find_missing(zone.images(), datastores):
+            if snapshot := saved.get(images.key_of(image)):
+                images.restore_image(self._repository, image, datastores[image.datastore], snapshot)
+                yield f"The image {image} was restored."
+            else:
+                yield f"The image {image} has no data in this backup. If it is persistent, see its restored VM."
+        if self._whole:
+            yield from self._restore_vms(zone)
+
+    def _restore_vms(self, zone: Zone) -> Iterator[str]:
+        marked = self._database.documents("vm_pool", f"state = {DONE} AND body LIKE '%<{RECREATE_ATTRIBUTE}>%'")
+        marks = {
+            vm: record.findtext(f"TEMPLATE/{RECREATE_ATTRIBUTE}", "").partition(" ") for vm, record in marked.items()
+        }
+        # The marks of an earlier restore stay, and their VMs have successors.
+        lost = {vm: wish for vm, (backup, _space, wish) in marks.items() if backup == self.backup.id}
+        backups = read_backups(self._config, zone)
+        if lost.keys() & backups.keys():
+            open_datastore(self._config, zone)
+        errors = []
+        for vm in sorted(lost):
+            record = marked[vm]
+            if vm not in backups:
+                yield f"VM {Vm.parse(record)} has no backup, and is lost."
+            elif not (restore := VmRestore(self._config, zone, backups[vm][-1])).is_complete():
+                try:
+                    yield restore.execute(start=lost[vm] == START)
+                except (BackupError, CallError) as error:
+                    errors.append(f"VM {Vm.parse(record)} was not restored: {error}")
+        if errors:
+            raise BackupError(". ".join(errors))
+
+    @contextlib.contextmanager
+    def _merge(self) -> Iterator[tuple[Database, list[str]]]:
+        """Load the backup into a scratch database, and bring it up to date with the VMs that exist."""
+        size = int(self.backup.value(catalog.SIZE)) + self._database.size_mb()
+        with self._database.scratch_copy(SCRATCH, self._repository.stream(self.backup.id), size) as restored:
+            current = self._choose_current(restored)
+            datastores = {
+                **restored.documents("datastore_pool"),
+                **(current.documents("datastore_pool") if current else {}),
+            }
+            survey = take_survey(self._config.nodes, datastores)
+            outcomes = Merge(restored, current, survey).execute(
+                self._config.nodes, self.backup.id if self._whole else ""
+            )
+            lines = [f"The control plane returns to {catalog.format_time(self.backup.time)} (backup {self.backup.id})."]
+            lines += report.compare(restored, current) if current else ["All later changes to it are lost."]
+            yield restored, [*lines, *report.describe_vms(outcomes, self._whole)]
+
+    def _choose_current(self, restored: Database) -> Database | None:
+        """Return the local database if it continues the backup. Refuse to replace another cloud that is in use."""
+        database = self._database
+        if not (cloud := database.identify()):
+            return None
+        if database.schema_version() != restored.schema_version():
+            raise BackupError(
+                f"The backup is from OpenNebula {restored.schema_version()}, but the cloud's database is from "
+                f"{database.schema_version()}. Restore it with the release that made it"
+            )
+        if cloud == restored.identify():
+            return database if restored.tables() <= database.tables() and _is_readable(database) else None
+        own = [str(Vm.parse(vm)) for vm in database.documents("vm_pool", LIVING).values()]
+        own += [str(image) for image in map(Image.parse, database.documents("image_pool").values()) if image.source]
+        if own:
+            raise BackupError(
+                "The backup is from another cloud, whose disks could have the same names as this one's. Delete this "
+                f"cloud's VMs and images first: {', '.join(own[: report.SHOWN])}"
+            )
+        return None
+
+
+def open_datastore(config: Config, zone: Zone) -> int:
+    """Point the backup datastore to the configured location, which may have moved, and wait until it is usable."""
+    target = datastore.prepare(config, zone, open_repository(config, create=False)[1])
+    datastore.await_driver(config, zone, target)
+    return target
+
+
+def _is_readable(database: Database) -> bool:
+    try:
+        for table in ("vm_pool", "history", "pool_control", *database.pools()):
+            database.query(f"SELECT COUNT(*) FROM {{db}}.{table}")
+    except BackupError:
+        return False
+    return True
+
+
+def _recount(restored: Database) -> list[str]:
+    """Have onedb derive the leases, the hosts' usage, the quotas and the images' use from the VMs."""
+    ONED_LOCK.unlink(missing_ok=True)
+    # onedb insists on a password, though MariaDB knows root by the socket. It exits with 1 after a repair or a crash.
+    script = 'onedb fsck --force --server localhost --username root --dbname "$0" --backup /dev/null 2>&1 || true'
+    with tempfile.TemporaryDirectory(dir=DIRECTORY) as programs:
+        # onedb first dumps the database, over TCP, where root cannot log in. A scratch database needs no dump.
+        Path(programs, "mysqldump").symlink_to("/bin/true")
+        environment = {"ONE_DB_PASSWORD": "unused", "MYSQL_UNIX_PORT": restored.socket, "PATH": f"{programs}:{PATH}"}
+        command = Command(["sh", "-c", script, restored.name], environment=environment, title="onedb fsck")
+        output = run(command, timeout=BULK_S).decode(errors="replace")
+    # Otherwise oneadmin could not run onedb fsck any more.
+    with contextlib.suppress(FileNotFoundError):
+        shutil.chown(FSCK_LOG, SERVICE_USER, SERVICE_USER)
+    if "Total errors found" not in output:
+        cause = re.sub(r"(?m)^/\S+:\d+:in .*$", "", output.partition("Error running fsck")[0])
+        raise BackupError(f"onedb fsck failed: {summarize(cause)}")
+    return [line for line in output.splitlines() if line.startswith("[UNREPAIRED]")]

@@ -1,0 +1,94 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The service on every front-end. It reports the state of the backups, and makes them while its front-end leads."""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+import traceback
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import NoReturn
+
+from ...module_utils.backup.schedule import STATUS_FILE
+from ...module_utils.zone.client import CallError, CredentialsError
+from ..journal import WARNING, log
+from ..json_file import write_json
+from . import status, vm_backups
+from .backup_run import Run
+from .config import Config
+from .interrupted import Recovery
+from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, find_due
+from .zone import LeadershipLostError, Zone, read_term
+
+POLL_S = 5.0
+# The status lists all VMs and images, so it is renewed only this often while the zone's attributes stay the same.
+STATUS_S = 300.0
+
+
+class Service:
+    """Three loops, because a backup takes hours."""
+
+    def __init__(self, config: Config) -> None:
+        self._config = config
+        self._recovery: tuple[str, Recovery] | None = None
+        self._reported: tuple[dict[str, str], float] = {}, float("-inf")
+
+    def run(self) -> NoReturn:
+        """Run until the process is stopped."""
+        for step in (self.report, self.recover):
+            threading.Thread(target=_repeat, args=(step,), daemon=True).start()
+        _repeat(self.back_up)
+
+    def back_up(self) -> None:
+        """Make a backup if this front-end leads and one is due."""
+        if not (term := read_term()):
+            return
+        zone, now = Zone(self._config, term=term), time.time()
+        attributes = zone.attributes()
+        state = State.parse(attributes.get(STATE_ATTRIBUTE, ""))
+        if not state.since:
+            zone.set_attributes({STATE_ATTRIBUTE: replace(state, since=int(now)).serialize()})
+        elif (due := find_due(state, attributes.get(REQUEST_ATTRIBUTE, ""), self._config.schedule, now)).control_plane:
+            Run(self._config, zone, due).execute()
+
+    def recover(self) -> None:
+        """End the backups that an earlier leader has left unfinished."""
+        if term := read_term():
+            if self._recovery is None or self._recovery[0] != term:
+                self._recovery = term, Recovery(Zone(self._config, term=term))
+            self._recovery[1].poll()
+
+    def report(self) -> None:
+        """Write the status file, or touch it to show that it is still valid."""
+        zone = Zone(self._config)
+        attributes, now = zone.attributes(), time.time()
+        if attributes == self._reported[0] and 0 <= now - self._reported[1] < STATUS_S:
+            os.utime(STATUS_FILE)
+            return
+        support = vm_backups.read_support(zone.datastores())
+        summary = status.summarize(attributes, zone.vms(), zone.images(), support, self._config.schedule, now)
+        write_json(Path(STATUS_FILE), summary)
+        self._reported = attributes, now
+
+
+def _repeat(step: Callable[[], None]) -> NoReturn:
+    """Repeat a step, and log each outage of the zone once. Any other error ends the process, which systemd restarts."""
+    last = ""
+    while True:
+        try:
+            step()
+            last = ""
+        except LeadershipLostError:
+            log("This front-end no longer leads: the next leader continues", WARNING)
+        except (CallError, CredentialsError) as error:
+            if str(error) != last:
+                log(last := str(error), WARNING)
+        except Exception:  # noqa: BLE001 - a thread must not die alone
+            traceback.print_exc()
+            os._exit(1)
+        time.sleep(POLL_S)

@@ -1,0 +1,116 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run commands as root or oneadmin, on this host or over SSH."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pwd
+import shlex
+import subprocess
+import tempfile
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import IO, Any
+
+SERVICE_USER = "oneadmin"
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+SSH = ("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "ControlPath=none")
+# Timeouts in seconds for queries, and for commands that move data.
+QUICK_S, BULK_S = 600, 43200
+MIB = 2**20
+# Staging leaves a tenth of a file system free, but needs no more than this many MiB.
+MAX_RESERVE_MB = 10240
+
+
+class BackupError(Exception):
+    """An operation failed. The message is written for the operator."""
+
+
+@dataclass(frozen=True)
+class Command:
+    """A command line with its user and additional environment. `title` names it in errors."""
+
+    arguments: Sequence[str]
+    as_oneadmin: bool = False
+    environment: Mapping[str, str] = field(default_factory=dict, repr=False)
+    title: str = ""
+
+
+def remote(host: str, script: str) -> Command:
+    """Return the command that runs a shell script on a host as oneadmin."""
+    return Command([*SSH, "--", host, script], as_oneadmin=True, title=f"SSH to {host}")
+
+
+def run(*pipeline: Command, timeout: float = QUICK_S, given: bytes = b"") -> bytes:
+    """Run commands as a pipeline and return the output. Raise BackupError unless all succeed."""
+    with contextlib.ExitStack() as stack:
+        source, output, *logs = (stack.enter_context(tempfile.TemporaryFile()) for _file in range(len(pipeline) + 2))
+        source.write(given)
+        source.seek(0)
+        stream: IO[bytes] | None = source
+        processes = []
+        for command, log in zip(pipeline, logs):
+            process = stack.enter_context(_start(command, stream, output if log is logs[-1] else subprocess.PIPE, log))
+            stack.callback(process.kill)
+            # Otherwise a producer would not notice that its consumer has ended.
+            if stream is not None:
+                stream.close()
+            stream = process.stdout
+            processes.append(process)
+        failures = [_await(*stage, timeout) for stage in reversed([*zip(pipeline, processes, logs)])]
+        if any(failures):
+            raise BackupError("; ".join(filter(None, failures)))
+        output.seek(0)
+        return output.read()
+
+
+def _start(command: Command, stdin: Any, stdout: Any, stderr: Any) -> subprocess.Popen[bytes]:
+    switches = command.as_oneadmin and os.geteuid() == 0
+    user = pwd.getpwnam(SERVICE_USER) if switches else pwd.getpwuid(os.geteuid())
+    identity: dict[str, Any] = {"user": user.pw_uid, "group": user.pw_gid, "extra_groups": []} if switches else {}
+    environment = {"PATH": PATH, "HOME": user.pw_dir, "LC_ALL": "C.UTF-8", **command.environment}
+    try:
+        return subprocess.Popen(
+            command.arguments, stdin=stdin, stdout=stdout, stderr=stderr, env=environment, cwd="/", **identity
+        )
+    except OSError as error:
+        raise BackupError(f"Cannot run {command.arguments[0]}: {error.strerror}") from None
+
+
+def _await(command: Command, process: subprocess.Popen[bytes], log: IO[bytes], timeout: float) -> str:
+    """Wait for a command, and return its error message if it fails."""
+    title = command.title or command.arguments[0]
+    try:
+        if process.wait(timeout) == 0:
+            return ""
+    except subprocess.TimeoutExpired:
+        raise BackupError(f"{title} timed out after {timeout:g} s") from None
+    log.seek(0)
+    return f"{title} failed: {summarize(log.read().decode(errors='replace')) or f'exit status {process.returncode}'}"
+
+
+def summarize(output: str) -> str:
+    """Return the last distinct lines of error output, without stack traces."""
+    lines = (
+        line.strip() for line in output.splitlines() if not line.startswith(("\t", "github.com/", "main.", "runt"))
+    )
+    return " ".join([*dict.fromkeys(filter(None, lines))][-4:])[-500:].rstrip(".")
+
+
+def spare_mb(host: str, path: str) -> int:
+    """Return how many MiB may be staged in a directory of a host, or of this host if `host` is empty."""
+    arguments = ["stat", "--file-system", "--format=%S %b %a", path]
+    output = run(remote(host, shlex.join(arguments)) if host else Command(arguments))
+    block, total, available = map(int, output.split()[-3:])
+    return available * block // MIB - min(total * block // MIB // 10, MAX_RESERVE_MB)
+
+
+def require_space(host: str, path: str, needed_mb: int, purpose: str) -> None:
+    """Raise BackupError unless a directory has room for temporary data."""
+    spare = spare_mb(host, path)
+    if spare < needed_mb:
+        where = f"{path} on {host}" if host else path
+        raise BackupError(f"{purpose} needs {needed_mb} MiB in {where}, which can spare {max(spare, 0)} MiB")

@@ -1,0 +1,88 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which VMs to back up, where a new chain of increments begins, and which chains have expired. No I/O.
+
+Chains are renewed and deleted whole. OpenNebula's KEEP_LAST would download and rewrite each full backup every day, and
+blocks a VM's backups for good if the leader fails meanwhile.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+from ...module_utils.backup.schedule import DAY_S
+from .model import FULL, INCREMENT, Disk, Image, Vm
+from .restic import Snapshot
+
+# A chain ends after a week, so that a restore reads few increments and old chains can expire.
+CHAIN_S = 7 * DAY_S - 3600
+
+
+@dataclass(frozen=True)
+class Support:
+    """What can be backed up: volatile disks, and Ceph disks of a VM whose system datastore is a file system."""
+
+    volatile: bool
+    ceph_on_files: bool
+
+    def disks_of(self, vm: Vm) -> list[Disk]:
+        """Return the disks that a VM's backup contains."""
+        return [disk for disk in vm.disks if self.volatile or not disk.volatile]
+
+
+def find_obstacle(vm: Vm, support: Support) -> str:
+    """Return why OpenNebula cannot back a VM up; empty if it can."""
+    disks = support.disks_of(vm)
+    in_ceph = {disk.in_ceph for disk in disks}
+    if not disks:
+        return "has only volatile disks, which are not backed up in a cloud with Ceph"
+    if vm.has_filesystem:
+        return "has a virtiofs disk"
+    if len(in_ceph) > 1:
+        return "has disks both in Ceph and in files"
+    if True in in_ceph and vm.driver != "ceph" and not support.ceph_on_files:
+        return "has disks in Ceph, and the workaround ceph_backup is not in place"
+    return "" if vm.is_on_node else "is not running or powered off"
+
+
+def select_members(vms: Iterable[Vm], jobs: Collection[int], support: Support) -> list[Vm]:
+    """Return the VMs for these jobs. A VM can be in only one job, so those in an operator's own stay there."""
+    return [vm for vm in vms if vm.wanted and vm.job in (-1, *jobs) and not find_obstacle(vm, support)]
+
+
+def settings_of(vm: Vm, incremental: bool) -> tuple[str, str]:
+    """Return a VM's MODE and FS_FREEZE. A job imposes its own on its VMs, so each combination has a job."""
+    return vm.mode or (INCREMENT if incremental else FULL), vm.freeze
+
+
+def staging_mb(vm: Vm, support: Support) -> int:
+    """Return the most that a backup stages in a VM's directory. A full export from Ceph is converted there."""
+    return sum(disk.size_mb * (2 if disk.in_ceph else 1) for disk in support.disks_of(vm))
+
+
+def continues_chain(vm: Vm, images: Iterable[Image], datastore: int, not_before: float, now: float) -> bool:
+    """Return whether a VM's next backup may be an increment. After a restore, its disks may be ahead."""
+    heads = (image for image in images if image.id == vm.chain and image.is_usable_backup)
+    return any(head.datastore == datastore and max(not_before, now - CHAIN_S) < head.created for head in heads)
+
+
+def find_expired(images: Iterable[Image], ended: Mapping[int, int], keep_days: int, now: float) -> list[Image]:
+    """Return the chains whose last increment is too old. `ended` has the times at which deleted VMs ended.
+
+    A VM's latest chain counts from the end of the VM, so it is kept while the VM exists.
+    """
+    backups = sorted((image for image in images if image.points), key=lambda image: image.latest)
+    latest = {image.vm: image.id for image in backups if image.is_usable_backup}
+
+    def age(image: Image) -> float:
+        return now - max(image.latest, ended.get(image.vm, now) if latest.get(image.vm) == image.id else 0)
+
+    return [image for image in backups if age(image) >= keep_days * DAY_S]
+
+
+def find_orphans(snapshots: Sequence[Snapshot], images: Iterable[Image], keep_days: int, now: float) -> set[str]:
+    """Return the old snapshots that OpenNebula does not know, which interrupted backups and restores leave."""
+    known = {point.snapshot for image in images for point in image.points}
+    return {one.id for one in snapshots if one.id not in known and now - one.time >= keep_days * DAY_S + CHAIN_S}

@@ -1,0 +1,71 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The drill's steps on the observing front-end. Each prints its result as JSON, also if the cloud has failed it."""
+
+from __future__ import annotations
+
+import argparse
+import json
+from pathlib import Path
+
+from ...module_utils.zone.client import CallError, CredentialsError, read_session
+from ..backup.config import AUTH, Config
+from ..backup.system import BackupError
+from . import node, outage
+from .guest import Guest
+
+# The role drill writes the settings here, and creates or awaits the files that mark the phases of a fault.
+DIRECTORY = Path("/run/nebula-drill")
+SETTINGS, WATCHING, INJECTED, ISOLATED = (
+    DIRECTORY / name for name in ("settings.json", "watching", "injected", "isolated")
+)
+
+
+def _execute(step: str, target: str) -> float | None:
+    """Run a step, and return the time that it has measured."""
+    settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
+    # The other steps need only the front-ends, so they work without backups.
+    config = Config.read() if settings["backups"] else Config(settings["name"], settings["frontends"])
+    if step == "watch":
+        api, session = outage.Api(**settings["api"]), read_session(AUTH)
+        try:
+            return outage.measure(lambda: api.write(session), WATCHING.touch, INJECTED.exists, settings["timeout"])
+        finally:
+            WATCHING.unlink(missing_ok=True)
+            INJECTED.unlink(missing_ok=True)
+    if step == "failover":
+        try:
+            return node.await_failover(config, target, settings["timeout"])
+        finally:
+            ISOLATED.unlink(missing_ok=True)
+    if step == "restore":
+        return Guest(config).restore()
+    if step == "reserve":
+        node.reserve(config, target)
+    elif step == "return":
+        node.await_service(config, target, settings["wait"])
+    elif step == "place":
+        node.place_guest(config, target)
+        ISOLATED.touch()
+    else:
+        for marker in (WATCHING, INJECTED, ISOLATED):
+            marker.unlink(missing_ok=True)
+        node.release(config)
+        Guest(config).delete()
+    return None
+
+
+def main(arguments: list[str]) -> int:
+    """Run a step."""
+    parser = argparse.ArgumentParser(description="A step of nebula.ha.drill (internal).")
+    parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "restore", "clean"])
+    parser.add_argument("node", nargs="?", default="")
+    options = parser.parse_args(arguments)
+    try:
+        seconds = _execute(options.step, options.node)
+    except (BackupError, CallError, CredentialsError) as error:
+        print(json.dumps({"error": f"{error}."}))
+        return 1
+    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))
+    return 0

@@ -1,0 +1,151 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The drill's VM. It has no operating system and no network, only a small disk with known contents."""
+
+from __future__ import annotations
+
+import hashlib
+import shlex
+import time
+from xml.etree.ElementTree import Element
+
+from ...module_utils.zone.model import serialize_template, template_text
+from ...module_utils.zone.vm_pool import ACTIVE
+from ..backup import images
+from ..backup.config import Config
+from ..backup.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
+from ..backup.restore.control_plane import open_datastore
+from ..backup.restore.vm import DEFAULT_DATASTORE, VmRestore, list_backups
+from ..backup.system import BackupError, Command, remote, run, summarize
+from ..backup.zone import Zone, wait_for
+
+NAME = "nebula-drill"
+# Marks the drill's VMs, so that no user's VM of the same name is deleted.
+ATTRIBUTE = "NEBULA_HA_DRILL"
+# The first sector is empty, so that nothing boots.
+CONTENTS = bytes(512) + hashlib.shake_256(NAME.encode()).digest(4 * 2**20 - 512)
+TIMEOUT_S = 300
+# The operation code of one.vm.recover.
+DELETE = 3
+
+
+class Guest:
+    """Create, check and delete the VM, with its image and its backups."""
+
+    def __init__(self, config: Config) -> None:
+        self._config = config
+
+    @property
+    def _zone(self) -> Zone:
+        return Zone.of_leader(self._config)
+
+    def _list_records(self) -> list[Element]:
+        return [
+            one
+            for one in self._zone.vm_records()
+            if one.findtext(f"USER_TEMPLATE/{ATTRIBUTE}") and number(one, "UID") == 0
+        ]
+
+    def find(self) -> Vm | None:
+        """Return the VM if it exists."""
+        return next(map(Vm.parse, self._list_records()), None)
+
+    def create(self, host: int | None = None) -> Vm:
+        """Start the VM on a host, or where the scheduler puts it."""
+        zone = self._zone
+        attributes = {"NAME": NAME, "CPU": "0.1", "MEMORY": "128", "NEBULA_HA_FAILOVER": "YES", BACKUP_ATTRIBUTE: "NO"}
+        disk = {"IMAGE_ID": str(self._create_image(zone, host))}
+        template = serialize_template([*attributes.items(), (ATTRIBUTE, "YES"), ("DISK", disk)])
+        vm = int(zone.call("one.vm.allocate", template, host is not None))
+        if host is not None:
+            zone.call("one.vm.deploy", vm, host, False, -1, "")
+        return self._await_running(vm)
+
+    def _create_image(self, zone: Zone, host: int | None) -> int:
+        datastores = zone.datastores()
+        cluster = None if host is None else zone.read("one.host.info", host).findtext("CLUSTER_ID")
+        usable = [
+            oid
+            for oid, one in datastores.items()
+            if number(one, "TYPE") == 0 and cluster in (None, *(item.text for item in one.findall("CLUSTERS/ID")))
+        ]
+        target = min(usable, key=lambda oid: not images.is_in_ceph(datastores[oid]), default=DEFAULT_DATASTORE)
+        path = (
+            run(remote(zone.frontend, 'file=$(mktemp -p /var/tmp) && cat >"$file" && echo "$file"'), given=CONTENTS)
+            .decode()
+            .split()[-1]
+        )
+        try:
+            attributes = {"NAME": NAME, "TYPE": "DATABLOCK", "PATH": path, BACKUP_ATTRIBUTE: "NO", ATTRIBUTE: "YES"}
+            oid = int(zone.call("one.image.allocate", template_text(attributes), target, False))
+
+            def is_ready() -> bool:
+                image = Image.parse(zone.read("one.image.info", oid))
+                if image.state == ERROR:
+                    raise BackupError(f"The test image was not created: {summarize(image.error)}")
+                return image.state == READY
+
+            wait_for(is_ready, "the test image", TIMEOUT_S)
+        finally:
+            run(remote(zone.frontend, f"rm -f {shlex.quote(path)}"))
+        return oid
+
+    def _await_running(self, vm: int) -> Vm:
+        wait_for(lambda: self._zone.vm(vm).is_running, f"the test VM to run (onevm show {vm})", TIMEOUT_S)
+        return self._zone.vm(vm)
+
+    def restore(self) -> float:
+        """Back the VM up, delete it, restore it and compare its disk. Return the duration of the restore."""
+        zone = self._zone
+        target, vm = open_datastore(self._config, zone), self.find() or self.create()
+        zone.call("one.vm.backup", vm.id, target, False)
+        wait_for(lambda: not zone.vm(vm.id).is_backing_up, "the test VM's backup", TIMEOUT_S)
+        backups = list_backups(zone.images()).get(vm.id)
+        if not backups:
+            raise BackupError(f"The test VM was not backed up: {summarize(zone.vm(vm.id).error)}")
+        self._terminate(vm)
+        began = time.monotonic()
+        restore = VmRestore(self._config, zone, backups[-1])
+        restore.execute()
+        self._await_running(restore.result)
+        seconds = time.monotonic() - began
+        if self._read_disk(zone, restore.result) != CONTENTS:
+            raise BackupError("The restored disk differs from the original")
+        return seconds
+
+    @staticmethod
+    def _read_disk(zone: Zone, vm: int) -> bytes:
+        image = Image.parse(zone.read("one.image.info", number(zone.read("one.vm.info", vm), "TEMPLATE/DISK/IMAGE_ID")))
+        datastore = zone.datastores()[image.datastore]
+        if images.is_in_ceph(datastore):
+            return run(images.rbd(datastore, "export", "--no-progress", image.source, "-"))
+        script = 'copy=$(mktemp); trap \'rm "$copy"\' EXIT; qemu-img convert -U -O raw "$0" "$copy"; cat "$copy"'
+        return run(Command(["sh", "-ec", script, image.source], as_oneadmin=True, title="qemu-img"))
+
+    def _terminate(self, vm: Vm) -> None:
+        zone = self._zone
+        if vm.state == ACTIVE and not vm.is_running:
+            zone.call("one.vm.recover", vm.id, DELETE)
+        else:
+            zone.call("one.vm.action", "terminate-hard", vm.id)
+        wait_for(lambda: zone.vm(vm.id).state == DONE, "the end of the test VM", TIMEOUT_S)
+
+    def delete(self) -> None:
+        """Delete everything that this or an earlier drill has created."""
+        for record in self._list_records():
+            self._terminate(Vm.parse(record))
+        zone = self._zone
+        own = [one for one in zone.pool("image") if number(one, "UID") == 0]
+        backups = [image for image in map(Image.parse, own) if image.points and _is_drill(zone, image.vm)]
+        prefixes = tuple(f"restored-{image.vm}-" for image in backups)
+        # The backups go last, because they identify the rest.
+        disks = (
+            one for one in own if one.findtext(f"TEMPLATE/{ATTRIBUTE}") or one.findtext("NAME", "").startswith(prefixes)
+        )
+        for image in (*map(Image.parse, disks), *backups):
+            zone.delete_image(image)
+
+
+def _is_drill(zone: Zone, vm: int) -> bool:
+    return bool(zone.record(vm).findtext(f"USER_TEMPLATE/{ATTRIBUTE}"))

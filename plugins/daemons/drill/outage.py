@@ -1,0 +1,73 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Measure how long writes through the virtual IP fail during a fault."""
+
+from __future__ import annotations
+
+import http.client
+import socket
+import ssl
+import time
+import xmlrpc.client
+from collections.abc import Callable
+from dataclasses import dataclass
+from xml.parsers.expat import ExpatError
+
+from ...module_utils.zone.client import MERGE, SERVER_USER
+from ..backup.system import BackupError
+
+INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
+# The cloud has recovered after this many consecutive writes.
+STEADY = 15
+# The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
+PARTIAL_CHAIN = 0x80000
+
+
+@dataclass(frozen=True)
+class Api:
+    """The API as users reach it: at `address`, with a certificate for `name`."""
+
+    address: str
+    port: int
+    name: str
+    ca: str
+
+    def write(self, session: str) -> bool:
+        """Make a write that changes nothing, and return whether it was acknowledged."""
+        context = ssl.create_default_context(cadata=self.ca.encode("ascii", "ignore").decode() or None)
+        context.verify_flags |= PARTIAL_CHAIN
+        connection = http.client.HTTPConnection(self.name, self.port, CALL_TIMEOUT_S)
+        body = xmlrpc.client.dumps((session, SERVER_USER, "", MERGE), "one.user.update")
+        try:
+            plain = socket.create_connection((self.address, self.port), CALL_TIMEOUT_S)
+            connection.sock = context.wrap_socket(plain, server_hostname=self.name)
+            connection.request("POST", "/RPC2", body.encode(), {"Content-Type": "text/xml"})
+            (result,), _method = xmlrpc.client.loads(connection.getresponse().read())
+        except (OSError, http.client.HTTPException, xmlrpc.client.Error, ExpatError):
+            return False
+        finally:
+            connection.close()
+        return isinstance(result, list) and result[0] is True
+
+
+def measure(
+    write: Callable[[], bool], announce: Callable[[], None], is_injected: Callable[[], bool], timeout: float
+) -> float:
+    """Return the longest time between two acknowledged writes, until writes are steady while the fault lasts."""
+    if not any(write() for _attempt in range(STEADY)):
+        raise BackupError("The API does not accept writes through the virtual IP even without a fault")
+    announce()
+    last, longest, steady = time.monotonic(), 0.0, 0
+    deadline = last + timeout
+    while steady < STEADY:
+        if time.monotonic() >= deadline:
+            raise BackupError(f"The API did not recover within {timeout:g} s")
+        injected = is_injected()
+        if write():
+            longest, last = max(longest, time.monotonic() - last), time.monotonic()
+            steady += injected
+        else:
+            steady = 0
+        time.sleep(INTERVAL_S)
+    return longest

@@ -1,0 +1,20 @@
+---
+argument_specs:
+  main:
+    short_description: Back up the control plane and the VMs with restic
+    description:
+      - Runs on front-ends and nodes. Without one_backup_repository, it only stops the service of an earlier run.
+    options:
+      backup_of:
+        description: V(service) sets up scheduled backups. V(now) makes a backup, and lists all.
+        type: str
+        choices: [service, now]
+        default: service
+      backup_list:
+        description: With O(backup_of=now), only list the backups.
+        type: bool
+        default: false
+      backup_timeout_s:
+        description: Seconds to wait for the backup, which continues afterwards.
+        type: int
+        default: 86400

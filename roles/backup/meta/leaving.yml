@@ -1,0 +1,2 @@
+---
+- nebula-backup.service

@@ -1,0 +1,24 @@
+---
+- name: Restore a test VM
+  run_once: true
+  delegate_to: "{{ __drill_observer }}"
+  block:
+    - name: Clean up after an earlier drill
+      ansible.builtin.import_tasks: clean.yml
+
+    - name: Prepare the cleanup
+      ansible.builtin.import_tasks: arm.yml
+
+    - name: Back up, delete and restore the test VM
+      ansible.builtin.command:
+        argv: "{{ __drill_command + ['restore'] }}"
+      register: __drill_restored
+      changed_when: true
+      failed_when: not __drill_restored.stdout | default('')
+
+    - name: Keep the measurement
+      ansible.builtin.set_fact:
+        __drill_outcome: "{{ __drill_restored.stdout | from_json }}"
+
+    - name: Delete the test VM and its backup
+      ansible.builtin.import_tasks: clean.yml

@@ -1,0 +1,37 @@
+---
+# The page shows this if the run ends before the cloud is healthy again.
+- name: Choose the host to hit
+  ansible.builtin.set_fact:
+    __drill_target: "{{ __drill_targets[__drill_step] }}"
+    __drill_outcome: {error: The drill ended during this step. See the playbook's output.}
+  run_once: true
+
+- name: Record the start of the step
+  ansible.builtin.import_tasks: record.yml
+
+- name: Inject the fault, and undo it
+  ansible.builtin.include_tasks: "{{ 'stop' if __drill_step in __drill_units else __drill_step }}.yml"
+
+- name: Record the measurement
+  ansible.builtin.import_tasks: record.yml
+
+- name: Check that the cloud has withstood the fault
+  ansible.builtin.fail:
+    msg: "The drill failed at '{{ __drill_titles[__drill_step] }}': {{ __drill_outcome.error }} The fault was undone. See {{ __drill_page }}"
+  when: __drill_outcome.error | length > 0
+  run_once: true
+
+- name: Wait until the cloud is healthy again
+  ansible.builtin.include_role:
+    name: nebula.ha.health
+    rolespec_validate: false
+  vars:
+    health_looks: "{{ drill_health_attempts if __drill_step != 'alert' else 3 }}"
+
+- name: Mark the step as passed
+  ansible.builtin.set_fact:
+    __drill_outcome: "{{ __drill_outcome | combine({'passed': true}) }}"
+  run_once: true
+
+- name: Record the result
+  ansible.builtin.import_tasks: record.yml

@@ -1,0 +1,64 @@
+---
+__drill_program: /usr/local/lib/nebula-ha/drill
+__drill_command: [/usr/bin/python3, -B, "{{ __drill_program }}"]
+__drill_directory: /run/nebula-drill
+__drill_fault: nebula-drill-fault
+__drill_cleanup: nebula-drill-cleanup
+__drill_cleanup_s: "{{ drill_wait_s | int + drill_timeout_s | int }}"
+__drill_page: "{{ drill_report | expanduser | realpath }}"
+__drill_files: >-
+  {{ lookup('nebula.ha.program', 'drill', directory=__drill_program, launchers={__drill_program ~ '/__main__.py': 'cli'})
+  | combine({__drill_directory ~ '/settings.json': lookup('ansible.builtin.template', 'settings.json.j2')}) }}
+
+__drill_frontends: "{{ 'frontends' | nebula.ha.staying }}"
+__drill_nodes: "{{ 'nodes' | nebula.ha.staying }}"
+__drill_balancers: "{{ 'balancers' | nebula.ha.staying }}"
+__drill_integrations: >-
+  {{ (['email'] if 'one_alert_email' | nebula.ha.setting else []) + (['webhook'] if 'one_alert_webhook' | nebula.ha.setting else []) }}
+
+__drill_titles:
+  leader: Stop oned on the leader
+  balancer: Stop the active load balancer
+  fencing: Evacuate a node, and cut it off with a test VM until it is fenced
+  restore: Back up, delete and restore a test VM
+  alert: Send a test alert
+__drill_measures:
+  leader: without writes
+  balancer: without writes
+  fencing: until the VM ran on another node
+  restore: until the restored VM ran
+  alert: until the delivery
+__drill_units:
+  leader: [opennebula]
+  balancer: [keepalived, haproxy]
+
+# Why a step does not apply to this cloud.
+__drill_obstacles:
+  leader: "{{ '' if __drill_balancers else 'The cloud has no load balancer.' }}"
+  balancer: "{{ '' if __drill_balancers | length > 1 else 'The cloud has no second load balancer.' }}"
+  fencing: >-
+    {{ 'The cloud has no second node.' if __drill_nodes | length < 2
+    else '' if (__health_result.protection or {}).mode | default('act') == 'act' else 'vm_failover_mode is not act.' }}
+  restore: "{{ '' if __one_backups and __drill_nodes else 'The cloud has no backups of VMs.' }}"
+  alert: "{{ '' if __drill_integrations else 'The cloud has no receiver of alerts.' }}"
+__drill_requested: "{{ drill_steps | lower | regex_findall('[a-z]+') if drill_steps is string else drill_steps }}"
+__drill_planned: >-
+  {{ __drill_obstacles | dict2items | rejectattr('value') | map(attribute='key') | select('in', __drill_requested) | list }}
+
+__drill_errors: >-
+  {{ [
+  'drill_steps is ' ~ drill_steps ~ ', choose from ' ~ __drill_titles | join(', ')
+  if not __drill_requested or __drill_requested | reject('in', __drill_titles) | list else '',
+  'drill_node is ' ~ drill_node ~ ', choose one of ' ~ __drill_nodes | join(', ') if drill_node and drill_node not in __drill_nodes else '',
+  'drill_timeout_s is ' ~ drill_timeout_s ~ ', write a whole number of seconds' if drill_timeout_s | string is not match('[1-9][0-9]*$') else '',
+  'the drill checks all hosts, so it cannot run with --limit' if ansible_limit is defined else '',
+  ] | select | list }}
+
+__drill_targets:
+  leader: "{{ __health_result.leader }}"
+  balancer: "{{ __health_result.holder }}"
+  fencing: "{{ drill_node or __drill_nodes | reject('equalto', __health_result.leader) | list | last | default('') }}"
+  restore: ""
+  alert: ""
+# A front-end that the fault does not hit.
+__drill_observer: "{{ __drill_frontends | reject('equalto', __drill_target) | first }}"

@@ -1,0 +1,38 @@
+---
+argument_specs:
+  main:
+    short_description: Restore a VM, the control plane or the whole cloud
+    description:
+      - Runs on the front-ends. Set exactly one of O(restore_vm), O(restore_control_plane), O(restore_cloud) and O(restore_confirm).
+    options:
+      restore_vm:
+        description: The ID or name of a VM to restore as a new VM.
+        type: str
+        default: ""
+      restore_control_plane:
+        description: Take the database back to a backup, under the running VMs.
+        type: bool
+        default: false
+      restore_cloud:
+        description: Restore the control plane, the images and all VMs whose disks are gone. The playbook deploys the hosts first.
+        type: bool
+        default: false
+      restore_confirm:
+        description: Resume HA, fencing and the pruning of backups after a restore of the control plane.
+        type: bool
+        default: false
+      restore_backup:
+        description: The backup as nebula.ha.backup lists it.
+        type: str
+        default: latest
+      restore_wait_s:
+        description: Seconds to wait for the restored zone to become healthy.
+        type: int
+        default: 180
+      restore_of:
+        description:
+          - The part to run. V(request) checks the options, V(zone) replaces the database, and V(data) restores images and VMs.
+            The playbook runs site.yml before the last two for a whole cloud.
+        type: str
+        choices: [request, zone, data]
+        default: request

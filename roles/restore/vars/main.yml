@@ -1,0 +1,28 @@
+---
+__restore_command: /usr/local/sbin/nebula-backup
+__restore_block: /etc/systemd/system/opennebula.service.d/nebula-restore.conf
+__restore_frontends: "{{ 'frontends' | nebula.ha.staying }}"
+__restore_vm: "{{ restore_vm | string | trim }}"
+__restore_zone: "{{ restore_control_plane | bool or restore_cloud | bool }}"
+__restore_options: "{{ ['--whole'] if restore_cloud | bool else [] }}"
+
+__restore_lacking: >-
+  {{ __restore_frontends | reject('in', ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_installed.stat', 'defined')
+  | selectattr('__restore_installed.stat.exists') | map(attribute='inventory_hostname') | list) | list }}
+__restore_reachable: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_ping.ping', 'defined') | map(attribute='inventory_hostname')
+  | list }}
+
+__restore_seed: "{{ __restore_source.name }}"
+# An interrupted restore is finished first, and "latest" does not move on to the backups of an unconfirmed one.
+__restore_wanted: >-
+  {{ __restore_source.prepared or (__restore_source.restored if restore_backup | string == 'latest' else '') or restore_backup | string }}
+__restore_backup: "{{ (__restore_plan.stdout | from_json).backup }}"
+__restore_needed: "{{ __restore_source.prepared | length > 0 or __restore_source.restored != __restore_backup }}"
+
+__restore_arguments: >-
+  {{ ['restore-zone', 'finish', '--backup=' ~ __restore_backup] + __restore_options if __restore_zone
+  else (['confirm'] if restore_confirm | bool else ['restore-vm', '--backup=' ~ restore_backup])
+  + (['--dry-run'] if ansible_check_mode else []) + (['--', __restore_vm] if __restore_vm else []) }}
+__restore_reminder: >-
+  HA, fencing and the pruning of backups are paused. Check the VMs, then run: nebula.ha.restore -e restore_confirm=true

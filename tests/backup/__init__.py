@@ -1,0 +1,1 @@
+"""Backups, restores and the drill, with the real restic and MariaDB."""

@@ -1,0 +1,56 @@
+"""A restored VM gets the original's hardware, and nothing that its owner could not have."""
+
+import xml.etree.ElementTree as ET
+
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import vm_template
+
+from .documents import RBD, vm
+
+NIC = "<NIC><NETWORK>lan</NETWORK><NETWORK_ID>4</NETWORK_ID><AR_ID>0</AR_ID><IP>192.0.2.7</IP><MAC>m</MAC></NIC>"
+
+
+def children(element):
+    return {child.tag: child.text for child in element}
+
+
+def test_disks_are_replaced_and_the_boot_order_follows():
+    cd = "<TYPE>CDROM</TYPE><IMAGE_ID>{}</IMAGE_ID>".format
+    disks = [cd(8), f"{RBD}<TARGET>vda</TARGET>", "<TYPE>swap</TYPE>", "<TYPE>fs</TYPE>", cd(9)]
+    record = vm(1, disks=disks, template="<OS><BOOT>disk0,disk1,nic0</BOOT></OS>")
+    template, notes = vm_template.build(record, {1: 50}, [Image(9, "iso", 1, 1)], True)
+    assert [children(disk) for disk in template.findall("DISK")] == [
+        {"TARGET": "vda", "IMAGE_ID": "50"},
+        {"SIZE": "100", "TYPE": "swap"},
+        {"SIZE": "100", "TYPE": "fs"},
+        {"IMAGE_ID": "9"},
+    ]
+    assert template.findtext("OS/BOOT") == "disk0,nic0"
+    assert [note.split(" is ")[0] for note in notes] == ["Its disk 0", "Its volatile disk 3"]
+
+
+def test_a_nic_keeps_its_network_and_only_an_original_its_addresses():
+    kept, copy = (vm_template.build(vm(1, template=NIC), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
+    assert children(kept) == {"NETWORK_ID": "4", "IP": "192.0.2.7", "MAC": "m"}
+    assert children(copy) == {"NETWORK_ID": "4"}
+
+
+def test_the_owners_attributes_do_not_reach_the_template():
+    record = vm(1, user="<DISK><IMAGE_ID>77</IMAGE_ID></DISK><LABELS>web</LABELS><ERROR>old</ERROR>")
+    assert "77" not in ET.tostring(vm_template.build(record, {0: 5}, [], True)[0], encoding="unicode")
+    assert [child.tag for child in vm_template.build_user_template(record, "1 2.0", "tpm")] == [
+        "DISK",
+        "LABELS",
+        "NEBULA_HA_RESTORED_FROM",
+        "TPM_STATE",
+    ]
+
+
+def test_the_context_is_not_expanded_again():
+    context = (
+        "<CONTEXT><A>$USER[TEMPLATE]</A><B>b</B><ETH0_IP>x</ETH0_IP><FILES_DS>/ds/2/f:'init.sh' </FILES_DS></CONTEXT>"
+    )
+    template, _notes = vm_template.build(vm(1, template=context), {0: 5}, [Image(3, "init.sh", 1, 2, "/ds/2/f")], True)
+    found = children(template.find("CONTEXT"))
+    assert template.findtext(found.pop("A").lstrip("$")) == "$USER[TEMPLATE]"
+    assert found == {"B": "b", "FILES_DS": "$FILE[IMAGE_ID=3]"}

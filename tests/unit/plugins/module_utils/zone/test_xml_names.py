@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+"""No attribute name that a user can store makes a pool unreadable."""
+
+import xml.etree.ElementTree as ET
+
+from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils.zone.xml_names import without_namespaces
+from hypothesis import given, seed, settings
+from hypothesis import strategies as st
+
+
+@seed(1)
+@settings(max_examples=200, database=None)
+@given(st.from_regex(r"[A:_][A:_.1-]{0,5}", fullmatch=True), st.text("<a:/>! ", max_size=12))
+def test_names_become_parsable_and_values_stay(name, value):
+    (attribute,) = ET.fromstring(without_namespaces(f"<VM><{name}><![CDATA[{value}]]></{name}></VM>"))
+    assert (attribute.tag, attribute.text or "") == (name.replace(":", "_"), value)
+
+
+def test_every_response_is_covered():
+    result = Client("http://oned", "a:b", 1)._result("one.vm.info", ([True, "<VM><APP:TIER/></VM>", 0],))
+    assert result == "<VM><APP_TIER/></VM>"
