@@ -31,7 +31,7 @@ def test_disks_are_replaced_and_the_boot_order_follows():
 
 def test_a_nic_keeps_its_network_and_only_an_original_its_addresses():
     kept, copy = (vm_template.build(vm(1, template=NIC), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
-    assert children(kept) == {"NETWORK_ID": "4", "IP": "192.0.2.7", "MAC": "m"}
+    assert children(kept) == {"NETWORK_ID": "4", "IP": "192.0.2.7"}
     assert children(copy) == {"NETWORK_ID": "4"}
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 import time
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -13,6 +14,7 @@ from lab.hosts import machines
 from lab.hosts.cgroups import groups
 from tests.backup.server import BackupServer
 from tests.backup.steps import ask, back_up, real, restore
+from tests.drift.play import run
 from tests.guests import qemu, trial
 from tests.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
 from tests.guests.hyperconverged import health, spread, wait_until_healthy, whole
@@ -101,6 +103,18 @@ def test_an_existing_vm_is_restored_beside_itself(site: Site, inventory: Path) -
     assert copy.address not in ("", guest.address)
     assert qemu.running(site, guest) == process
     terminate(site, copy)
+
+
+def test_a_failed_backup_shows_no_credentials(site: Site, inventory: Path) -> None:
+    guest, leader = spread(site)[2], site.leader().name
+    site.shell(guest.node, "chmod 0 /etc/nebula-ha/backup/ssh_key")
+    try:
+        assert run("playbooks/backup.yml", inventory).failures
+    finally:
+        site.shell(guest.node, "chmod 600 /etc/nebula-ha/backup/ssh_key")
+    shown = site.call("one.vm.info", guest.number) + site.shell(leader, f"cat /var/log/one/{guest.number}.log")
+    assert set(re.findall(r"RESTIC_PASSWORD=(.{8})", shown)) == {"********"}
+    assert f"The backup of VM {guest.name} ({guest.number}) failed" in str(health(inventory)["problems"])
 
 
 def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: Path, figures: list[str]) -> None:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -46,6 +47,11 @@ class Config:
     def read(cls, path: str = CONFIG) -> Config:
         """Load the configuration from a JSON file."""
         return cls(**json.loads(Path(path).read_text(encoding="utf-8")))
+
+    @property
+    def vms_password(self) -> str:
+        """The password for the VMs. Nodes and an SFTP server get it, so it must not open the control plane."""
+        return hashlib.sha256(f"vms:{self.password}".encode()).hexdigest()
 
     @property
     def location(self) -> Location:

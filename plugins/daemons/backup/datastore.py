@@ -37,7 +37,7 @@ def describe(config: Config, directory: str) -> dict[str, str]:
     """Return the datastore's attributes. `directory` is the absolute path of an SFTP location."""
     location = config.location
     # OpenNebula would compare the free space with the disks' virtual size, before deduplication.
-    common = {"RESTIC_PASSWORD": config.password, "DATASTORE_CAPACITY_CHECK": "NO"}
+    common = {"RESTIC_PASSWORD": config.vms_password, "DATASTORE_CAPACITY_CHECK": "NO"}
     if location.kind != S3:
         server = {
             "RESTIC_SFTP_SERVER": SERVER,

@@ -68,7 +68,6 @@ class Vm:
     mode: str = ""
     freeze: str = "NONE"
     ended: int = 0
-    error: str = ""
 
     @classmethod
     def parse(cls, item: Element, default: bool = True) -> Vm:
@@ -97,7 +96,6 @@ class Vm:
             mode=MODES.get(item.findtext(f"USER_TEMPLATE/{BACKUP_ATTRIBUTE}", "").strip().lower(), ""),
             freeze=item.findtext("BACKUPS/BACKUP_CONFIG/FS_FREEZE") or "NONE",
             ended=number(item, "ETIME", 0),
-            error=item.findtext("USER_TEMPLATE/ERROR", ""),
         )
 
     @property

@@ -63,7 +63,8 @@ class Repository:
     @classmethod
     def of(cls, config: Config, directory: str = CONTROL_PLANE) -> Repository:
         """Return the repository in a directory of the configured location."""
-        location, environment = config.location, {"RESTIC_PASSWORD": config.password}
+        location = config.location
+        environment = {"RESTIC_PASSWORD": config.password if directory == CONTROL_PLANE else config.vms_password}
         if location.kind != S3:
             return cls(f"sftp:{SERVER}:{location.path}/{directory}", environment)
         environment.update(

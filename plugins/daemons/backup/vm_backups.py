@@ -17,7 +17,7 @@ from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph
 from .model import Vm, number
 from .restic import VMS, Repository
-from .system import BULK_S, BackupError, require_space, summarize
+from .system import BULK_S, BackupError, require_space
 from .zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
@@ -115,7 +115,8 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
         job = jobs[name] if name in jobs else int(zone.call("one.backupjob.allocate", template_text({"NAME": name})))
         Job(zone, job).configure(groups[mode, freeze], MODE=mode, FS_FREEZE=freeze, **common)
         failed = map(zone.vm, sorted(Job(zone, job).run(groups[mode, freeze])))
-        errors += [f"The backup of VM {vm} failed: {summarize(vm.error)}" for vm in failed if vm.is_on_node]
+        # The VM's error has the driver's whole script, which is not for the zone's attribute that all users can read.
+        errors += [f"The backup of VM {vm} failed: see its log" for vm in failed if vm.is_on_node]
     return errors
 
 

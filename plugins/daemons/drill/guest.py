@@ -103,7 +103,7 @@ class Guest:
         wait_for(lambda: not zone.vm(vm.id).is_backing_up, "the test VM's backup", TIMEOUT_S)
         backups = list_backups(zone.images()).get(vm.id)
         if not backups:
-            raise BackupError(f"The test VM was not backed up: {summarize(zone.vm(vm.id).error)}")
+            raise BackupError(f"The test VM was not backed up: see /var/log/one/{vm.id}.log on {zone.frontend}")
         self._terminate(vm)
         began = time.monotonic()
         restore = VmRestore(self._config, zone, backups[-1])

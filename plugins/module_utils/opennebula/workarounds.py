@@ -103,5 +103,12 @@ TABLE = (
     Workaround(
         26, "a VM stays in BACKUP after a change of leader or the loss of its node", "7.4.0", ("backup", "vm_failover")
     ),
+    Workaround(
+        27,
+        "a failed backup shows the repository's credentials to the VM's owner",
+        "7.4.0",
+        ("backup",),
+        "backup_secrets",
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -17,7 +17,7 @@ from .findings import Finding, format_value
 REPOSITORY = "one_backup_repository"
 PASSWORD, S3_KEYS = "one_backup_password", ("one_backup_s3_key", "one_backup_s3_secret")
 MIN_PASSWORD_LENGTH = 12
-# OpenNebula 7.4.0's restic driver puts these values into shell scripts, and strips quotes and spaces around them.
+# OpenNebula 7.4.0's restic driver puts the S3 keys into shell scripts.
 _SAFE = re.compile(r"[^\s'\"\\]+")
 
 
@@ -52,7 +52,7 @@ def _check_credentials(cloud: Cloud) -> Iterator[Finding]:
             yield Finding(name, "", None, f"it is not set, but {REPOSITORY} is", fix)
         elif not isinstance(value, str):
             yield Finding(name, "", None, "it is not a string", "put it in quotes")
-        elif not _SAFE.fullmatch(value):
+        elif name in S3_KEYS and not _SAFE.fullmatch(value):
             problem = "OpenNebula cannot use a value with a space, a line break, a quote or a backslash"
             yield Finding(name, "", None, problem, "choose one without")
         elif name == PASSWORD and len(value) < MIN_PASSWORD_LENGTH:

@@ -15,7 +15,7 @@
     owner: oneadmin
     group: oneadmin
     mode: "0644"
-  loop: "{{ __backup_driver_copies | product(['ceph_backup', 'live_backup']) | list }}"
+  loop: "{{ __backup_driver_copies | product(['ceph_backup', 'live_backup', 'backup_secrets']) | list }}"
 
 - name: Have full backups read running VMs through libvirt
   ansible.builtin.lineinfile:
@@ -23,6 +23,13 @@
     line: require_relative 'nebula_live_backup'
     insertafter: ^require_relative 'backup_kvm'$
     state: "{{ 'present' if 'live_backup' | nebula.ha.works_around else 'absent' }}"
+  loop: "{{ __backup_driver_copies }}"
+
+- name: Keep the repository's credentials out of VMs' logs
+  ansible.builtin.lineinfile:
+    path: "{{ item }}/lib/tm_action.rb"
+    line: require_relative 'nebula_backup_secrets'
+    state: "{{ 'present' if 'backup_secrets' | nebula.ha.works_around else 'absent' }}"
   loop: "{{ __backup_driver_copies }}"
 
 - name: Have Ceph's driver back up Ceph disks

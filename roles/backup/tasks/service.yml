@@ -9,7 +9,7 @@
 
 - name: Install the programs that OpenNebula's backup drivers call
   nebula.ha.packages:
-    name: [jq, file]
+    name: [file, jq, libnbd-bin]
     install_recommends: false
   tags: [install]
 

@@ -59,8 +59,10 @@ def build(
     for path, pattern in DERIVED.items():
         for part in template.findall(path):
             part[:] = [child for child in part if not re.fullmatch(pattern, child.tag)]
-    for nic in () if keep_addresses else template.findall("*[NETWORK_ID]"):
-        remove(nic, *ADDRESSES)
+    for nic in template.findall("*[NETWORK_ID]"):
+        # oned accepts only one address, and derives the others from it.
+        given = [tag for tag in ADDRESSES if nic.findtext(tag)]
+        remove(nic, *given[keep_addresses:])
     for context in template.findall("CONTEXT"):
         _restore_context(template, context, known.values())
     return template, _replace_disks(template, restored, known)

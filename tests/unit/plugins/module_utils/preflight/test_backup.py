@@ -51,7 +51,11 @@ def test_s3_defaults_to_https(typed):
         ({REPOSITORY: "s3:nas/bucket", "one_backup_s3_key": "k"}, "one_backup_s3_secret", "add it to the vault"),
         ({"one_version": "6.10"}, REPOSITORY, "not supported with OpenNebula 6.10"),
         ({PASSWORD: ""}, PASSWORD, "nebula.ha.secrets"),
-        ({PASSWORD: "it's 123456 and long"}, PASSWORD, "a quote"),
+        (
+            {REPOSITORY: "s3:a/b", "one_backup_s3_key": "k", "one_backup_s3_secret": "123456'"},
+            "one_backup_s3_secret",
+            "a quote",
+        ),
         ({PASSWORD: "123456"}, PASSWORD, "at least 12"),
         ({SCHEDULE: "25:00"}, SCHEDULE, "not a time of day"),
         ({SCHEDULE: "0 2 * * *"}, SCHEDULE, '"02:00"'),
