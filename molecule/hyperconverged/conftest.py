@@ -63,7 +63,7 @@ def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) 
 def backup_server(site: Site) -> Iterator[BackupServer]:
     """Run the SFTP server that the inventory names, with the key that the cloud asks its operator to authorize."""
     with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
-        refusal = site.shell("one1", "nebula-backup check 2>&1 || true")
+        refusal = site.shell("one1", "nebula-backup check 2>&1 | cat")
         for key in re.findall(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
             server.authorize(key)
         yield server

@@ -30,6 +30,7 @@ SCHEMA = [
     "pool_control (tablename VARCHAR(32) PRIMARY KEY, last_oid BIGINT UNSIGNED)",
     "db_versioning (oid INT PRIMARY KEY, version TEXT, timestamp INT)",
     "user_quotas (user_oid INT PRIMARY KEY, body MEDIUMTEXT)",
+    "plan_pool (cid INT PRIMARY KEY, state INT, body MEDIUMTEXT)",
     "logdb (log_index INT PRIMARY KEY, applied BOOLEAN)",
     "system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)",
 ]
@@ -141,10 +142,12 @@ def test_vms_keep_their_current_records_and_what_they_use(saved, current):
     for kind, oid, name in (("user", 5, "owner"), ("user", 6, "idle"), ("network", 3, "old"), ("network", 7, "prod")):
         add(current, kind, oid, name)
     saved.write("schedaction_pool", {"oid": 0, "body": "<X/>", "time": 1})
+    saved.write("plan_pool", {"cid": -1, "state": 1, "body": "<PLAN><ACTION/></PLAN>"})
     Merge(saved, current, observe({1: "node2", 3: "node1"}, [vm(2)])).execute(NODES, "")
     assert states(saved) == {1: (3, "node2"), 2: (6, "node1"), 3: (3, "node1")}
     assert set(saved.documents("network_pool")) == {3, 7}
     assert not saved.documents("schedaction_pool")
+    assert saved.query("SELECT body FROM {db}.plan_pool") == [{"body": "<PLAN><ID>-1</ID><STATE>-1</STATE></PLAN>"}]
     assert last_id(saved, "vm_pool") == 3
     assert list(report.compare(saved, current)) == ["Users that are lost: idle (6).", "Users that return: deleted (4)."]
 

@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from lab.hosts.run import run
+from plugins.daemons.backup.vm_backups import CACHE_PROBE
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import ceph
@@ -62,3 +63,9 @@ def test_other_users_can_read_no_key(site: Site) -> None:
     search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph | sort"
     assert "/etc/ceph/ceph.client.admin.keyring" in site.shell("one1", search)
     assert site.shell("one1", f"runuser --user nobody -- {search}") == ""
+
+
+def test_a_read_from_cephfs_shows_a_direct_write(site: Site) -> None:
+    """QEMU writes directly, and backups read through the cache."""
+    probe = CACHE_PROBE.format(path="/var/lib/one/datastores/probe")
+    assert site.shell("one1", probe) == "fresh\n"

@@ -170,7 +170,7 @@ def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: st
     assert not restore(inventory, control_plane=True, backup=backup).must_succeed().changes
 
     site.whole()
-    newest = site.instantiate("newest", node="one1")
+    newest = site.instantiate("newest")
     assert newest.number > max(guest.number for guest in guests)
     assert newest.address not in {guest.address for guest in guests}
     assert ask(newest, "record").split()[0] == "1"

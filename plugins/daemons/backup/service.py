@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import threading
 import time
-import traceback
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -39,10 +38,14 @@ class Service:
         self._reported: tuple[dict[str, str], float] = {}, float("-inf")
 
     def run(self) -> NoReturn:
-        """Run until the process is stopped."""
-        for step in (self.report, self.recover):
-            threading.Thread(target=_repeat, args=(step,), daemon=True).start()
-        _repeat(self.back_up)
+        """Run until the process is stopped, or a loop dies of an unexpected error. systemd then restarts it."""
+        steps = (self.back_up, self.recover, self.report)
+        threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in steps]
+        for thread in threads:
+            thread.start()
+        while all(thread.is_alive() for thread in threads):
+            time.sleep(POLL_S)
+        raise SystemExit(1)
 
     def back_up(self) -> None:
         """Make a backup if this front-end leads and one is due."""
@@ -77,7 +80,7 @@ class Service:
 
 
 def _repeat(step: Callable[[], None]) -> NoReturn:
-    """Repeat a step, and log each outage of the zone once. Any other error ends the process, which systemd restarts."""
+    """Repeat a step, and log each outage of the zone once."""
     last = ""
     while True:
         try:
@@ -88,7 +91,4 @@ def _repeat(step: Callable[[], None]) -> NoReturn:
         except (CallError, CredentialsError) as error:
             if str(error) != last:
                 log(last := str(error), WARNING)
-        except Exception:  # noqa: BLE001 - a thread must not die alone
-            traceback.print_exc()
-            os._exit(1)
         time.sleep(POLL_S)

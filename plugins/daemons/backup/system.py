@@ -37,6 +37,8 @@ class Command:
     as_oneadmin: bool = False
     environment: Mapping[str, str] = field(default_factory=dict, repr=False)
     title: str = ""
+    # The exit statuses that are no failure.
+    statuses: Sequence[int] = (0,)
 
 
 def remote(host: str, script: str) -> Command:
@@ -84,7 +86,7 @@ def _await(command: Command, process: subprocess.Popen[bytes], log: IO[bytes], t
     """Wait for a command, and return its error message if it fails."""
     title = command.title or command.arguments[0]
     try:
-        if process.wait(timeout) == 0:
+        if process.wait(timeout) in command.statuses:
             return ""
     except subprocess.TimeoutExpired:
         raise BackupError(f"{title} timed out after {timeout:g} s") from None

@@ -17,12 +17,16 @@ from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph
 from .model import Vm, number
 from .restic import VMS, Repository
-from .system import BULK_S, BackupError, require_space
+from .system import BULK_S, BackupError, remote, require_space, run
 from .zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
 # The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
+CACHE_PROBE = (
+    "yes stale | head -c 4096 >{path}; yes fresh | dd of={path} bs=4096 count=1 iflag=fullblock oflag=direct "
+    "conv=notrunc status=none && head -1 {path}; rm -f {path}"
+)
 
 
 def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
@@ -35,6 +39,16 @@ def find_jobs(zone: Zone) -> dict[str, int]:
     """Return the IDs of this program's jobs by name."""
     jobs = {job.findtext("NAME", ""): number(job, "ID") for job in zone.pool("backupjob") if number(job, "UID") == 0}
     return {name: job for name, job in jobs.items() if name.startswith(PREFIX)}
+
+
+def _require_coherent_cache(vm: Vm) -> None:
+    """OpenNebula writes an increment with direct I/O, and restic reads it through the cache."""
+    path = f"{DATASTORES}/{vm.datastore}/{vm.id}/.cache-probe"
+    if b"stale" in run(remote(vm.node, CACHE_PROBE.format(path=path))):
+        raise BackupError(
+            f"the storage on {vm.node} returns old data after direct I/O, which would corrupt increments. If it is "
+            "the cloud's CephFS, reboot that node with maintain.yml"
+        )
 
 
 def _list_ids(job: Element, collection: str) -> set[int]:
@@ -101,6 +115,8 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
     for vm in vm_plan.select_members(zone.vms(), jobs.values(), support):
         try:
             require_space(vm.node, f"{DATASTORES}/{vm.datastore}", vm_plan.staging_mb(vm, support), "its staging")
+            if not all(disk.in_ceph for disk in support.disks_of(vm)):
+                _require_coherent_cache(vm)
             groups.setdefault(vm_plan.settings_of(vm, config.incremental), []).append(vm)
         except BackupError as error:
             errors.append(f"VM {vm} was not backed up: {error}")

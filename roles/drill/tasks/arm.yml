@@ -5,5 +5,6 @@
 
 - name: Set a timer that cleans up if the controller is lost
   ansible.builtin.command:
-    argv: "{{ ['systemd-run', '--unit=' ~ __drill_cleanup, '--collect', '--on-active=' ~ __drill_cleanup_s] + __drill_command + ['clean'] }}"
+    argv: >-
+      {{ ['systemd-run', '--unit=' ~ __drill_cleanup, '--collect', '--on-active=' ~ __drill_cleanup_s] + __drill_command + ['clean'] }}
   changed_when: true

@@ -50,7 +50,7 @@ __drill_errors: >-
   'drill_steps is ' ~ drill_steps ~ ', choose from ' ~ __drill_titles | join(', ')
   if not __drill_requested or __drill_requested | reject('in', __drill_titles) | list else '',
   'drill_node is ' ~ drill_node ~ ', choose one of ' ~ __drill_nodes | join(', ') if drill_node and drill_node not in __drill_nodes else '',
-  'drill_timeout_s is ' ~ drill_timeout_s ~ ', write a whole number of seconds' if drill_timeout_s | string is not match('[1-9][0-9]*$') else '',
+  'drill_timeout_s is ' ~ drill_timeout_s ~ ', write whole seconds' if drill_timeout_s | string is not match('[1-9][0-9]*$') else '',
   'the drill checks all hosts, so it cannot run with --limit' if ansible_limit is defined else '',
   ] | select | list }}
 

@@ -4,11 +4,9 @@ __secrets_stored: "{{ __secrets_plain | from_yaml | default({}, true) }}"
 __secrets_missing: "{{ (secrets_names + __secrets_ceph + __secrets_backup) | difference(__secrets_stored.keys()) }}"
 # Not in secrets_names, which passwords.yml rotates: the cluster's ID depends on it.
 __secrets_ceph: "{{ ['one_ceph_secret'] if groups['ceph_hosts'] | default([]) else [] }}"
-# Not rotated either: it opens the existing backups. A cloud's hosts have the variables, and the controller may not.
+# Not rotated either: it opens the existing backups.
 __secrets_backup: >-
-  {{ ['one_backup_password'] if __secrets_cloud.one_backup_repository | default('') and 'one_backup_password' not in __secrets_cloud
-  else [] }}
-__secrets_cloud: "{{ hostvars[groups['frontends'] | default([]) | first | default(inventory_hostname)] }}"
+  {{ ['one_backup_password'] if 'one_backup_repository' | nebula.ha.setting and one_backup_password is undefined else [] }}
 __secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_stored.keys()) | length == 0 }}"
 
 # The passwords being rotated. During a rotation, the vault keeps the old value as NAME_before.

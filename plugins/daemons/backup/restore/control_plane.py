@@ -204,13 +204,15 @@ def _is_readable(database: Database) -> bool:
 def _recount(restored: Database) -> list[str]:
     """Have onedb derive the leases, the hosts' usage, the quotas and the images' use from the VMs."""
     ONED_LOCK.unlink(missing_ok=True)
-    # onedb insists on a password, though MariaDB knows root by the socket. It exits with 1 after a repair or a crash.
-    script = 'onedb fsck --force --server localhost --username root --dbname "$0" --backup /dev/null 2>&1 || true'
+    # onedb insists on a password, though MariaDB knows root by the socket. Its exit status is 1 after a repair, too.
+    script = 'onedb fsck --force --server localhost --username root --dbname "$0" --backup /dev/null 2>&1'
     with tempfile.TemporaryDirectory(dir=DIRECTORY) as programs:
         # onedb first dumps the database, over TCP, where root cannot log in. A scratch database needs no dump.
         Path(programs, "mysqldump").symlink_to("/bin/true")
         environment = {"ONE_DB_PASSWORD": "unused", "MYSQL_UNIX_PORT": restored.socket, "PATH": f"{programs}:{PATH}"}
-        command = Command(["sh", "-c", script, restored.name], environment=environment, title="onedb fsck")
+        command = Command(
+            ["sh", "-c", script, restored.name], environment=environment, title="onedb fsck", statuses=(0, 1, 255)
+        )
         output = run(command, timeout=BULK_S).decode(errors="replace")
     # Otherwise oneadmin could not run onedb fsck any more.
     with contextlib.suppress(FileNotFoundError):

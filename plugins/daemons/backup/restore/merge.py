@@ -20,7 +20,7 @@ from .vm_template import set_text
 
 LIVING = f"state <> {DONE}"
 # Rows that act on existing VMs come from the current database, with the condition that selects them. Old scheduled
-# actions, placement plans and OneFlow services would stop, move or delete VMs.
+# actions and OneFlow services would stop, move or delete VMs.
 CURRENT_ROWS = {
     "host_pool": "TRUE",
     "schedaction_pool": "TRUE",
@@ -29,9 +29,16 @@ CURRENT_ROWS = {
     "document_pool": "type = 100",
     "image_pool": f"body LIKE '%<TYPE>{BACKUP_TYPE}</TYPE><DISK_TYPE>%'",
 }
+# The scheduler's plans would move VMs. Their rows must stay, or it cannot store new ones.
+CLEAR_PLANS = "UPDATE {db}.plan_pool SET state = -1, body = CONCAT('<PLAN><ID>', cid, '</ID><STATE>-1</STATE></PLAN>')"
 # Objects that are not in a lost database may have had IDs up to this far above the highest known one.
 ID_MARGIN = 1000
-QUOTAS = {"user_pool": ("user_quotas", "user_oid"), "group_pool": ("group_quotas", "group_oid")}
+# The other tables in which an object has a row, with the column of its ID.
+COMPANIONS = {
+    "user_pool": {"user_quotas": "user_oid"},
+    "group_pool": {"group_quotas": "group_oid", "group_vlans": "group_oid"},
+    "cluster_pool": {"cluster_vnc_bitmap": "id", "plan_pool": "cid"},
+}
 
 
 class Merge:
@@ -58,8 +65,7 @@ class Merge:
             self._copy_current(self._current)
         else:
             self._disarm(nodes if whole else None)
-        if "plan_pool" in self._scratch.tables():
-            self._scratch.query("DELETE FROM {db}.plan_pool")
+        self._scratch.query(CLEAR_PLANS)
         users, groups = ({*self._scratch.documents(table)} for table in ("user_pool", "group_pool"))
         hosts = self._register_nodes({outcome.node for outcome in outcomes if outcome.node})
         for outcome in outcomes:
@@ -126,8 +132,8 @@ class Merge:
                 if table == "image_pool" or not self._scratch.documents(table, f"oid = {oid}"):
                     self._copy_object(current, table, oid)
                     documents += current.documents(table, f"oid = {oid}").values()
-                    if table in QUOTAS:
-                        self._copy(current, QUOTAS[table][0], f"{QUOTAS[table][1]} = {oid}")
+                    for companion, column in COMPANIONS.get(table, {}).items():
+                        self._copy(current, companion, f"{column} = {oid}")
 
     def _disarm(self, nodes: Collection[str] | None) -> None:
         """Drop the saved fencing marks and the overdue actions, and all hosts but `nodes` if those are given."""

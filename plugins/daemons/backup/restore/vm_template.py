@@ -82,7 +82,8 @@ def _restore_context(template: Element, context: Element, images: Iterable[Image
 
 
 def _replace_disks(template: Element, restored: Mapping[int, int], known: Mapping[int, Image]) -> list[str]:
-    disks, notes, positions = template.findall("DISK"), [], {}
+    disks, notes = template.findall("DISK"), []
+    positions: dict[str, str] = {}
     remove(template, "DISK")
     for disk in disks:
         disk_id, kind = number(disk, "DISK_ID"), disk.findtext("TYPE", "").upper()
