@@ -30,4 +30,6 @@ def test_invariants_hold_under_random_faults() -> None:
             raise AssertionError(f"FAILOVER_SEED={seed} FAILOVER_RUNS=1: {error}\n{log}") from None
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
-        assert set(Action) - set(actions) <= {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET}
+        rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET}
+        # The model makes no backups.
+        assert set(Action) - set(actions) <= {*rare, Action.END_BACKUP}

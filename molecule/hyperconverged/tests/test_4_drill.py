@@ -24,7 +24,7 @@ def assert_nothing_is_left(site: Site) -> None:
     assert "nebula-drill" not in site.call("one.vmpool.info", EVERYBODYS, ALL, ALL, ALL)
     assert "nebula-drill" not in site.call("one.imagepool.info", EVERYBODYS, ALL, ALL)
     hosts = ET.fromstring(site.call("one.hostpool.info"))
-    assert {(host.findtext("STATE"), host.findtext("TEMPLATE/RESERVED_CPU")) for host in hosts} <= {
+    assert {(host.findtext("STATE"), host.findtext("TEMPLATE/RESERVED_CPU", "")) for host in hosts} <= {
         ("1", ""),
         ("2", ""),
     }

@@ -86,13 +86,17 @@
     - name: Undo the preparations
       ansible.builtin.import_tasks: clean.yml
 
-    - name: Wait until the node is in service
-      ansible.builtin.command:
-        argv: "{{ __drill_command + ['return', __drill_target] }}"
-      changed_when: false
+    # A node whose fencing has failed may need an operator first.
+    - name: Return the node's VMs
+      when: __drill_failover.rc | default(0) == 0
+      block:
+        - name: Wait until the node is in service
+          ansible.builtin.command:
+            argv: "{{ __drill_command + ['return', __drill_target] }}"
+          changed_when: false
 
-    - name: Migrate the VMs back
-      nebula.ha.evacuation:
-        name: "{{ __drill_target }}"
-        wait: "{{ drill_wait_s }}"
-        state: returned
+        - name: Migrate the VMs back
+          nebula.ha.evacuation:
+            name: "{{ __drill_target }}"
+            wait: "{{ drill_wait_s }}"
+            state: returned

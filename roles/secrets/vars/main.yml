@@ -6,7 +6,7 @@ __secrets_missing: "{{ (secrets_names + __secrets_ceph + __secrets_backup) | dif
 __secrets_ceph: "{{ ['one_ceph_secret'] if groups['ceph_hosts'] | default([]) else [] }}"
 # Not rotated either: it opens the existing backups.
 __secrets_backup: >-
-  {{ ['one_backup_password'] if 'one_backup_repository' | nebula.ha.setting and one_backup_password is undefined else [] }}
+  {{ ['one_backup_password'] if 'one_backup_repository' | nebula.ha.setting | default('') and one_backup_password is undefined else [] }}
 __secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_stored.keys()) | length == 0 }}"
 
 # The passwords being rotated. During a rotation, the vault keeps the old value as NAME_before.

@@ -33,6 +33,8 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"],
 }
 
+# The role backup edits files of the real OpenNebula. tests/backup/test_drivers.py has its workarounds.
+IN_PLAY = set(NAMES) - {one.name for one in TABLE if "backup" in one.roles}
 GIVEN = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
@@ -83,7 +85,7 @@ class Told:
             "qemu_parallel": (self.drivers == ["-t 15 -r 0 kvm -p"],),
             "logs": ("nebula-logs.timer" in self.runs, "nebula-logs.timer" not in self.stopped),
         }
-        assert set(found) == set(NAMES)
+        assert set(found) == IN_PLAY
         assert [name for name, signs in found.items() if len(set(signs)) > 1] == [], "switched off by half"
         return {name for name, signs in found.items() if all(signs)}
 
@@ -97,7 +99,7 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Told]:
 
 
 def test_all_are_there_unless_switched_off_by_name(told: dict[str, Told]) -> None:
-    assert told["fe1"].there() == set(NAMES)
+    assert told["fe1"].there() == IN_PLAY
     assert told["fe2"].there() == {"return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"}
     assert told["fe3"].there() == {*("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")}
 

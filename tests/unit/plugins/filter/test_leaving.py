@@ -13,7 +13,7 @@ MONITORING = [
 
 def test_what_was_started_last_stops_first() -> None:
     units = leaving_units(["frontends", "balancers", "all"])
-    assert units[: len(MONITORING) + 1] == [*MONITORING, "keepalived"]
+    assert units[: len(MONITORING) + 2] == [*MONITORING, "nebula-backup.service", "keepalived"]
     assert units.index("opennebula") < units.index("mariadb")
     assert units[-1] == "nebula-firewall"
     assert len(units) == len(set(units))

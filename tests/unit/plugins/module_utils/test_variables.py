@@ -98,7 +98,7 @@ def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> Non
         (
             "one_workarounds_off",
             ["parting", "partin"],
-            "no workaround named partin; choose from fence, ",
+            "no workaround named partin; choose from backup_secrets, ",
         ),
         ("one_zone_name", ["a"], "a single value"),
         ("one_datastore_source", "a\nb", "one line"),

@@ -25,8 +25,9 @@ ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 
 # The tests run the backup server on this machine, and start the backups themselves. The test double has no backup jobs.
 one_backup_repository: "sftp://backup@{{ lab_subnet | ansible.utils.nthhost(1) }}:2222//srv/backups"
-one_backup_schedule: "{{ (lookup('ansible.builtin.pipe', 'date -u +%-H -r /var/lib/nebula-lab/hci/source') | int + 12) % 24 }}:00"
-one_backup_vms: "{{ (lookup('ansible.builtin.file', '/var/lib/nebula-lab/hci/source') | from_json).kind != 'standin' }}"
+lab_source_file: /var/lib/nebula-lab/{{ lab_name }}/source
+one_backup_schedule: "{{ (lookup('ansible.builtin.pipe', 'date -u +%-H -r ' ~ lab_source_file) | int + 12) % 24 }}:00"
+one_backup_vms: "{{ (lookup('ansible.builtin.file', lab_source_file) | from_json).kind != 'standin' }}"
 
 # The tests run the mail server on this machine.
 one_alert_email: ops@lab.invalid

@@ -1,0 +1,60 @@
+"""The corrections of OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
+
+import shutil
+import subprocess
+import xml.etree.ElementTree as ET
+
+import pytest
+
+from tests.drift.play import ROOT
+
+from .documents import FILE, RBD, vm
+
+FILES = ROOT / "roles/backup/files"
+
+
+def ruby(script):
+    return subprocess.run(["ruby", "-I", FILES, "-e", script], capture_output=True, text=True, check=True).stdout
+
+
+@pytest.mark.parametrize(("disks", "driver"), [("0", "ceph"), ("1", "shared"), ("0:1", "")])
+def test_the_driver_is_chosen_by_the_disks_and_gets_the_record(tmp_path, disks, driver):
+    shutil.copytree(FILES, tmp_path / "lib")
+    for name, first in (("ceph", ""), ("shared", "require_relative '../lib/nebula_ceph_backup'")):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "prebackup").write_text(f"#!/usr/bin/env ruby\n{first}\nprint '{name}', ARGV[1], STDIN.read")
+        (tmp_path / name / "prebackup").chmod(0o755)
+    record = ET.tostring(vm(1, disks=[RBD, FILE]), encoding="unicode")
+    command = [tmp_path / "shared/prebackup", "node:/1", disks]
+    done = subprocess.run(command, input=record, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == ((0, driver + disks + record) if driver else (1, ""))
+
+
+def test_a_logged_script_has_no_credentials():
+    logged = ruby("""
+        module OpenNebula; module DriverLogger
+            def self.report(message) = puts(message)
+            def self.log_function(_severity, message) = puts(message)
+        end; end
+        require 'nebula_backup_secrets'
+        OpenNebula::DriverLogger.report "export RESTIC_PASSWORD='hidden'\\nrestic backup"
+        OpenNebula::DriverLogger.log_function 'ERROR', "export AWS_SECRET_ACCESS_KEY='hid/den'"
+    """)
+    assert "hid" not in logged
+    assert "restic backup" in logged
+
+
+def test_a_full_backup_reads_from_libvirts_job_and_always_ends_it():
+    steps = ruby("""
+        require 'rexml/document'
+        class KVMDomain
+            def initialize
+                @vm = REXML::Document.new('<VM><TEMPLATE><DISK><DISK_ID>0</DISK_ID></DISK></TEMPLATE></VM>').root
+            end
+            %w[fsfreeze fsthaw start_backup stop_backup mkuri].each {|name| define_method(name) {|*| puts name } }
+            def cmd(*) = raise('the storage is full')
+        end
+        require 'nebula_live_backup'
+        begin; KVMDomain.new.backup_full_live('0'); rescue RuntimeError; puts 'failed'; end
+    """)
+    assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
