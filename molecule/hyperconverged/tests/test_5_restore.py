@@ -6,6 +6,7 @@ import hashlib
 import re
 import time
 import xml.etree.ElementTree as ET
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -48,6 +49,13 @@ def disk_checksum(site: Site, guest: Guest) -> str:
 def terminate(site: Site, guest: Guest) -> None:
     site.call("one.vm.action", "terminate-hard", guest.number)
     assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
+
+
+def assert_monitors_know_their_host(site: Site) -> None:
+    """With another host's ID, a monitor makes OpenNebula record running VMs as powered off."""
+    for name, (number, *_state) in site.hosts().items():
+        script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
+        assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}
 
 
 def start_on_a_file(site: Site, name: str) -> Guest:
@@ -170,6 +178,7 @@ def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: st
     assert not restore(inventory, control_plane=True, backup=backup).must_succeed().changes
 
     site.whole()
+    assert_monitors_know_their_host(site)
     newest = site.instantiate("newest")
     assert newest.number > max(guest.number for guest in guests)
     assert newest.address not in {guest.address for guest in guests}
@@ -208,6 +217,8 @@ def test_new_hosts_serve_the_same_cloud(
     from_image = site.instantiate("from-the-image")
     assert ask(from_image, "record").split()[0] == "1"
     terminate(site, from_image)
+    assert_monitors_know_their_host(site)
     restore(inventory, confirm=True).must_succeed()
     back_up(inventory)
+    assert {guest.state for guest in site.guests().values()} == {RUNNING}
     wait_until_healthy(site, inventory)

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import time
 from dataclasses import replace
 
@@ -56,14 +55,13 @@ class Run:
         self._state = State.parse(attributes.get(STATE_ATTRIBUTE, ""))
         self._request = attributes.get(REQUEST_ATTRIBUTE, "") if due.requested else self._state.request
         self._began = int(time.time())
-        self._location = hashlib.sha256(config.repository.encode()).hexdigest()[:12]
 
     def execute(self) -> None:
         """Do what is due. The control plane is saved even if VMs fail."""
         log("Backup started")
         try:
             # A repository that has vanished, as with an unmounted disk, is created again only on request.
-            create = self._due.requested or self._state.location != self._location
+            create = self._due.requested or self._state.location != self._config.location_digest
             repository, repository_id = open_repository(self._config, create)
             repository.unlock()
             if self._due.vms:
@@ -95,7 +93,9 @@ class Run:
                 with contextlib.suppress(BackupError):
                     self._prune(repository, repository_id)
             raise
-        self._record(saved=saved, control_run=self._began, location=self._location, control_error=". ".join(errors))
+        self._record(
+            saved=saved, control_run=self._began, location=self._config.location_digest, control_error=". ".join(errors)
+        )
         self._record(control_error=". ".join([*errors, *self._prune(repository, repository_id)]))
 
     def _prune(self, repository: Repository, repository_id: str) -> list[str]:

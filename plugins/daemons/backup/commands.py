@@ -32,7 +32,7 @@ def check(config: Config) -> Iterator[str]:
     try:
         open_repository(config, create=False)
     except BackupError:
-        if state.location:
+        if state.location == config.location_digest:
             raise
         open_repository(config, create=True)
         yield f"{config.repository} was created."

@@ -54,6 +54,11 @@ class Config:
         return hashlib.sha256(f"vms:{self.password}".encode()).hexdigest()
 
     @property
+    def location_digest(self) -> str:
+        """Identifies the location in the zone's attributes, which all users can read."""
+        return hashlib.sha256(self.repository.encode()).hexdigest()[:12]
+
+    @property
     def location(self) -> Location:
         """The parsed repository."""
         return parse_location(self.repository)

@@ -24,7 +24,7 @@ from ..database import Database
 from ..model import DONE, Image, Vm
 from ..restic import Repository
 from ..state import RESTORED_ATTRIBUTE
-from ..system import BULK_S, PATH, SERVICE_USER, BackupError, Command, require_space, run, summarize
+from ..system import BULK_S, PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
 from ..zone import ZONE, Zone
 from . import report, zone_reset
 from .merge import LIVING, Merge
@@ -40,6 +40,13 @@ KEY = Path(HOME, ".one/one_key")
 # onedb refuses to run while this file exists, which a killed oned leaves.
 ONED_LOCK = Path("/var/lock/one/one")
 FSCK_LOG = "/var/log/one/onedb-fsck.log"
+# A node's monitor reports under the ID that its host had in the replaced database. oned starts a new one.
+STOP_MONITORS = """
+for file in /tmp/one-monitord-*.pid; do
+    pid=$(cat "$file") && grep -q monitord-client "/proc/$pid/cmdline" && kill -KILL "$pid"
+    rm -f "$file"
+done
+"""
 
 
 def read_position(config: Config) -> dict[str, object]:
@@ -108,6 +115,8 @@ class ControlPlaneRestore:
             KEY.write_bytes(key)
         self._database.load(Command(["cat", str(self._prepared)]))
         os.sync()
+        for node in self._config.nodes:
+            run(remote(node, "sh -s"), given=STOP_MONITORS.encode())
 
     def finish(self) -> Iterator[str]:
         """Put back the images that are missing and, for a whole cloud, the VMs. The zone must be running."""
