@@ -9,7 +9,6 @@ from tests.backup.steps import back_up
 from tests.drift.play import run
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import health, whole
-from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for
 
 CONFIG = "/etc/nebula-ha/backup/config.json"
@@ -40,8 +39,8 @@ def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server:
 
 
 @whole
-def test_a_failing_repository_is_an_alert_and_harms_no_backup(
-    site: Site, inventory: Path, backup_server: BackupServer, mailbox: Mailbox
+def test_a_failing_repository_is_reported_and_harms_no_backup(
+    site: Site, inventory: Path, backup_server: BackupServer
 ) -> None:
     before = backup_server.checksums()
     backup_server.stop()
@@ -49,8 +48,8 @@ def test_a_failing_repository_is_an_alert_and_harms_no_backup(
         assert "Connection refused" in fail_to_back_up(inventory)
     finally:
         backup_server.start()
-    (mail,) = wait_for(lambda: [one for one in mailbox.since(0) if "The last backup failed" in one.text], bool, 600)
-    assert "Connection refused" in mail.text
+    # Every problem is an alert, but advice is sent only after an hour.
+    assert "backup_failed" in wait_for(lambda: health(inventory)["codes"], lambda codes: "backup_failed" in codes, 30)
 
     with backup_server.full():
         assert "restic" in fail_to_back_up(inventory)
