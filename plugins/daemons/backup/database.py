@@ -15,7 +15,6 @@ import pymysql
 
 from ...module_utils.database.mariadb import text
 from ...module_utils.zone.xml_names import without_namespaces
-from .model import DONE
 from .system import BULK_S, MIB, BackupError, Command, require_space, run
 
 # oned rebuilds these tables from what the nodes report.
@@ -117,8 +116,7 @@ class Database:
         if empty:
             raise BackupError(f"The saved database lacks {', '.join(empty)}")
         for table in self.pools():
-            condition = f" WHERE state <> {DONE}" if table == "vm_pool" else ""
-            for row in self.stream(f"SELECT oid, body FROM {{db}}.{table}{condition}"):
+            for row in self.stream(f"SELECT oid, body FROM {{db}}.{table}"):
                 if parse_body(row) is None:
                     raise BackupError(f"Object {row['oid']} in the table {table} of the saved database is damaged")
 
