@@ -24,8 +24,15 @@
     argv: ["{{ __backup_command }}", run, "--timeout={{ backup_timeout_s }}"]
   register: __backup_made
   changed_when: true
+  failed_when: false
   delegate_to: "{{ __backup_ready | first }}"
   when: not backup_list | bool
+  run_once: true
+
+- name: Report why the backup failed
+  ansible.builtin.fail:
+    msg: "{{ __backup_made.stderr | default(__backup_made.msg | default(''), true) }}"
+  when: __backup_made is not skipped and __backup_made.rc | default(1) != 0
   run_once: true
 
 - name: List the backups
