@@ -14,13 +14,13 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils.zone.client import ALL_OWNERS, MERGE, CallError, Client, Errno, read_session
 from ...module_utils.zone.model import ServerState, template_text
+from ..vm_failover.pause import ZONE
 from .config import AUTH, Config
 from .model import DONE, LOCKED, Image, Vm
 from .system import BULK_S, BackupError, summarize
 
 # The health agent creates this file while the front-end is the leader.
 LEADS = Path("/run/nebula-health-agent/leads")
-ZONE = 0
 # The state filter of one.vmpool.infoextended for all VMs that are not DONE.
 NOT_DONE = -1
 # Some calls wait for a driver that reads the repository.

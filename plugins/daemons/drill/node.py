@@ -18,6 +18,7 @@ from ..backup.config import Config
 from ..backup.model import number
 from ..backup.system import BackupError, Command, run
 from ..backup.zone import Zone, wait_for
+from ..vm_failover.state import FENCE_ATTRIBUTE
 from .guest import ATTRIBUTE, Guest
 
 HOST_MONITORED, HOST_DISABLED = 2, 4
@@ -113,6 +114,6 @@ def await_service(config: Config, name: str, timeout: float) -> None:
 
     def serves() -> bool:
         host = _find_host(Zone.of_leader(config), name)
-        return number(host, "STATE") == HOST_MONITORED and not host.findtext("TEMPLATE/NEBULA_HA_FENCED")
+        return number(host, "STATE") == HOST_MONITORED and not host.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}")
 
     wait_for(serves, f"{name} to return to service", timeout)

@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ....module_utils.zone.client import CallError
+from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, images
 from ..backup_run import explain, open_repository
 from ..config import HOME, Config
@@ -25,7 +26,7 @@ from ..model import DONE, Image, Vm
 from ..restic import Repository
 from ..state import RESTORED_ATTRIBUTE
 from ..system import BULK_S, PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
-from ..zone import ZONE, Zone
+from ..zone import Zone
 from . import report, zone_reset
 from .merge import LIVING, Merge
 from .survey import take_survey

@@ -13,13 +13,12 @@ from xml.etree.ElementTree import Element, SubElement
 
 from ....module_utils.zone.client import SERVER_USER, read_session
 from ....module_utils.zone.leadership import LEAP
-from ...vm_failover.pause import OPERATOR, PAUSE_ATTRIBUTE
+from ...vm_failover.pause import OPERATOR, PAUSE_ATTRIBUTE, ZONE
 from ..config import AUTH, Config
 from ..database import Database, parse_body, serialize
 from ..model import number
 from ..restic import Snapshot
 from ..state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
-from ..zone import ZONE
 from .vm_template import remove, set_text
 
 # The accounts whose passwords the hosts have in files, by user ID.
