@@ -15,7 +15,7 @@
 
 # The file is chosen at parse time, because skipping all tasks of site.yml takes long.
 - name: Restore the control plane
-  import_playbook: "restore/{{ 'cloud' if restore_cloud | default(false) | bool else 'zone' }}.yml"
+  import_playbook: "restore_steps/{{ 'cloud' if restore_cloud | default(false) | bool else 'zone' }}.yml"
 
 - name: Restore images and VMs
   hosts: frontends
