@@ -103,7 +103,7 @@ updated:
 """
 
 import time
-from typing import Any, Callable, Dict, List, Optional
+from typing import Any, Callable, Dict, List, Optional, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -216,19 +216,19 @@ class Reconciler:
             return
         apart = (PERMISSIONS, DATASTORE) if self.kind.copied else (PERMISSIONS,)
         text = template({"NAME": [name], **{key: wanted[key] for key in wanted if key not in apart}})
-        place = (self.find_datastore(wanted), False) if self.kind.copied else self.kind.place
+        place = self.find_datastore(wanted) if self.kind.copied else self.kind.place
         self.write(name, "allocate", [text, *place], lambda: "" if name in self.read_pool() else "does not list it")
 
-    def find_datastore(self, image: Attributes) -> int:
-        """Return the ID of an image's datastore, once oned knows its capacity and so accepts images."""
+    def find_datastore(self, image: Attributes) -> Tuple[int, bool]:
+        """Return the ID of an image's datastore, and whether to skip oned's check of its capacity.
+
+        A new zone takes its datastores for full until their first probe, five minutes after its start.
+        """
         name = get_string(image, DATASTORE) or self.module.params["default_datastore"]
         datastores = {datastore.name: datastore.id for datastore in self.client.datastores()}
         if name not in datastores:
             raise ChangeError(f"The zone has no datastore {name} (it has: {', '.join(datastores)}): correct DATASTORE.")
-        deadline = time.monotonic() + self.timeout
-        while self.read_datastore(datastores[name]).findtext("TOTAL_MB") == "0" and time.monotonic() < deadline:
-            time.sleep(PAUSE)
-        return datastores[name]
+        return datastores[name], self.read_datastore(datastores[name]).findtext("TOTAL_MB") == "0"
 
     def read_datastore(self, datastore_id: int) -> ElementTree.Element:
         """Fetch a datastore's document."""

@@ -49,8 +49,8 @@ def read(template: str) -> list[tuple[str, str]]:
 class Zone(Answering):
     kept: dict[str, list[Kept]] = field(default_factory=lambda: {calls: [] for calls in TAGS})
     states: tuple[int, ...] = (READY,)
-    # The capacities that the datastore `default` reports, the last for good, and its images.
-    capacities: list[int] = field(default_factory=lambda: [1000])
+    # The capacity that the datastore `default` reports, and its images.
+    capacity: int = 1000
     stored: str = ""
 
     def _pool(self, calls: str) -> str:
@@ -80,9 +80,9 @@ class Zone(Answering):
 
     def _datastore_info(self, number: int, *_flags: bool) -> str:
         if number == 1 and len(self.kept["datastore"]) < 2:
-            total = self.capacities.pop(0) if len(self.capacities) > 1 else self.capacities[0]
             document = Kept("default", read('DS_MAD = "fs"')).document(1, "DATASTORE")
-            return document.replace("<NAME>", f"<TOTAL_MB>{total}</TOTAL_MB><IMAGES>{self.stored}</IMAGES><NAME>")
+            usage = f"<TOTAL_MB>{self.capacity}</TOTAL_MB><IMAGES>{self.stored}</IMAGES>"
+            return document.replace("<NAME>", f"{usage}<NAME>")
         return self.kept["datastore"][number].document(number, TAGS["datastore"])
 
     def _datastore_update(self, number: int, template: str, merge: int) -> int:
@@ -103,7 +103,7 @@ class Zone(Answering):
         return self._allocate("vn", template)
 
     def _image_allocate(self, template: str, datastore: int, unchecked: bool) -> int:
-        assert (datastore, unchecked) == (1, False)
+        assert (datastore, unchecked) == (1, self.capacity == 0)
         return self._allocate("image", template)
 
     def _template_allocate(self, template: str) -> int:
@@ -255,10 +255,9 @@ def test_what_opennebula_cannot_have(run: Run, auth: str, wanted: dict[str, Any]
         assert zone.writes == []
 
 
-def test_an_image_waits_for_the_capacity_of_its_datastore(run: Run, auth: str) -> None:
-    with Zone(capacities=[0, 1000, 1000]) as zone:
+def test_an_image_is_created_before_the_first_probe_of_its_datastore(run: Run, auth: str) -> None:
+    with Zone(capacity=0) as zone:
         assert go(run, zone, auth, images={"debian": {"PATH": "/d.qcow2"}})["made"] == ["image debian"]
-        assert zone.calls[: zone.calls.index("image.allocate")].count("datastore.info") == 2
 
 
 def test_the_default_datastore_can_be_another(run: Run, auth: str) -> None:
