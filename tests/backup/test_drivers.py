@@ -1,5 +1,7 @@
 """The corrections of OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
 
+import json
+import os
 import shutil
 import subprocess
 import xml.etree.ElementTree as ET
@@ -11,6 +13,7 @@ from tests.drift.play import ROOT
 from .documents import FILE, RBD, vm
 
 FILES = ROOT / "roles/backup/files"
+MIB = 2**20
 
 
 def ruby(script):
@@ -58,3 +61,32 @@ def test_a_full_backup_reads_from_libvirts_job_and_always_ends_it():
         begin; KVMDomain.new.backup_full_live('0'); rescue RuntimeError; puts 'failed'; end
     """)
     assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
+
+
+def test_an_increment_has_the_changed_and_the_discarded_extents_and_no_others(tmp_path):
+    old, new, increment, merged = (tmp_path / name for name in ("old", "new", "increment", "merged"))
+    data = bytearray(b"o" * 40 * MIB)
+    old.write_bytes(data)
+    changes = {100: b"n" * 7, 2 * MIB: bytes(MIB), 10 * MIB + 1: b"n" * 17 * MIB}
+    changes.update({30 * MIB + 9 * number: b"n" for number in range(1100)})
+    for offset, written in changes.items():
+        data[offset : offset + len(written)] = written
+    new.write_bytes(data[:-MIB] + b"x" * MIB)
+    extents = json.dumps([{"offset": offset, "length": len(written)} for offset, written in changes.items()])
+    ruby(
+        f"require 'nebula_ceph_export'; NebulaCephExport.copy_extents('{new}', JSON.parse('{extents}'), '{increment}')"
+    )
+    assert b"backing" not in subprocess.check_output(["qemu-img", "info", increment])
+    subprocess.run(["qemu-img", "rebase", "-u", "-F", "raw", "-b", old, increment], check=True)
+    subprocess.run(["qemu-img", "convert", increment, merged], check=True)
+    assert (merged.read_bytes() == data) is True
+
+
+def test_a_failed_export_fails_the_driver(tmp_path):
+    (tmp_path / "qemu-img").write_text('#!/bin/sh\necho "no space for $6" >&2; exit 1')
+    (tmp_path / "qemu-img").chmod(0o755)
+    (tmp_path / "backup_rbd.rb").write_text("require 'nebula_ceph_export'")
+    command = ["ruby", "-I", FILES, tmp_path / "backup_rbd.rb", "one/a", "NONE", "one/a@0", tmp_path / "disk"]
+    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CEPH_USER": "one"}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr) == (1, "qemu-img failed: no space for rbd:one/a@0:id=one\n")

@@ -110,5 +110,19 @@ TABLE = (
         ("backup",),
         "backup_secrets",
     ),
+    Workaround(
+        28,
+        "a failed export of a Ceph disk counts as a backup, and an increment can exhaust the node's memory",
+        "7.4.0",
+        ("backup",),
+        "ceph_export",
+    ),
+    Workaround(
+        29,
+        "backups of a running VM fail for good if its qcow2 disks have different bitmaps",
+        "7.4.0",
+        ("backup",),
+        "stale_bitmaps",
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

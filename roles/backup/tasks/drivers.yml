@@ -15,14 +15,22 @@
     owner: oneadmin
     group: oneadmin
     mode: "0644"
-  loop: "{{ __backup_driver_copies | product(['ceph_backup', 'live_backup', 'backup_secrets']) | list }}"
+  loop: "{{ __backup_driver_copies | product(['backup_secrets', 'ceph_backup', 'ceph_export', 'live_backup', 'stale_bitmaps']) | list }}"
 
-- name: Have full backups read running VMs through libvirt
+- name: Correct the full backups of running VMs
   ansible.builtin.lineinfile:
-    path: "{{ item }}/lib/backup_qcow2.rb"
-    line: require_relative 'nebula_live_backup'
+    path: "{{ item.0 }}/lib/backup_qcow2.rb"
+    line: require_relative 'nebula_{{ item.1 }}'
     insertafter: ^require_relative 'backup_kvm'$
-    state: "{{ 'present' if 'live_backup' | nebula.ha.works_around else 'absent' }}"
+    state: "{{ 'present' if item.1 | nebula.ha.works_around else 'absent' }}"
+  loop: "{{ __backup_driver_copies | product(['live_backup', 'stale_bitmaps']) | list }}"
+
+- name: Replace the export of Ceph disks
+  ansible.builtin.lineinfile:
+    path: "{{ item }}/lib/backup_rbd.rb"
+    line: require_relative 'nebula_ceph_export'
+    insertafter: ^require 'DriverLogger'$
+    state: "{{ 'present' if 'ceph_export' | nebula.ha.works_around else 'absent' }}"
   loop: "{{ __backup_driver_copies }}"
 
 - name: Keep the repository's credentials out of VMs' logs
