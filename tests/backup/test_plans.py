@@ -147,6 +147,14 @@ def test_a_vms_last_chain_outlives_the_vm_by_the_retention():
     assert [image.id for image in vm_plan.find_expired(map(Image.parse, chains), ended, 14, NOW)] == [1, 4]
 
 
+def test_a_kept_control_plane_keeps_the_chains_that_it_lists():
+    """VM 2 was deleted between the two control planes, and VM 3 before them."""
+    chains = [backup(1, 1, 10), backup(2, 1, 20), backup(3, 1, 40), backup(4, 2, 20), backup(5, 3, 20)]
+    images, ended = [*map(Image.parse, chains)], {2: 32, 3: 25}
+    assert vm_plan.find_needed(images, ended, [30, 35]) == {2, 4}
+    assert vm_plan.find_needed(images, ended, [35, 45]) == {2, 3}
+
+
 def test_only_old_unknown_snapshots_are_orphans():
     snapshots = [snapshot("s1-0", 99), snapshot("lost", 22), snapshot("recent", 20)]
     assert vm_plan.find_orphans(snapshots, [Image.parse(backup(1, 1, 5))], 14, NOW) == {"lost"}

@@ -35,6 +35,13 @@ def test_a_nic_keeps_its_network_and_only_an_original_its_addresses():
     assert children(copy) == {"NETWORK_ID": "4"}
 
 
+def test_a_dummy_nic_stays_one():
+    nic = "<NIC><NETWORK_MODE>dummy</NETWORK_MODE><BRIDGE>br1</BRIDGE><MAC>m</MAC><NIC_ID>0</NIC_ID></NIC>"
+    kept, copy = (vm_template.build(vm(1, template=nic), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
+    assert children(copy) == {"NETWORK_MODE": "dummy", "BRIDGE": "br1"}
+    assert children(kept) == {**children(copy), "MAC": "m"}
+
+
 def test_the_owners_attributes_do_not_reach_the_template():
     record = vm(1, user="<DISK><IMAGE_ID>77</IMAGE_ID></DISK><LABELS>web</LABELS><ERROR>old</ERROR>")
     assert "77" not in ET.tostring(vm_template.build(record, {0: 5}, [], True)[0], encoding="unicode")

@@ -101,7 +101,8 @@ class Run:
     def _prune(self, repository: Repository, repository_id: str) -> list[str]:
         if self._zone.attributes().get(RESTORED_ATTRIBUTE):
             return []
-        errors = vm_backups.prune(self._config, self._zone, repository_id)
+        kept = catalog.list_kept(repository.snapshots(), self._config.keep_days, time.time())
+        errors = vm_backups.prune(self._config, self._zone, repository_id, [backup.time for backup in kept])
         control_plane.prune(repository, self._config.keep_days)
         return errors
 

@@ -53,11 +53,15 @@ def require_own(snapshots: Sequence[Snapshot], cloud: str) -> None:
         )
 
 
+def list_kept(snapshots: Sequence[Snapshot], keep_days: int, now: float) -> list[Snapshot]:
+    """Return the backups that are retained."""
+    backups = list_backups(snapshots)
+    return [one for one in backups if one in backups[-ALWAYS_KEPT:] or now - one.time < keep_days * DAY_S]
+
+
 def find_expired(snapshots: Sequence[Snapshot], keep_days: int, now: float) -> set[str]:
     """Return the snapshots that no retained backup uses. Those of the last day may belong to a running backup."""
-    backups = list_backups(snapshots)
-    kept = {*backups[-ALWAYS_KEPT:], *(one for one in backups if now - one.time < keep_days * DAY_S)}
-    used = {name for backup in kept for name in (backup.id, *backup.values(USES))}
+    used = {name for backup in list_kept(snapshots, keep_days, now) for name in (backup.id, *backup.values(USES))}
     return {one.id for one in snapshots if one.id not in used and now - one.time >= DAY_S}
 
 

@@ -102,6 +102,15 @@ def summarize(output: str) -> str:
     return " ".join([*dict.fromkeys(filter(None, lines))][-4:])[-500:].rstrip(".")
 
 
+def is_reachable(host: str) -> bool:
+    """Return whether oneadmin can log in on a host."""
+    try:
+        run(remote(host, "true"))
+    except BackupError:
+        return False
+    return True
+
+
 def spare_mb(host: str, path: str) -> int:
     """Return how many MiB may be staged in a directory of a host, or of this host if `host` is empty."""
     arguments = ["stat", "--file-system", "--format=%S %b %a", path]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
@@ -15,12 +16,14 @@ from ...module_utils.zone.model import template_text
 from . import datastore, vm_plan
 from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph
-from .model import Vm, number
+from .model import Image, Vm, number
 from .restic import VMS, Repository
 from .system import BULK_S, BackupError, remote, require_space, run
 from .zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
+# oned updates a job right after the VM whose backup has ended.
+JOB_UPDATE_S = 10
 # The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
 CACHE_PROBE = (
@@ -82,8 +85,13 @@ class Job:
         return _list_ids(job, "ERROR_VMS")
 
     def _release(self, ended: set[int]) -> None:
-        """Remove the VMs that the job still lists as active. oned updates the job right after the VM."""
-        time.sleep(2)
+        """Remove the VMs that the job still lists as active, after oned had the time to update it."""
+
+        def is_updated() -> bool:
+            return not ended & _list_ids(self._zone.read("one.backupjob.info", self._id), "BACKING_UP_VMS")
+
+        with contextlib.suppress(BackupError):
+            wait_for(is_updated, f"the backup job {self._id}", JOB_UPDATE_S)
         job = self._zone.read("one.backupjob.info", self._id)
         if stale := ended & _list_ids(job, "BACKING_UP_VMS"):
             members = {int(vm) for vm in job.findtext("TEMPLATE/BACKUP_VMS", "").split(",") if vm}
@@ -100,6 +108,14 @@ class Job:
         self.configure(members, RESET="YES")
         self._zone.call("one.backupjob.retry", self._id)
         return self.settle()
+
+
+def _unlock_repositories(config: Config, images: Iterable[Image]) -> list[Repository]:
+    """Return the jobs' repositories that hold these backups, without the locks that a dead leader has left."""
+    repositories = [Repository.of(config, f"{VMS}/job_{job}") for job in {image.job for image in images} - {-1}]
+    for repository in repositories:
+        repository.unlock()
+    return repositories
 
 
 def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> list[str]:
@@ -122,6 +138,9 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
             errors.append(f"VM {vm} was not backed up: {error}")
     names = {f"{PREFIX}{mode}-{freeze}".lower(): (mode, freeze) for mode, freeze in groups}
     images, now = zone.images(), time.time()
+    # An unusable repository fails its own job below, and must not stop the others.
+    with contextlib.suppress(BackupError):
+        _unlock_repositories(config, (image for image in images if image.datastore == target))
     for name, job in jobs.items():
         staying = (vm for vm in groups[names[name]] if vm.id not in failed_before) if name in names else iter(())
         Job(zone, job).configure(vm for vm in staying if vm_plan.continues_chain(vm, images, target, not_before, now))
@@ -136,15 +155,15 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
     return errors
 
 
-def prune(config: Config, zone: Zone, repository_id: str) -> list[str]:
-    """Delete the expired backups in the repository's datastore. Return an error for each that stays."""
+def prune(config: Config, zone: Zone, repository_id: str, control_planes: Iterable[float]) -> list[str]:
+    """Delete the expired backups that no control plane of these times needs. Return an error for each that stays."""
     own, now, errors = datastore.find(zone, repository_id), time.time(), []
-    images = [image for image in zone.images() if image.datastore == own]
-    repositories = [Repository.of(config, f"{VMS}/job_{job}") for job in {image.job for image in images} - {-1}]
-    for repository in repositories:
-        repository.unlock()
-    deleted = {image.vm for image in images} - {vm.id for vm in zone.vms()}
-    for image in vm_plan.find_expired(images, {vm: zone.vm(vm).ended for vm in deleted}, config.keep_days, now):
+    known = zone.images()
+    images = [image for image in known if image.datastore == own]
+    repositories = _unlock_repositories(config, images)
+    ended = {vm: zone.vm(vm).ended for vm in {image.vm for image in images} - {vm.id for vm in zone.vms()}}
+    needed = vm_plan.find_needed(images, ended, control_planes)
+    for image in (one for one in vm_plan.find_expired(images, ended, config.keep_days, now) if one.id not in needed):
         try:
             zone.delete_image(image)
         except (BackupError, CallError) as error:
@@ -152,5 +171,5 @@ def prune(config: Config, zone: Zone, repository_id: str) -> list[str]:
             if not isinstance(error, CallError) or error.failure.errno != Errno.LOCKED:
                 errors.append(f"An expired backup stays: {error}")
     for repository in repositories:
-        repository.forget(vm_plan.find_orphans(repository.snapshots(), images, config.keep_days, now))
+        repository.forget(vm_plan.find_orphans(repository.snapshots(), known, config.keep_days, now))
     return errors

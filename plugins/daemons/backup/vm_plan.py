@@ -82,6 +82,16 @@ def find_expired(images: Iterable[Image], ended: Mapping[int, int], keep_days: i
     return [image for image in backups if age(image) >= keep_days * DAY_S]
 
 
+def find_needed(images: Iterable[Image], ended: Mapping[int, int], moments: Iterable[float]) -> set[int]:
+    """Return the chains from which a whole cloud's restore takes its VMs, for control planes saved at these moments."""
+    backups = sorted((image for image in images if image.is_usable_backup), key=lambda image: image.created)
+    needed: set[int] = set()
+    for moment in moments:
+        known = (image for image in backups if image.created <= moment <= ended.get(image.vm, moment))
+        needed.update({image.vm: image.id for image in known}.values())
+    return needed
+
+
 def find_orphans(snapshots: Sequence[Snapshot], images: Iterable[Image], keep_days: int, now: float) -> set[str]:
     """Return the old snapshots that OpenNebula does not know, which interrupted backups and restores leave."""
     known = {point.snapshot for image in images for point in image.points}

@@ -13,11 +13,31 @@
 - name: Find the most recent database, now that it no longer changes
   ansible.builtin.import_tasks: position.yml
 
-- name: Save a dump of the database that is replaced
-  ansible.builtin.include_role:
-    name: nebula.ha.database
-    tasks_from: keep.yml
+- name: Save the database that is replaced
   when: (__restore_position.stdout | from_json).applied >= 0 and not __restore_source.prepared
+  block:
+    - name: Save a dump of the database
+      ansible.builtin.include_role:
+        name: nebula.ha.database
+        tasks_from: keep.yml
+  rescue:
+    - name: Record why the dump failed
+      ansible.builtin.set_fact:
+        __restore_dump_error: "{{ inventory_hostname }}: {{ ansible_failed_result.msg | trim }}"
+      when: ansible_failed_result is defined
+
+- name: Return to the present database if it was not saved
+  ansible.builtin.import_tasks: start.yml
+  when: __restore_dump_errors | length > 0
+
+- name: Report why the database was not saved
+  ansible.builtin.fail:
+    msg: >-
+      The database was not replaced, because its dump failed on {{ __restore_dump_errors | join('; ') }}. Make room in /var/backups. If
+      the database is damaged, give it up on that front-end: systemctl stop opennebula; mariadb-admin drop
+      {{ 'one_db_name' | nebula.ha.setting }}. Then repeat this run.
+  when: __restore_dump_errors | length > 0
+  run_once: true
 
 - name: Bring the backup up to date with the VMs
   ansible.builtin.command:

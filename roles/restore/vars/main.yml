@@ -12,6 +12,9 @@ __restore_lacking: >-
 __restore_reachable: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_ping.ping', 'defined') | map(attribute='inventory_hostname')
   | list }}
+__restore_dump_errors: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_dump_error', 'defined') | map(attribute='__restore_dump_error')
+  | list }}
 
 __restore_seed: "{{ __restore_source.name }}"
 # An interrupted restore is finished first, and "latest" does not move on to the backups of an unconfirmed one.

@@ -40,6 +40,7 @@ SCRATCH = "nebula_restore"
 KEY = Path(HOME, ".one/one_key")
 # onedb refuses to run while this file exists, which a killed oned leaves.
 ONED_LOCK = Path("/var/lock/one/one")
+IN_USE = "What a VM has written to this persistent image since is in that VM's backup."
 FSCK_LOG = "/var/log/one/onedb-fsck.log"
 # A node's monitor reports under the ID that its host had in the replaced database. oned starts a new one.
 STOP_MONITORS = """
@@ -122,13 +123,15 @@ class ControlPlaneRestore:
     def finish(self) -> Iterator[str]:
         """Put back the images that are missing and, for a whole cloud, the VMs. The zone must be running."""
         zone = Zone.of_leader(self._config)
-        datastores, saved = zone.datastores(), {part.value(images.IMAGE): part.id for part in self._parts}
+        datastores, saved = zone.datastores(), {part.value(images.IMAGE): part for part in self._parts}
         for image in images.find_missing(zone.images(), datastores):
             if snapshot := saved.get(images.key_of(image)):
-                images.restore_image(self._repository, image, datastores[image.datastore], snapshot)
-                yield f"The image {image} was restored."
+                images.restore_image(self._repository, image, datastores[image.datastore], snapshot.id)
+                when = f" as of {catalog.format_time(snapshot.time)}. {IN_USE}" if image.persistent else "."
+                yield f"The image {image} was restored{when}"
             else:
-                yield f"The image {image} has no data in this backup. If it is persistent, see its restored VM."
+                hint = f" {IN_USE}" if image.persistent else ""
+                yield f"The image {image} has no data in this backup, so delete it: oneimage delete {image.id}.{hint}"
         if self._whole:
             yield from self._restore_vms(zone)
 

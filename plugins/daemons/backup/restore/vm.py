@@ -10,6 +10,8 @@ step, so the next run finds and finishes an interrupted restore.
 from __future__ import annotations
 
 import base64
+import math
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
@@ -24,14 +26,14 @@ from ..database import parse_body, serialize
 from ..images import is_in_ceph
 from ..model import DONE, ERROR, HOLD, READY, Image, Point, number
 from ..restic import VMS, Repository
-from ..system import BULK_S, BackupError, require_space, run, summarize
+from ..system import BackupError, is_reachable, remote, require_space, run, summarize
 from ..zone import Zone, wait_for
 from . import vm_template
 from .vm_template import ORIGIN_ATTRIBUTE, PENDING
 
 DEFAULT_DATASTORE = 1
-# The drivers hold the chain, its merged copy and its conversion at the same time.
-STAGED_COPIES = 3
+# One host holds a chain and its merged copy. A host of the datastore's BRIDGE_LIST then holds that and its conversion.
+STAGED_COPIES = 2
 
 
 @dataclass(frozen=True)
@@ -170,9 +172,9 @@ class VmRestore:
         def find() -> list[Image]:
             return [one for one in self._find_images(f"disk-{disk_id}-") if one.name.endswith(f"-disk-{disk_id}")]
 
-        # The download of an interrupted restore may have died with its leader.
+        # The download of an interrupted restore goes on, unless it has died with its leader.
         for image in find():
-            if image.state != READY:
+            if image.state != READY and not self._is_downloading(image) and find()[0].state != READY:
                 self._zone.delete_image(image)
         if not find():
             self._download(disk)
@@ -186,20 +188,34 @@ class VmRestore:
                 raise BackupError("The leader changed during the restore. Run it again")
             return [image] if image.state == READY else []
 
-        (image,) = wait_for(find_ready, "the download of the disk", BULK_S)
+        (image,) = wait_for(find_ready, "the download of the disk", math.inf)
         if disk.findtext("PERSISTENT") == "YES" and not image.persistent:
             self._zone.call("one.image.persistent", image.id, True)
         return image.id
+
+    def _is_downloading(self, image: Image) -> bool:
+        # The brackets keep the pattern from matching this script.
+        script = f"pgrep -f '/[d]atastore/[a-z_]+/cp {image.id}$' | wc -l"
+        return run(remote(self._zone.frontend, script)).split()[-1] != b"0"
+
+    def _require_staging(self, target: Element) -> None:
+        """Check the hosts on which the drivers keep temporary copies."""
+        leader, size = self._zone.frontend, STAGED_COPIES * self._backup.image.size_mb
+        bridges = [leader if one == "localhost" else one for one in target.findtext("TEMPLATE/BRIDGE_LIST", "").split()]
+        staging = target.findtext("TEMPLATE/STAGING_DIR") or datastore.STAGING
+        location = self._config.location
+        merges = (leader, datastore.STAGING) if location.kind == S3 else (SERVER, location.path)
+        # The driver skips a host that is down.
+        conversions = [(host, staging) for host in bridges if is_reachable(host)]
+        for (host, path), stages in Counter([merges, *conversions]).items():
+            require_space(host, path, stages * size, "The restore")
 
     def _download(self, disk: Element) -> None:
         datastores, image = self._zone.datastores(), self._backup.image
         usable = {oid: item for oid, item in datastores.items() if number(item, "TYPE") == 0}
         in_ceph = (oid for oid, item in usable.items() if is_in_ceph(item))
         target = next((oid for oid in (number(disk, "DATASTORE_ID"), *in_ceph) if oid in usable), DEFAULT_DATASTORE)
-        needed = STAGED_COPIES * image.size_mb
-        require_space(self._zone.frontend, datastore.STAGING, needed, "The restore")
-        if self._config.location.kind != S3:
-            require_space(SERVER, self._config.location.path, needed, "The restore")
+        self._require_staging(datastores[target])
         options = {"NAME": f"restored-{self._vm.id}-{self._backup.name}", "DISK_ID": disk.findtext("DISK_ID", "")}
         if self._backup.point.increment >= 0:
             options["INCREMENT_ID"] = str(self._backup.point.increment)

@@ -56,9 +56,14 @@ def build(
 ) -> tuple[Element, list[str]]:
     """Return the template, and a note on each disk without its data. `restored` has the new images by disk ID."""
     template, known = copy.deepcopy(record.findall("TEMPLATE")[0]), {image.id: image for image in images}
+    # A dummy NIC has no network, so all its attributes are the owner's.
+    dummies = [nic for nic in template.findall("NIC") if nic.findtext("NETWORK_MODE", "").lower() == "dummy"]
     for path, pattern in DERIVED.items():
         for part in template.findall(path):
-            part[:] = [child for child in part if not re.fullmatch(pattern, child.tag)]
+            derived = "NIC_ID|TARGET" if part in dummies else pattern
+            part[:] = [child for child in part if not re.fullmatch(derived, child.tag)]
+    for nic in dummies:
+        remove(nic, *(() if keep_addresses else ADDRESSES))
     for nic in template.findall("*[NETWORK_ID]"):
         # oned accepts only one address, and derives the others from it.
         given = [tag for tag in ADDRESSES if nic.findtext(tag)]
