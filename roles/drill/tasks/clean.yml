@@ -6,4 +6,4 @@
 
 - name: Cancel the cleanup timer
   nebula.ha.service:
-    stopped: ["{{ __drill_cleanup }}.timer"]
+    stopped: ["{{ __drill_cleanup }}.timer", "{{ __drill_cleanup }}.service"]
