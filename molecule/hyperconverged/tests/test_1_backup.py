@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import re
+import time
 from pathlib import Path
 
+import pytest
+
 from tests.backup.server import BackupServer
-from tests.backup.steps import back_up
+from tests.backup.steps import back_up, edited_config
 from tests.drift.play import run
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, whole
+from tests.guests.hyperconverged import health, spread, whole
 from tests.zone.ask import wait_for
 
-CONFIG = "/etc/nebula-ha/backup/config.json"
+SETTINGS = "molecule/hyperconverged/backup.yml"
 
 
 def fail_to_back_up(inventory: Path) -> str:
@@ -39,6 +43,24 @@ def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server:
 
 
 @whole
+@pytest.mark.usefixtures("backup_server")
+def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
+    spread(site)
+    changed = time.time()
+    start = (int(changed) // 60 + 3) * 60
+    schedule = site.shell("one1", f"date --date=@{start} +%H:%M").strip()
+    run(SETTINGS, inventory, f"--extra-vars=one_backup_schedule={schedule}").must_succeed()
+    try:
+        journal = f"journalctl --unit nebula-backup --since @{changed:.0f} --output short-unix"
+        log = wait_for(lambda: site.shell(site.leader().name, journal), re.compile("Backup (com|fail)").search, 600)
+    finally:
+        run(SETTINGS, inventory).must_succeed()
+    assert start <= float(re.findall(r"^(\S+) .*Backup started", log, re.MULTILINE)[-1]) < start + 30
+    backups = wait_for(lambda: health(inventory)["backups"], lambda found: found["saved"] >= start, 30)
+    assert (backups["saved"] >= start, backups["without"]) == (True, []), log
+
+
+@whole
 def test_a_failing_repository_is_reported_and_harms_no_backup(
     site: Site, inventory: Path, backup_server: BackupServer
 ) -> None:
@@ -54,14 +76,8 @@ def test_a_failing_repository_is_reported_and_harms_no_backup(
     with backup_server.full():
         assert "restic" in fail_to_back_up(inventory)
 
-    leader = site.leader().name
-    site.shell(
-        leader, f"""cp -p {CONFIG} /root/; sed -i 's/"password": "/&x/' {CONFIG}; systemctl restart nebula-backup"""
-    )
-    try:
+    with edited_config(site, 's/"password": "/&x/'):
         assert "one_backup_password is not the password" in fail_to_back_up(inventory)
-    finally:
-        site.shell(leader, f"cp -p /root/config.json {CONFIG}; systemctl restart nebula-backup")
     assert before.items() <= backup_server.checksums().items()
 
     back_up(inventory)

@@ -16,7 +16,7 @@ from tests.client.browser import Visitor
 from tests.drift.play import ROOT, run
 from tests.guests import qemu
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, whole
+from tests.guests.hyperconverged import health, spread, whole
 from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for
 
@@ -107,7 +107,8 @@ def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
 
 
 @whole
-def test_an_idle_cloud_sends_no_mail(mailbox: Mailbox) -> None:
+def test_an_idle_cloud_sends_no_mail(site: Site, mailbox: Mailbox) -> None:
     """Longer than an hour, after which advice would be sent."""
+    spread(site)
     began = time.monotonic()
     assert wait_for(lambda: mailbox.since(began), bool, IDLE_S) == []

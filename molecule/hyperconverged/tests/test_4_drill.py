@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup.steps import ask, real
+from tests.backup.steps import ask, kill_when, real
 from tests.drift.play import Run, run
 from tests.guests.cloud import ALL, EVERYBODYS, Site
 from tests.guests.hyperconverged import spread, wait_until_healthy, whole
+from tests.zone.ask import wait_for
 
 pytestmark = whole
 
@@ -60,3 +61,30 @@ def test_the_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_p
     assert "Failed. Timed out" in (tmp_path / "drill.html").read_text()
     assert_nothing_is_left(site)
     wait_until_healthy(site, inventory)
+
+
+def test_a_stopped_leader_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
+    leader = site.leader().name
+    kill_when(
+        lambda: site.shell(leader, "systemctl show --value --property ActiveState opennebula") == "inactive\n",
+        "playbooks/drill.yml",
+        inventory,
+        f"drill_confirm=true drill_steps=leader drill_timeout_s=20 drill_report={tmp_path}/drill.html",
+    )
+    wait_until_healthy(site, inventory)
+    assert "The drill ended during this step" in (tmp_path / "drill.html").read_text()
+
+
+def test_an_isolated_node_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
+    node = next(host.name for host in site.lab.hosts if host != site.leader())
+    kill_when(
+        lambda: site.shell(node, "systemctl list-units --plain --no-legend 'nebula-drill-fault.*'"),
+        "playbooks/drill.yml",
+        inventory,
+        f"drill_confirm=true drill_steps=fencing drill_node={node} drill_report={tmp_path}/drill.html",
+        "drill_timeout_s=60 drill_wait_s=90",
+    )
+    assert wait_for(lambda: site.hosts()[node][2], bool, 120), f"{node} was not fenced"
+    assert wait_for(lambda: "nebula-drill" not in site.call("one.imagepool.info", EVERYBODYS, ALL, ALL), bool, 300)
+    wait_until_healthy(site, inventory)
+    assert_nothing_is_left(site)

@@ -14,7 +14,7 @@ import pytest
 from lab.hosts import machines
 from lab.hosts.cgroups import groups
 from tests.backup.server import BackupServer
-from tests.backup.steps import ask, back_up, real, restore
+from tests.backup.steps import ask, back_up, edited_config, kill_when, real, restore
 from tests.drift.play import run
 from tests.guests import qemu, trial
 from tests.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
@@ -58,22 +58,28 @@ def assert_monitors_know_their_host(site: Site) -> None:
         assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}
 
 
-def start_on_a_file(site: Site, name: str) -> Guest:
+def start_on_a_file(site: Site, name: str, image: str) -> Guest:
     """Start a VM whose disk is a qcow2 file on the shared storage."""
-    if "file" not in names(site, "image"):
-        store = site.call("one.datastore.allocate", "NAME=on-files DS_MAD=fs TM_MAD=shared", -1)
+    stores = {one.findtext("NAME"): one.findtext("ID") for one in ET.fromstring(site.call("one.datastorepool.info"))}
+    store = stores.get("on-files") or site.call("one.datastore.allocate", "NAME=on-files DS_MAD=fs TM_MAD=shared", -1)
+    if image not in names(site, "image"):
         site.shell(site.leader().name, f"qemu-img convert -O qcow2 /{DISK} /var/tmp/guest.qcow2")
-        image = site.call(
-            "one.image.allocate", "NAME=file TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2", store, True
-        )
-        wait_for(lambda: ET.fromstring(site.call("one.image.info", image)).findtext("STATE"), "1".__eq__, 60)
-    return site.instantiate(name, "DISK=[IMAGE=file]", node="one2")
+        persistent = "YES" if image == "persistent" else "NO"
+        template = f"NAME={image} TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2 PERSISTENT={persistent}"
+        number = site.call("one.image.allocate", template, int(store), True)
+        wait_for(lambda: ET.fromstring(site.call("one.image.info", number)).findtext("STATE"), "1".__eq__, 60)
+    return site.instantiate(name, f"DISK=[IMAGE={image}]", node="one2")
 
 
-@pytest.mark.parametrize("storage", ["ceph", "file"])
+@pytest.mark.parametrize("storage", ["ceph", "file", "persistent"])
 def test_a_deleted_vm_returns_with_an_equal_checksum(site: Site, inventory: Path, storage: str) -> None:
     name = f"deleted-{storage}"
-    guest = start_on_a_file(site, name) if storage == "file" else site.instantiate(name, WITH_SWAP, "one3")
+    if storage == "persistent":
+        # The image keeps the bitmap of its earlier VM's backup.
+        earlier = start_on_a_file(site, "earlier", storage)
+        back_up(inventory)
+        terminate(site, earlier)
+    guest = site.instantiate(name, WITH_SWAP, "one3") if storage == "ceph" else start_on_a_file(site, name, storage)
     ask(guest, "record")
     back_up(inventory)
     ask(guest, "record")
@@ -100,6 +106,17 @@ def test_a_deleted_vm_returns_with_an_equal_checksum(site: Site, inventory: Path
     assert before == after
     assert not restore(inventory, vm=guest.number).must_succeed().changes
     terminate(site, returned)
+
+
+def test_the_backups_of_deleted_vms_expire(site: Site, inventory: Path) -> None:
+    """The retention is ten seconds. The next test restores from the pruned repository."""
+    guests = spread(site)
+    assert ", deleted:" in site.shell("one1", "nebula-backup list")
+    with edited_config(site, r's/"keep_days": [0-9]*/"keep_days": 0.000116/'):
+        back_up(inventory)
+    listed = re.findall(r"^VM (\S+) .*:$", site.shell("one1", "nebula-backup list"), re.MULTILINE)
+    # The last three backups of the control plane stay, and know the VM that was deleted last.
+    assert sorted(listed) == ["deleted-persistent", *(guest.name for guest in guests)]
 
 
 def test_an_existing_vm_is_restored_beside_itself(site: Site, inventory: Path) -> None:
@@ -149,6 +166,7 @@ def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: P
 
 @pytest.mark.parametrize("database", ["kept", "lost"])
 def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: str) -> None:
+    """With the database kept, the first run is killed while the front-ends have different databases."""
     moved, *_others = spread(site)
     deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
     backup = back_up(inventory)
@@ -165,6 +183,13 @@ def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: st
         planned = "\n".join(restore(inventory, "--check", control_plane=True).must_succeed().said)
         assert "Users that are lost: later (" in planned
         assert "later" in names(site, "user")
+        loading = f"find /var/lib -maxdepth 2 -name {backup}-files.tar"
+        kill_when(
+            lambda: any(site.shell(host.name, loading) for host in site.lab.hosts),
+            "playbooks/restore.yml",
+            inventory,
+            f"restore_control_plane=true restore_backup={backup}",
+        )
 
     restore(inventory, control_plane=True, backup=backup).must_succeed()
     site.wait_for_api()
