@@ -47,7 +47,7 @@ def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server:
 def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
     spread(site)
     changed = time.time()
-    start = (int(changed) // 60 + 3) * 60
+    start = (int(changed) // 60 + 4) * 60
     schedule = site.shell("one1", f"date --date=@{start} +%H:%M").strip()
     run(SETTINGS, inventory, f"--extra-vars=one_backup_schedule={schedule}").must_succeed()
     try:

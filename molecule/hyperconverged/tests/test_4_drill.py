@@ -10,7 +10,7 @@ import pytest
 from tests.backup.steps import ask, kill_when, real
 from tests.drift.play import Run, run
 from tests.guests.cloud import ALL, EVERYBODYS, Site
-from tests.guests.hyperconverged import spread, wait_until_healthy, whole
+from tests.guests.hyperconverged import health, spread, wait_until_healthy, whole
 from tests.zone.ask import wait_for
 
 pytestmark = whole
@@ -66,7 +66,7 @@ def test_the_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_p
 def test_a_stopped_leader_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
     leader = site.leader().name
     kill_when(
-        lambda: site.shell(leader, "systemctl show --value --property ActiveState opennebula") == "inactive\n",
+        lambda: site.shell(leader, "systemctl show --value --property MainPID opennebula") == "0\n",
         "playbooks/drill.yml",
         inventory,
         f"drill_confirm=true drill_steps=leader drill_timeout_s=20 drill_report={tmp_path}/drill.html",
@@ -76,7 +76,9 @@ def test_a_stopped_leader_returns_without_the_controller(site: Site, inventory: 
 
 
 def test_an_isolated_node_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
-    node = next(host.name for host in site.lab.hosts if host != site.leader())
+    """The node does not hold the virtual IP, through which this test watches."""
+    report = health(inventory)
+    node = next(host.name for host in site.lab.hosts if host.name not in (report["leader"], report["holder"]))
     kill_when(
         lambda: site.shell(node, "systemctl list-units --plain --no-legend 'nebula-drill-fault.*'"),
         "playbooks/drill.yml",
