@@ -15,7 +15,6 @@ from ...module_utils.backup.location import Location, parse_location
 
 CONFIG = "/etc/nebula-ha/backup/config.json"
 HOME = "/var/lib/one"
-AUTH = f"{HOME}/.one/one_auth"
 DATASTORES = f"{HOME}/datastores"
 # The name of an SFTP repository's server in oneadmin's SSH configuration.
 SERVER = "nebula-backup"

@@ -14,13 +14,12 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils.zone.client import ALL_OWNERS, MERGE, CallError, Client, Errno, read_session
 from ...module_utils.zone.model import ServerState, template_text
+from ...module_utils.zone.paths import LEADER_MARKER, ONE_AUTH
 from ..vm_failover.pause import ZONE
-from .config import AUTH, Config
+from .config import Config
 from .model import DONE, LOCKED, Image, Vm
 from .system import BULK_S, BackupError, summarize
 
-# The health agent creates this file while the front-end is the leader.
-LEADS = Path("/run/nebula-health-agent/leads")
 # The state filter of one.vmpool.infoextended for all VMs that are not DONE.
 NOT_DONE = -1
 # Some calls wait for a driver that reads the repository.
@@ -33,7 +32,7 @@ Result = TypeVar("Result")
 def read_term() -> str:
     """Return the term in which this front-end leads, or an empty string."""
     try:
-        return LEADS.read_text(encoding="utf-8").strip() or "unknown"
+        return Path(LEADER_MARKER).read_text(encoding="utf-8").strip() or "unknown"
     except FileNotFoundError:
         return ""
 
@@ -67,7 +66,8 @@ class Zone:
         def find() -> str:
             for name, endpoint in config.frontends.items():
                 try:
-                    if Client(endpoint, read_session(AUTH), PEER_TIMEOUT_S).raft_status().state is ServerState.LEADER:
+                    status = Client(endpoint, read_session(ONE_AUTH), PEER_TIMEOUT_S).raft_status()
+                    if status.state is ServerState.LEADER:
                         return name
                 except CallError:
                     continue
@@ -79,7 +79,7 @@ class Zone:
         """Call a method. The password is read each time, because it may be rotated during a long run."""
         if self._term and read_term() != self._term:
             raise LeadershipLostError
-        client = Client(self._config.frontends[self.frontend], read_session(AUTH), CALL_TIMEOUT_S, PEER_TIMEOUT_S)
+        client = Client(self._config.frontends[self.frontend], read_session(ONE_AUTH), CALL_TIMEOUT_S, PEER_TIMEOUT_S)
         return client.call(method, *arguments)
 
     def read(self, method: str, *arguments: Any) -> Element:

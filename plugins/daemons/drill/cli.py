@@ -10,7 +10,8 @@ import json
 from pathlib import Path
 
 from ...module_utils.zone.client import CallError, CredentialsError, read_session
-from ..backup.config import AUTH, Config
+from ...module_utils.zone.paths import ONE_AUTH
+from ..backup.config import Config
 from ..backup.system import BackupError
 from . import node, outage
 from .guest import Guest
@@ -28,7 +29,7 @@ def _execute(step: str, target: str) -> float | None:
     # The other steps need only the front-ends, so they work without backups.
     config = Config.read() if settings["backups"] else Config(settings["name"], settings["frontends"])
     if step == "watch":
-        api, session = outage.Api(**settings["api"]), read_session(AUTH)
+        api, session = outage.Api(**settings["api"]), read_session(ONE_AUTH)
         try:
             return outage.measure(lambda: api.write(session), WATCHING.touch, INJECTED.exists, settings["timeout"])
         finally:

@@ -13,9 +13,9 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
+from ...module_utils.zone.paths import ONE_AUTH
 from ..journal import NOTICE, WARNING, log
 
-AUTH = "/var/lib/one/.one/one_auth"
 # Request timeout, long enough for a large image pool.
 TIMEOUT_S = 30.0
 LOCKED = "4"
@@ -39,7 +39,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("leads", type=Path, help="the health agent's leader marker file")
     parser.add_argument("endpoint", help="XML-RPC endpoint of the local oned")
     parser.add_argument("folder", help="directory in which web hosts store uploaded files")
-    parser.add_argument("--auth", default=AUTH, help="credentials file (user:password)")
+    parser.add_argument("--auth", default=ONE_AUTH, help="credentials file (user:password)")
     options = parser.parse_args(arguments)
     try:
         oned = Client(options.endpoint, read_session(options.auth), TIMEOUT_S)

@@ -12,8 +12,9 @@ import sys
 import threading
 import traceback
 
+from ...module_utils.zone.paths import ONE_AUTH
 from ..journal import ERROR, log
-from .config import AUTH, CONFIG, Config
+from .config import CONFIG, Config
 
 # The exit status for an invalid command line, and for `reaches` without an answer.
 USAGE = 2
@@ -110,7 +111,7 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
     from . import commands
     from .service import CALL_TIMEOUT_S, HaManager
 
-    auth = os.environ.get("VM_FAILOVER_AUTH", AUTH)
+    auth = os.environ.get("VM_FAILOVER_AUTH", ONE_AUTH)
     try:
         if options.command is None:
             HaManager(config, lambda: read_session(auth)).run()

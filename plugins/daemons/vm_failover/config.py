@@ -15,7 +15,6 @@ from .ceph import Ceph
 from .state import Policy
 
 CONFIG = "/etc/nebula-ha/vm-failover.json"
-AUTH = "/var/lib/one/.one/one_auth"
 RUNTIME_DIRECTORY = "/run/nebula-vm-failover"
 # Messages for the operator, which the health report reads.
 WAITS = f"{RUNTIME_DIRECTORY}/waits"

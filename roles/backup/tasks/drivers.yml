@@ -17,13 +17,21 @@
     mode: "0644"
   loop: "{{ __backup_driver_copies | product(['backup_secrets', 'ceph_backup', 'ceph_export', 'live_backup', 'stale_bitmaps']) | list }}"
 
-- name: Correct the full backups of running VMs
+- name: Have full backups read running VMs through libvirt
   ansible.builtin.lineinfile:
-    path: "{{ item.0 }}/lib/backup_qcow2.rb"
-    line: require_relative 'nebula_{{ item.1 }}'
+    path: "{{ item }}/lib/backup_qcow2.rb"
+    line: require_relative 'nebula_live_backup'
     insertafter: ^require_relative 'backup_kvm'$
-    state: "{{ 'present' if item.1 | nebula.ha.works_around else 'absent' }}"
-  loop: "{{ __backup_driver_copies | product(['live_backup', 'stale_bitmaps']) | list }}"
+    state: "{{ 'present' if 'live_backup' | nebula.ha.works_around else 'absent' }}"
+  loop: "{{ __backup_driver_copies }}"
+
+- name: Have full backups remove each disk's own bitmaps
+  ansible.builtin.lineinfile:
+    path: "{{ item }}/lib/backup_qcow2.rb"
+    line: require_relative 'nebula_stale_bitmaps'
+    insertafter: ^require_relative 'backup_kvm'$
+    state: "{{ 'present' if 'stale_bitmaps' | nebula.ha.works_around else 'absent' }}"
+  loop: "{{ __backup_driver_copies }}"
 
 - name: Replace the export of Ceph disks
   ansible.builtin.lineinfile:

@@ -13,8 +13,9 @@ from xml.etree.ElementTree import Element, SubElement
 
 from ....module_utils.zone.client import SERVER_USER, read_session
 from ....module_utils.zone.leadership import LEAP
+from ....module_utils.zone.paths import ONE_AUTH
 from ...vm_failover.pause import OPERATOR, PAUSE_ATTRIBUTE, ZONE
-from ..config import AUTH, Config
+from ..config import Config
 from ..database import Database, parse_body, serialize
 from ..model import number
 from ..restic import Snapshot
@@ -22,7 +23,7 @@ from ..state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, Stat
 from .vm_template import remove, set_text
 
 # The accounts whose passwords the hosts have in files, by user ID.
-ACCOUNTS = {0: AUTH, SERVER_USER: str(Path(AUTH).with_name("sunstone_auth"))}
+ACCOUNTS = {0: ONE_AUTH, SERVER_USER: str(Path(ONE_AUTH).with_name("sunstone_auth"))}
 RAFT_STATE = "FROM {db}.system_attributes WHERE name = 'RAFT_STATE'"
 
 

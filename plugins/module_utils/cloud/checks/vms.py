@@ -13,6 +13,7 @@ from dataclasses import asdict, fields, replace
 from pathlib import Path
 from typing import Any
 
+from ...zone.paths import LEADER_MARKER
 from ...zone.problems import ADVICE, RUN, WARNING, YOU, row
 from ...zone.protection import (
     DOWN,
@@ -27,11 +28,10 @@ from .. import probes
 from ..view import Checks, Problem, View
 from . import bmc
 
-# From the roles vm_failover and health_agent.
+# From the role vm_failover.
 UNIT = "nebula-vm-failover"
 COMMAND = "/usr/local/bin/nebula-vm-failover"
 PROGRAM = "/usr/local/lib/nebula-ha/vm-failover"
-LEADS = "/run/nebula-health-agent/leads"
 MODES = {
     **dict.fromkeys(("act", "on", "true", "yes"), "act"),
     **dict.fromkeys(("ignore", "off", "false", "no"), "ignore"),
@@ -100,7 +100,7 @@ def probe_manager(options: probes.Options) -> probes.ProbeValues | None:
 
 def probe_protection(options: probes.Options) -> probes.ProbeValues | None:
     """Run `nebula-vm-failover status` on the leader."""
-    if _read_mode(options) == "ignore" or not os.path.exists(LEADS) or not os.path.exists(COMMAND):
+    if _read_mode(options) == "ignore" or not os.path.exists(LEADER_MARKER) or not os.path.exists(COMMAND):
         return None
     if not _has_status_command():
         return {"outdated": True}

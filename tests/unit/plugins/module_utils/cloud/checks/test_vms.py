@@ -106,7 +106,7 @@ def test_only_the_leader_runs_the_command_and_never_that_of_an_earlier_release(t
     calls = []
     output = json.dumps({"vms": [{"name": "{{ 1 }}{% x %}\x1b"}]})
     monkeypatch.setattr(vms.probes, "output", lambda *command: calls.append(command) or output)
-    for name, path in {"PROGRAM": tmp_path, "COMMAND": tmp_path, "LEADS": tmp_path / "leads"}.items():
+    for name, path in {"PROGRAM": tmp_path, "COMMAND": tmp_path, "LEADER_MARKER": tmp_path / "leads"}.items():
         monkeypatch.setattr(vms, name, str(path))
     assert vms.probe_protection({}) is None
     (tmp_path / "leads").touch()
