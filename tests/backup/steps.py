@@ -52,7 +52,7 @@ def edited_config(site: Site, expression: str) -> Iterator[None]:
 def kill_when(moment: Callable[[], object], playbook: str, inventory: Path, *variables: str) -> None:
     """Run a playbook, and kill its controller as soon as a condition holds."""
     command = ["ansible-playbook", f"--inventory={inventory}", playbook, *(f"--extra-vars={one}" for one in variables)]
-    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as controller:
+    with subprocess.Popen(command, cwd=ROOT, start_new_session=True) as controller:
         reached = wait_for(lambda: controller.poll() is not None or moment(), bool, 600)
         assert controller.returncode is None, f"{playbook} ended first"
         os.killpg(controller.pid, signal.SIGKILL)
