@@ -64,6 +64,8 @@ def backup_server(site: Site) -> Iterator[BackupServer]:
     """Run the SFTP server that the inventory names, with the key that the cloud asks its operator to authorize."""
     with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
         refusal = site.shell("one1", "nebula-backup check 2>&1 | cat")
-        for key in re.findall(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
-            server.authorize(key)
+        if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
+            server.authorize(key[1])
+        else:
+            assert "is ready" in refusal
         yield server

@@ -21,7 +21,7 @@ USER_ID = 60123
 SETUP = """
 mount --bind passwd /etc/passwd
 mount --bind shadow /etc/shadow
-mount -t tmpfs -o mode=755 none /run && mkdir /run/sshd && cp {sshd} host_key sshd_config /run/sshd
+mount -t tmpfs -o mode=755 none /run && mkdir -m 755 /run/sshd && cp {sshd} host_key sshd_config /run/sshd
 mount --bind tmp /var/tmp
 mount --bind srv /srv
 mount --bind lib /var/lib
@@ -36,13 +36,18 @@ class BackupServer:
         self._address = address, port
         self._directory = directory
         self.backups = directory / "srv/backups"
-        for name in ("srv/backups", "srv/home/.ssh", "srv/home", "lib/one/datastores", "tmp"):
+        owned = ("srv/backups", "srv/home", "srv/home/.ssh", "lib/one/datastores", "tmp")
+        for name in ("srv", "lib", "lib/one", *owned):
             (directory / name).mkdir(parents=True, exist_ok=True)
-            os.chown(directory / name, USER_ID, USER_ID)
+            # sshd checks permissions, so they must not depend on the umask.
+            (directory / name).chmod(0o755)
+            if name in owned:
+                os.chown(directory / name, USER_ID, USER_ID)
         if not (key := directory / "host_key").exists():
             subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         users = ["root:x:0:0::/root:/bin/false", "sshd:x:60124:60124::/run/sshd:/bin/false"]
         (directory / "passwd").write_text("\n".join([*users, f"backup:x:{USER_ID}:{USER_ID}::/srv/home:/bin/bash\n"]))
+        (directory / "passwd").chmod(0o644)
         (directory / "shadow").write_text("backup:*:::::::\n")
         (directory / "sshd_config").write_text(
             f"ListenAddress {address}:{port}\nHostKey /run/sshd/host_key\nPidFile none\nAllowUsers backup\n"
@@ -73,7 +78,9 @@ class BackupServer:
             return probe.connect_ex(self._address) == 0
 
     def authorize(self, key: str) -> None:
-        (self._directory / "srv/home/.ssh/authorized_keys").write_text(f"{key}\n")
+        keys = self._directory / "srv/home/.ssh/authorized_keys"
+        keys.write_text(f"{key}\n")
+        keys.chmod(0o644)
 
     def shell(self, script: str) -> str:
         """Run a script in the server's namespace."""

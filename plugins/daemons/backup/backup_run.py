@@ -9,10 +9,10 @@ import contextlib
 import time
 from dataclasses import replace
 
-from ...module_utils.backup.location import S3
 from ...module_utils.zone.client import CallError
 from ..journal import ERROR, log
 from . import catalog, control_plane, vm_backups
+from .access import explained_errors
 from .config import Config
 from .database import Database
 from .restic import Repository
@@ -24,24 +24,10 @@ from .zone import Zone
 def open_repository(config: Config, create: bool) -> tuple[Repository, str]:
     """Return the control plane's repository and its ID. Raise BackupError if it is unusable or another cloud's."""
     repository = Repository.of(config)
-    try:
+    with explained_errors(config):
         repository_id = repository.identify(create)
-    except BackupError as error:
-        raise BackupError(explain(config, str(error))) from None
     catalog.require_own(repository.snapshots(), Database(config.socket, config.database).identify())
     return repository, repository_id
-
-
-def explain(config: Config, error: str) -> str:
-    """Add the remedy to an error from opening the repository."""
-    if "wrong password" in error:
-        return f"one_backup_password is not the password of {config.repository}"
-    if config.location.kind != S3 and "Permission denied (" in error:
-        return (
-            f"{config.location.host} rejects the SSH key that is derived from one_backup_password. Check that "
-            f"password, or add this line to ~{config.location.user}/.ssh/authorized_keys there: {config.public_key}"
-        )
-    return f"Cannot open {config.repository}: {error}"
 
 
 class Run:

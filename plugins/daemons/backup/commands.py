@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from ...module_utils.zone.client import CallError
 from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
+from .access import explained_errors
 from .backup_run import open_repository
 from .config import Config
 from .model import DONE
@@ -71,7 +72,8 @@ def _await_request(config: Config, request: str, timeout: float) -> State:
 
 def list_backups(config: Config) -> Iterator[str]:
     """List the control plane's backups, which needs no zone, and then the VMs'."""
-    snapshots = Repository.of(config).snapshots()
+    with explained_errors(config):
+        snapshots = Repository.of(config).snapshots()
     backups = catalog.list_backups(snapshots)
     yield "Control plane:" if backups else "The control plane has no backup."
     for backup in backups:

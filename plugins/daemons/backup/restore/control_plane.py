@@ -19,7 +19,8 @@ from pathlib import Path
 from ....module_utils.zone.client import CallError
 from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, images
-from ..backup_run import explain, open_repository
+from ..access import explained_errors
+from ..backup_run import open_repository
 from ..config import HOME, Config
 from ..database import Database
 from ..model import DONE, Image, Vm
@@ -72,10 +73,8 @@ class ControlPlaneRestore:
         self._whole = whole
         self._database = Database(config.socket, config.database)
         self._repository = Repository.of(config)
-        try:
+        with explained_errors(config):
             snapshots = self._repository.snapshots()
-        except BackupError as error:
-            raise BackupError(explain(config, str(error))) from None
         self.backup = catalog.select_backup(snapshots, wanted)
         self._parts = catalog.list_parts(self.backup, snapshots)
         # The edited database. While it exists, the front-ends' own may be partly replaced.

@@ -21,6 +21,7 @@ from ....module_utils.backup.location import S3
 from ....module_utils.zone.client import CallError
 from ....module_utils.zone.model import template_text
 from .. import catalog, datastore
+from ..access import explained_errors
 from ..config import SERVER, Config
 from ..database import parse_body, serialize
 from ..images import is_in_ceph
@@ -60,7 +61,9 @@ def list_backups(images: Iterable[Image]) -> dict[int, list[Backup]]:
 
 def read_backups(config: Config, zone: Zone) -> dict[int, list[Backup]]:
     """Return the VMs' backups in the configured repository."""
-    own = datastore.find(zone, Repository.of(config).identify())
+    with explained_errors(config):
+        repository_id = Repository.of(config).identify()
+    own = datastore.find(zone, repository_id)
     return list_backups(image for image in zone.images() if image.datastore == own)
 
 

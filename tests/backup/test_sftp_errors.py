@@ -1,0 +1,53 @@
+"""Errors of an SFTP repository name their cause, with the real OpenSSH as client and server."""
+
+import os
+import socket
+import subprocess
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import system
+from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+
+from .server import BackupServer
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the server needs a mount namespace")
+CONFIG = Config("one1", {}, repository="sftp:backup@nas:/srv/backups", public_key="the-public-key")
+# All that restic 0.14 prints when it exits before passing on ssh's error.
+WITHOUT_CAUSE = "restic init failed: Fatal: unable to start the sftp session, error: EOF"
+
+
+@pytest.fixture(params=[0o002, 0o077], ids=oct)
+def server(request, tmp_path, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", tmp_path / "key"], check=True)
+    (tmp_path / "config").write_text(
+        f"HostName 127.0.0.1\nPort {port}\nUser backup\nIdentityFile {tmp_path}/key\n"
+        f"UserKnownHostsFile {tmp_path}/known_hosts\nStrictHostKeyChecking accept-new\n"
+    )
+    (tmp_path / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {tmp_path}/config "$@"\n')
+    (tmp_path / "ssh").chmod(0o700)
+    monkeypatch.setattr(system, "PATH", str(tmp_path))
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    umask = os.umask(request.param)
+    try:
+        with BackupServer("127.0.0.1", port, tmp_path / "server") as server:
+            yield server
+    finally:
+        os.umask(umask)
+
+
+def test_a_rejected_key_is_shown_with_where_to_add_it(server):
+    assert explain(CONFIG, WITHOUT_CAUSE).endswith("~backup/.ssh/authorized_keys there: the-public-key")
+
+
+def test_a_stopped_server_is_reported(server):
+    server.stop()
+    assert "Connection refused" in explain(CONFIG, WITHOUT_CAUSE)
+
+
+def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
+    server.authorize((tmp_path / "key.pub").read_text())
+    error = "restic init failed: permission denied"
+    assert explain(CONFIG, error) == f"Cannot open {CONFIG.repository}: {error}"
