@@ -10,22 +10,27 @@ from collections.abc import Mapping, Sequence
 from tests.interrupt.progress import Step
 
 DEPLOYMENT, JOIN = "deployment", "join"
-LINE = re.compile(r"(?P<task>.+?)(?: after (?P<results>\d+) results?)? \+ (?P<delay>[\d.]+) s(?:, (?P<off>\S+) off)?")
+LINE = re.compile(
+    r"(?P<task>.+?)(?: after (?P<results>\d+) results?)?(?: after (?P<program>\S+) starts)?"
+    r" \+ (?P<delay>[\d.]+) s(?:, (?P<off>\S+) off)?"
+)
 
 
 @dataclasses.dataclass(frozen=True)
 class Moment:
-    """Seconds after a task began, or had so many results; a machine may lose its power in it, too."""
+    """A delay after a task began, had some results or started a program. The host `off` loses power then."""
 
     task: str
     results: int = 0
     delay: float = 0.0
     off: str = ""
+    program: str = ""
 
     def __str__(self) -> str:
         """Give it as words that can be given back."""
         results = f" after {self.results} results" if self.results else ""
-        return f"{self.task}{results} + {self.delay:.2f} s{f', {self.off} off' if self.off else ''}"
+        program = f" after {self.program} starts" if self.program else ""
+        return f"{self.task}{results}{program} + {self.delay:.2f} s{f', {self.off} off' if self.off else ''}"
 
     @classmethod
     def read(cls, words: str) -> Moment:
@@ -33,7 +38,8 @@ class Moment:
         found = LINE.fullmatch(words.strip())
         if not found:
             raise ValueError(f"{words!r} is no moment: write it like 'frontend : Stop oned after 1 results + 0.50 s'")
-        return cls(found["task"], int(found["results"] or 0), float(found["delay"]), found["off"] or "")
+        results, delay = int(found["results"] or 0), float(found["delay"])
+        return cls(found["task"], results, delay, found["off"] or "", found["program"] or "")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,23 +69,27 @@ class Stretch:
     task: str
     results: tuple[int, int] = (0, 0)
     seconds: float = 0.0
+    program: str = ""
 
     def draw(self, dice: random.Random, off: str = "") -> Moment:
         """Choose one."""
-        return Moment(self.task, dice.randint(*self.results), round(dice.uniform(0, self.seconds), 2), off)
+        results = dice.randint(*self.results)
+        return Moment(self.task, results, round(dice.uniform(0, self.seconds), 2), off, self.program)
 
 
+# dpkg runs dpkg-deb for each package that it unpacks.
+UNPACKING = Stretch("repository : Install all packages that a new host needs", seconds=4.0, program="dpkg-deb")
 # In the order of a run: while packages are installed, once the zone took a server in beside the first, during the dump,
 # before oned starts. A server that joins has its copy before its entry.
 DELICATE = {
     DEPLOYMENT: (
-        Stretch("database : Install and start MariaDB", seconds=4.0),
+        UNPACKING,
         Stretch("frontend : Add the front-ends to the new zone", results=(2, 3)),
         Stretch("frontend : Copy the first front-end's database", seconds=1.0),
         Stretch("frontend : Write SERVER_ID of the first front-end", results=(1, 1)),
     ),
     JOIN: (
-        Stretch("frontend : Install OpenNebula's packages", seconds=2.0),
+        UNPACKING,
         Stretch("frontend : Copy the zone's database to the joining front-end", seconds=1.0),
         Stretch("frontend : Add the joining front-end to the zone", results=(1, 1)),
         Stretch("frontend : Write SERVER_ID of the joining front-end", results=(1, 1)),

@@ -59,9 +59,14 @@ def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options:
             stderr=subprocess.STDOUT,
             start_new_session=True,
         )
+    started = None
     try:
         while process.poll() is None and time.monotonic() < began + LONGEST:
             at = due(read(log.read_text()), moment.task, moment.results, moment.delay)
+            if moment.program and at is not None:
+                if not started and any(one.command == moment.program for one in processes.of_run(mark).values()):
+                    started = time.time()
+                at = started + moment.delay if started else None
             if at is not None and time.time() >= at:
                 break
             time.sleep(LOOKS_EVERY)
