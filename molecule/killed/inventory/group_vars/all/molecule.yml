@@ -3,7 +3,6 @@
 lab_name: killed
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_KILLED_SUBNET', default='10.213.98.0/24') }}"
 lab_source: standin
-one_version: 6.10.5
 
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
