@@ -49,5 +49,4 @@ def test_a_stopped_server_is_reported(server):
 
 def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
     server.authorize((tmp_path / "key.pub").read_text())
-    error = "restic init failed: permission denied"
-    assert explain(CONFIG, error) == f"Cannot open {CONFIG.repository}: {error}"
+    assert explain(CONFIG, WITHOUT_CAUSE) == f"Cannot open {CONFIG.repository}: {WITHOUT_CAUSE}"

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from ...module_utils.backup.location import S3
 from .config import SERVER, Config
-from .system import SSH, BackupError, Command, run
+from .system import BackupError, Command, run
 
 
 @contextlib.contextmanager
@@ -26,12 +26,12 @@ def explain(config: Config, error: str) -> str:
     """Add the remedy to an error from opening the repository."""
     if "wrong password" in error:
         return f"one_backup_password is not the password of {config.repository}"
-    if config.location.kind != S3:
+    if "unable to start the sftp session" in error:
         # restic can exit before it has passed on ssh's error (seen with 0.14, about one time in ten).
         try:
-            run(Command([*SSH, "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
+            run(Command(["ssh", "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
         except BackupError as cause:
-            error = str(cause)
+            error = f"{error}. {cause}"
     if config.location.kind != S3 and "Permission denied (" in error:
         return (
             f"{config.location.host} rejects the SSH key that is derived from one_backup_password. Check that "
