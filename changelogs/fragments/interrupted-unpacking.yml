@@ -1,3 +1,5 @@
 ---
 bugfixes:
-  - common - finish an installation that was interrupted while dpkg was unpacking. Every later run failed if a dependency was still missing.
+  - >-
+    common, maintain - finish an installation or update that was interrupted while dpkg was unpacking, without starting services.
+    Later runs could fail until the packages were repaired by hand.

@@ -201,7 +201,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases impo
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import parse as parse_release
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import foreign_filters
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils.system.facts import collect_facts, read
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
 
@@ -356,11 +356,7 @@ def installed_packages(rows: List[List[str]]) -> Dict[str, List[Dict[str, str]]]
 
 def half_installed(rows: List[List[str]], root: str) -> bool:
     """Return whether dpkg was interrupted, leaving a partly installed package or an open journal."""
-    try:
-        journal = os.listdir(os.path.join(root, "var/lib/dpkg/updates"))
-    except OSError:
-        journal = []
-    return any(name.isdigit() for name in journal) or any(row[0][1:2] in tuple("HUFWt") for row in rows if row)
+    return was_interrupted(root) or any(is_unfinished(row[0]) for row in rows if row)
 
 
 def own_name(root: str) -> str:

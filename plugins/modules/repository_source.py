@@ -81,6 +81,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import 
     find_url_credentials,
     format_auth_line,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import APT_MODULE_POLICY
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
     make_directory,
@@ -118,7 +119,7 @@ def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:
 
 def remove_stale_policy(module: AnsibleModule, path: str) -> bool:
     """Remove a policy-rc.d left by a killed installation, recognized by its contents. Return whether it existed."""
-    if read_or_empty(path) != "#!/bin/sh\nexit 101\n":
+    if read_or_empty(path) != APT_MODULE_POLICY:
         return False
     if not module.check_mode:
         os.unlink(path)

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""site.yml finishes an installation that was killed while dpkg was unpacking."""
+"""site.yml and maintain.yml finish an installation that was killed while dpkg was unpacking."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
 
+import pytest
 from testinfra.host import Host
 
 from tests.drift.play import run
@@ -23,15 +24,29 @@ chmod +x dpkg-deb
 PATH=$PWD:$PATH dpkg --unpack jq_*.deb libjq1_*.deb
 """
 STATES = "dpkg-query --show --showformat='${db:Status-Status} ' jq libjq1"
+# What a killed update leaves besides.
+KILLED_UPDATE = r"""
+touch /var/lib/nebula-ha-updating
+printf '#!/bin/sh\nexit 101\n' | install /dev/stdin /usr/sbin/policy-rc.d
+"""
 
 
+@pytest.mark.parametrize(
+    ("name", "leftovers", "playbook", "option"),
+    [
+        ("cache1", "", "site", "--limit=caches"),
+        ("cache2", KILLED_UPDATE, "maintain", "--extra-vars=maintain_host=cache2 maintain_update=true"),
+    ],
+    ids=["site", "maintain"],
+)
 def test_a_half_unpacked_package_and_its_missing_dependency_are_installed(
-    machines: Mapping[str, Host], inventory: Path
+    machines: Mapping[str, Host], inventory: Path, name: str, leftovers: str, playbook: str, option: str
 ) -> None:
-    host = machines["cache1"]
-    interrupted = host.run("sh -ec %s", INTERRUPT)
+    host = machines[name]
+    interrupted = host.run("sh -ec %s", leftovers + INTERRUPT)
     assert host.check_output(STATES).split() == ["unpacked", "half-installed"], interrupted.stderr
 
-    run("playbooks/site.yml", inventory, "--limit=caches").must_succeed()
+    run(f"playbooks/{playbook}.yml", inventory, option).must_succeed()
     assert host.check_output(STATES).split() == ["installed", "installed"]
     assert host.check_output("dpkg --audit") == ""
+    assert not host.file("/usr/sbin/policy-rc.d").exists

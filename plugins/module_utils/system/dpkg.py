@@ -1,9 +1,17 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Interpret dpkg's package states. No I/O."""
+"""Interpret dpkg's package states, and detect an interrupted installation."""
 
 from __future__ import annotations
+
+import contextlib
+import os
+
+POLICY = "usr/sbin/policy-rc.d"
+# What ansible.builtin.apt and package_repair write there to keep packages from starting services.
+APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
+REPAIR_POLICY = "#!/bin/sh\n# Written by nebula.ha.package_repair, which removes this file when it is done.\nexit 101\n"
 
 
 def installed(state: str) -> bool:
@@ -12,3 +20,28 @@ def installed(state: str) -> bool:
     The first letter is the desired action and is ignored, so a held package counts too.
     """
     return state[1:] == "i"
+
+
+def is_unfinished(state: str) -> bool:
+    """Return whether a package is partly installed or removed, or waits for triggers."""
+    return state[1:2] in tuple("HUFWt") or state.endswith("R")
+
+
+def is_half_unpacked(state: str) -> bool:
+    """Return whether a wanted package must be unpacked again."""
+    return state.startswith(("i", "h")) and (state[1:2] == "H" or state.endswith("R"))
+
+
+def is_half_removed(state: str) -> bool:
+    """Return whether dpkg had begun to remove a package."""
+    return state in ("rH", "rF", "pH", "pF")
+
+
+def was_interrupted(root: str) -> bool:
+    """Return whether dpkg has left an open journal, or package_repair its policy."""
+    with contextlib.suppress(OSError), open(os.path.join(root, POLICY), "rb") as policy:
+        if policy.read() == REPAIR_POLICY.encode():
+            return True
+    with contextlib.suppress(OSError):
+        return any(name.isdigit() for name in os.listdir(os.path.join(root, "var/lib/dpkg/updates")))
+    return False

@@ -1,4 +1,13 @@
 ---
+- name: Check for an interrupted update
+  ansible.builtin.stat:
+    path: "{{ __maintain_marker }}"
+  register: __maintain_marker_file
+
+- name: Finish the interrupted package installation
+  nebula.ha.package_repair:
+  when: __maintain_marker_file.stat.exists
+
 - name: Update apt's package lists
   nebula.ha.packages:
     update_cache: true
@@ -10,11 +19,7 @@
     upgrade: dist
   check_mode: true
   register: __maintain_updates
-
-- name: Check for an interrupted update
-  ansible.builtin.stat:
-    path: "{{ __maintain_marker }}"
-  register: __maintain_marker_file
+  when: not __maintain_marker_file.stat.exists
 
 # Automatic updates may have installed a kernel or library already. The role update_policy leaves the restart to this role.
 - name: Check for a pending reboot
