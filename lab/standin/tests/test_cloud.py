@@ -12,7 +12,7 @@ from lab.standin.tests.zone import Oned, leader_of, wait_for
 from tests.contract.recording import Recording, load
 
 RECORDED = load()
-# What a real leader measured on its disks; the stand-in measures no datastores.
+# Capacities depend on the disks of the recorded zone. The test double reports a constant.
 MEASURED = re.compile(r"<(TOTAL|FREE|USED)_MB>\d+<")
 
 
@@ -28,7 +28,9 @@ def replay(server: Oned, *names: str) -> None:
         recording = RECORDED[name]
         kinds: dict[str, Any] = {"boolean": lambda text: text == "1", "int": int, "i4": int, "string": str}
         arguments = [kinds[kind](text) for kind, text in recording.arguments]
-        assert server.call(recording.method, *arguments) == answer_of(recording), name
+        answer = server.call(recording.method, *arguments)
+        masked = [MEASURED.sub(r"<\1_MB>0<", value) if isinstance(value, str) else value for value in answer]
+        assert masked == answer_of(recording), name
 
 
 def test_datastores_change_their_drivers_as_recorded(solo: Oned) -> None:
