@@ -3,3 +3,6 @@ bugfixes:
   - >-
     common, maintain - finish an installation or update that was interrupted while dpkg was unpacking, without starting services.
     Later runs could fail until the packages were repaired by hand.
+  - >-
+    repository - keep an administrator's ``/usr/sbin/policy-rc.d``. It was deleted if it consisted of ``exit 101``, and lost if a run was
+    killed during an installation.

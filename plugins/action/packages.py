@@ -10,7 +10,9 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
+from ansible_collections.nebula.ha.plugins.module_utils.system import service_policy
 from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import (
+    HOLD_ADVICE,
     find_lock_message,
     is_on_hold,
     needs_cache_update,
@@ -20,8 +22,6 @@ TIMEOUT_S = 900
 PAUSE_S = 5
 # Seconds for which the apt module itself waits silently for a lock.
 LOCK_S = 5
-# The exit status of policy-rc.d that prevents packages from starting, stopping or restarting services.
-FORBID_SERVICES = 101
 
 
 class ActionModule(ActionBase):
@@ -40,10 +40,29 @@ class ActionModule(ActionBase):
         return result
 
     def apt(self, requested: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
+        """Return the apt module's result, with the requested policy for services in force meanwhile."""
+        arguments = dict(requested)
+        policy = arguments.pop("policy_rc_d", None)
+        if "service" in (task_vars or {}).get("ansible_skip_tags", ()):
+            policy = service_policy.FORBID
+        if policy is None or self._task.check_mode:
+            return self.retry_apt(arguments, task_vars)
+        present = self._execute_module("nebula.ha.service_policy", {"state": "present"}, task_vars=task_vars)
+        if present.get("failed"):
+            return present
+        environment = self._task.environment
+        inherited = environment if isinstance(environment, list) else [environment]
+        self._task.environment = [*inherited, {service_policy.VARIABLE: str(policy)}]
+        try:
+            result = self.retry_apt(arguments, task_vars)
+        finally:
+            self._task.environment = environment
+        absent = self._execute_module("nebula.ha.service_policy", {"state": "absent"}, task_vars=task_vars)
+        return absent if absent.get("failed") and not result.get("failed") else result
+
+    def retry_apt(self, requested: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         """Return the apt module's result, after retrying on held locks and outdated package lists."""
         arguments = {**requested, "lock_timeout": LOCK_S}
-        if "service" in (task_vars or {}).get("ansible_skip_tags", ()):
-            arguments["policy_rc_d"] = FORBID_SERVICES
         deadline = time.monotonic() + TIMEOUT_S
         reported = ""
         while True:
@@ -70,8 +89,5 @@ class ActionModule(ActionBase):
                 "Stop the process that holds it, then run this again."
             )
         elif apt_result.get("failed") and is_on_hold(apt_result):
-            apt_result["msg"] = (
-                "A required package is on hold. Find it with `apt-mark showhold`, release it with `sudo apt-mark "
-                "unhold NAME`, then run this again."
-            )
+            apt_result["msg"] = HOLD_ADVICE
         return apt_result

@@ -15,8 +15,10 @@ author:
 description:
   - Configures unpacked packages, installs missing dependencies, and unpacks half-installed packages again. No package
     is removed unless its removal had begun.
-  - Packages may not start or restart services meanwhile, unless the administrator's own C(policy-rc.d) allows it.
-  - Removes the C(policy-rc.d) that M(ansible.builtin.apt) leaves when it is killed.
+  - A package is unpacked again in its recorded version if apt still offers that. A warning names every package whose
+    version had to change.
+  - Packages may not start or restart services meanwhile. The policy of M(nebula.ha.service_policy) stays until the
+    repair succeeds, so that the next run continues a failed repair.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
   - nebula.ha.attributes
@@ -47,14 +49,16 @@ packages:
   elements: str
 """
 
+import contextlib
 import fcntl
 import os
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system import dpkg
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import read_or_empty, write_files
+from ansible_collections.nebula.ha.plugins.module_utils.system import dpkg, service_policy
+from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import HOLD_ADVICE, is_on_hold
 
+LOCKS = ("var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/apt/lists/lock", "var/cache/apt/archives/lock")
 KEEP_CONFIGURATION = ("--force-confdef", "--force-confold")
 APT_INSTALL = (
     *("apt-get", "install", "--yes", "--no-remove", "--no-install-recommends", "-oDPkg::Lock::Timeout=300"),
@@ -62,18 +66,23 @@ APT_INSTALL = (
 )
 
 
+def read_field(module: AnsibleModule, field: str) -> dict[str, str]:
+    """Return one field of dpkg's database for every package."""
+    query = ["dpkg-query", "--show", f"--showformat=${{binary:Package}} ${{{field}}}\\n"]
+    rows = (line.partition(" ") for line in module.run_command(query, check_rc=True)[1].splitlines())
+    return {name: value.strip() for name, _space, value in rows}
+
+
 def read_states(module: AnsibleModule) -> dict[str, str]:
     """Return the abbreviated state of every package that dpkg has not finished with."""
-    query = ["dpkg-query", "--show", "--showformat=${binary:Package} ${db:Status-Abbrev}\\n"]
-    rows = (line.split() for line in module.run_command(query, check_rc=True)[1].splitlines())
-    return {name: state for name, state in rows if dpkg.is_unfinished(state)}
+    return {name: state for name, state in read_field(module, "db:Status-Abbrev").items() if dpkg.is_unfinished(state)}
 
 
 def await_lock(module: AnsibleModule, root: str) -> None:
-    """Wait until no installation is running. apt may outlive the run that started it."""
+    """Wait until no apt is running. It may outlive the run that started it, and apt-daily runs after a boot."""
     deadline = time.monotonic() + module.params["timeout"]
-    for name in ("lock-frontend", "lock"):
-        with open(os.path.join(root, "var/lib/dpkg", name), "ab") as lock:
+    for path in LOCKS:
+        with contextlib.suppress(FileNotFoundError), open(os.path.join(root, path), "r+b") as lock:
             while True:
                 try:
                     fcntl.lockf(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -100,7 +109,9 @@ def repair(module: AnsibleModule) -> str:
     errors = attempt(*APT_INSTALL, "--fix-broken")
     # --fix-broken skips a half-installed package whose dependencies are met, and --reinstall needs them met.
     if incomplete := [name for name, state in read_states(module).items() if dpkg.is_half_unpacked(state)]:
-        errors = attempt(*APT_INSTALL, "--reinstall", *incomplete)
+        versions = read_field(module, "Version")
+        errors = attempt(*APT_INSTALL, "--reinstall", *(f"{name}={versions[name]}" for name in incomplete))
+        errors = errors and attempt(*APT_INSTALL, "--reinstall", *incomplete)
     unfinished = read_states(module)
     return errors or (f"dpkg has not finished with {', '.join(unfinished)}" if unfinished else "")
 
@@ -108,27 +119,31 @@ def repair(module: AnsibleModule) -> str:
 def main() -> None:
     """Repair the installation if it was interrupted."""
     module = AnsibleModule(argument_spec={"timeout": {"type": "int", "default": 900}}, supports_check_mode=True)
-    module.run_command_environ_update = {"DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
+    module.run_command_environ_update = {
+        "DEBIAN_FRONTEND": "noninteractive",
+        "LC_ALL": "C.UTF-8",
+        service_policy.VARIABLE: str(service_policy.FORBID),
+    }
     root = os.environ.get("DPKG_ROOT") or "/"
-    policy = os.path.join(root, dpkg.POLICY)
     if not module.check_mode:
         await_lock(module, root)
     packages = sorted(read_states(module))
-    stale_policy = read_or_empty(policy) in (dpkg.APT_MODULE_POLICY, dpkg.REPAIR_POLICY)
-    changed = bool(packages or stale_policy or dpkg.was_interrupted(root))
+    changed = bool(packages or dpkg.was_interrupted(root))
     if changed and not module.check_mode:
-        temporary_policy = stale_policy or not os.path.lexists(policy)
-        if temporary_policy:
-            write_files(module, {policy: dpkg.REPAIR_POLICY})
+        service_policy.install(root)
+        before = read_field(module, "Version")
         errors = repair(module)
-        if temporary_policy:
-            os.unlink(policy)
+        after = read_field(module, "Version")
+        if upgraded := [name for name, version in before.items() if version and after.get(name, version) != version]:
+            module.warn(f"Finishing an interrupted installation changed the version of {', '.join(upgraded)}.")
         if errors:
+            advice = "Fix the error, run `sudo apt-get install --fix-broken`, then run this again"
             module.fail_json(
-                msg="Cannot finish an interrupted package installation. Fix the error, run `sudo apt-get install "
-                f"--fix-broken`, then run this again: {errors.strip()[-1000:]}",
+                msg="Cannot finish an interrupted package installation. "
+                + (HOLD_ADVICE if is_on_hold({"stderr": errors}) else f"{advice}: {errors.strip()[-1000:]}"),
                 changed=True,
             )
+        service_policy.remove(root)
     module.exit_json(changed=changed, packages=packages)
 
 

@@ -51,6 +51,7 @@ options:
   policy_rc_d:
     description: >-
       Exit status of C(policy-rc.d) during the operation. V(101) prevents services from being started or stopped.
+      It applies to this operation only; see M(nebula.ha.service_policy).
     type: int
   remembered:
     description: Add the packages to the fact C(packages), which later tasks check before they run apt.

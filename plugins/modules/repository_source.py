@@ -17,8 +17,8 @@ description:
     the others.
   - A key given as a local path is compared on every run. A key given as a URL is fetched through apt and its proxy when
     the source changes.
-  - Removes a C(policy-rc.d) left by a killed run. M(ansible.builtin.apt) creates that file to prevent services from
-    starting during an installation.
+  - Warns about a C(policy-rc.d) like the one that M(ansible.builtin.apt) leaves when it is killed. The file stays,
+    because administrators write the same two lines.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
 options:
@@ -81,7 +81,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import 
     find_url_credentials,
     format_auth_line,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import APT_MODULE_POLICY
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
     make_directory,
@@ -89,6 +88,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import 
     replace_text,
     write_files,
 )
+
+APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
 
 
 class MaskingModule(AnsibleModule):
@@ -114,15 +115,6 @@ def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:
         os.close(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600))
         os.chmod(path, 0o600)
         replace_text(module, path, text)
-    return True
-
-
-def remove_stale_policy(module: AnsibleModule, path: str) -> bool:
-    """Remove a policy-rc.d left by a killed installation, recognized by its contents. Return whether it existed."""
-    if read_or_empty(path) != APT_MODULE_POLICY:
-        return False
-    if not module.check_mode:
-        os.unlink(path)
     return True
 
 
@@ -163,9 +155,13 @@ def main() -> None:
     changed = write_credentials(
         module, auth, format_auth_line(params["token"], params["token_for"]) if params["token"] else ""
     )
-    policy_removed = remove_stale_policy(module, params["policy_rc_d"])
+    if read_or_empty(params["policy_rc_d"]) == APT_MODULE_POLICY:
+        module.warn(
+            f"{params['policy_rc_d']} keeps packages from starting services. Remove it if an interrupted run left it. "
+            "If it is yours, add a comment to it to silence this warning."
+        )
     result = write_files(module, files)
-    written = [*([auth] if changed else []), *([params["policy_rc_d"]] if policy_removed else []), *result["written"]]
+    written = [*([auth] if changed else []), *result["written"]]
     module.exit_json(changed=bool(written), written=written, diff=result["diff"])
 
 

@@ -3,16 +3,19 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
 from testinfra.host import Host
 
+from plugins.module_utils.system import service_policy
 from tests.drift.play import run
 
 # jq needs libjq1, which needs libonig5. dpkg is killed when it starts to extract the second package.
 INTERRUPT = """
+dpkg --purge jq libjq1 libonig5
 cd "$(mktemp --directory --tmpdir=/var/tmp)"
 apt-get download jq libjq1
 cat >dpkg-deb <<'END'
@@ -25,19 +28,21 @@ PATH=$PWD:$PATH dpkg --unpack jq_*.deb libjq1_*.deb
 """
 STATES = "dpkg-query --show --showformat='${db:Status-Status} ' jq libjq1"
 # What a killed update leaves besides.
-KILLED_UPDATE = r"""
+KILLED_UPDATE = f"""
 touch /var/lib/nebula-ha-updating
-printf '#!/bin/sh\nexit 101\n' | install /dev/stdin /usr/sbin/policy-rc.d
+printf %s {shlex.quote(service_policy.SCRIPT)} | install /dev/stdin /{service_policy.PATH}
 """
+UPDATE = "--extra-vars=maintain_host=cache2 maintain_update=true"
 
 
 @pytest.mark.parametrize(
     ("name", "leftovers", "playbook", "option"),
     [
         ("cache1", "", "site", "--limit=caches"),
-        ("cache2", KILLED_UPDATE, "maintain", "--extra-vars=maintain_host=cache2 maintain_update=true"),
+        ("cache2", KILLED_UPDATE, "maintain", UPDATE),
+        ("cache2", "", "maintain", UPDATE),
     ],
-    ids=["site", "maintain"],
+    ids=["site", "maintain", "maintain after an automatic update"],
 )
 def test_a_half_unpacked_package_and_its_missing_dependency_are_installed(
     machines: Mapping[str, Host], inventory: Path, name: str, leftovers: str, playbook: str, option: str

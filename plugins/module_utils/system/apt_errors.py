@@ -17,6 +17,10 @@ _LOCK_PATTERNS = (
 )
 # The errors for an unknown package, an unknown dependency, and a package that the server no longer has.
 _OUTDATED_PATTERN = r"No package matching .* is available|held broken packages|Unable to fetch some archives"
+HOLD_ADVICE = (
+    "A required package is on hold. Find it with `apt-mark showhold`, release it with `sudo apt-mark unhold NAME`, "
+    "then run this again."
+)
 
 
 def _join_output(result: Mapping[str, Any]) -> str:

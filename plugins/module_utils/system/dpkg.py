@@ -8,10 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 
-POLICY = "usr/sbin/policy-rc.d"
-# What ansible.builtin.apt and package_repair write there to keep packages from starting services.
-APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
-REPAIR_POLICY = "#!/bin/sh\n# Written by nebula.ha.package_repair, which removes this file when it is done.\nexit 101\n"
+from . import service_policy
 
 
 def installed(state: str) -> bool:
@@ -28,8 +25,8 @@ def is_unfinished(state: str) -> bool:
 
 
 def is_half_unpacked(state: str) -> bool:
-    """Return whether a wanted package must be unpacked again."""
-    return state.startswith(("i", "h")) and (state[1:2] == "H" or state.endswith("R"))
+    """Return whether a package must be unpacked again. With the flag R, dpkg also refuses to remove it."""
+    return state.endswith("R") or state in ("iH", "hH")
 
 
 def is_half_removed(state: str) -> bool:
@@ -38,10 +35,9 @@ def is_half_removed(state: str) -> bool:
 
 
 def was_interrupted(root: str) -> bool:
-    """Return whether dpkg has left an open journal, or package_repair its policy."""
-    with contextlib.suppress(OSError), open(os.path.join(root, POLICY), "rb") as policy:
-        if policy.read() == REPAIR_POLICY.encode():
-            return True
+    """Return whether dpkg has left an open journal, or an installation of this collection its policy."""
+    if service_policy.is_installed(root):
+        return True
     with contextlib.suppress(OSError):
         return any(name.isdigit() for name in os.listdir(os.path.join(root, "var/lib/dpkg/updates")))
     return False

@@ -4,9 +4,9 @@
     path: "{{ __maintain_marker }}"
   register: __maintain_marker_file
 
-- name: Finish the interrupted package installation
+# Also without the marker: after an interrupted automatic update, apt would fail only once the host is out of service.
+- name: Finish interrupted package installations
   nebula.ha.package_repair:
-  when: __maintain_marker_file.stat.exists
 
 - name: Update apt's package lists
   nebula.ha.packages:

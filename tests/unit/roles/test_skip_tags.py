@@ -24,6 +24,7 @@ PLAY = """
     - nebula.ha.database
     - nebula.ha.web
 """
+INSTALLING = ("service_policy", "apt")
 DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1"}
 GRANTS = {"has_database": 1, "has_user": 1, "has_rights": 1, "has_anonymous": 0}
 # MariaDB runs with outdated settings, and FireEdge needs a restart.
@@ -68,7 +69,8 @@ def test_skipping_configure_upgrades_and_restarts_for_files_on_disk(tmp_path: Pa
 def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=service")
     assert steps(calls) == [["packages", "files"]] * 2
-    assert [(given["name"], given["policy_rc_d"]) for given in arguments(calls, "apt")] == [(["nftables"], 101)]
+    installation = [given.get("name") or given["state"] for _host, name, given in calls if name in INSTALLING]
+    assert installation == ["present", ["nftables"], "absent"]
     assert [given["load"] for given in arguments(calls, "nft_table")] == [False]
     assert arguments(calls, "unit_started") == []
 

@@ -104,3 +104,21 @@ def test_later_tasks_find_them_among_the_facts(monkeypatch: pytest.MonkeyPatch) 
     result, _told, _times = run(monkeypatch, {"changed": True}, remembered=True)
     assert result["ansible_facts"]["packages"] == {"jq": [], "bash": [{"version": "5"}]}
     assert "ansible_facts" not in run(monkeypatch, {"failed": True, "msg": "No space left"}, remembered=True)[0]
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_the_policy_applies_to_this_apt_only(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
+    proxy = [{"http_proxy": "http://proxy.example.com"}]
+    calls = []
+
+    def execute(self: Any, _name: str, arguments: dict[str, Any], task_vars: Any) -> dict[str, Any]:
+        assert "policy_rc_d" not in arguments
+        calls.append((arguments.get("state"), self._task.environment))
+        return {"failed": "name" in arguments}
+
+    monkeypatch.setattr(packages.ActionModule, "_execute_module", execute)
+    action = packages.ActionModule.__new__(packages.ActionModule)
+    action._task = SimpleNamespace(environment=proxy, check_mode=check_mode)
+    assert action.apt({"name": ["jq"], "policy_rc_d": 101}, {})["failed"]
+    with_policy = [("present", proxy), (None, [*proxy, {"NEBULA_HA_POLICY_RC_D": "101"}]), ("absent", proxy)]
+    assert calls == ([(None, proxy)] if check_mode else with_policy)

@@ -8,24 +8,21 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import (
-    APT_MODULE_POLICY,
-    POLICY,
-    REPAIR_POLICY,
-    was_interrupted,
-)
+from ansible_collections.nebula.ha.plugins.module_utils.system import service_policy
+from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import was_interrupted
 
+POLICY = service_policy.PATH
 DEPENDS = {"base": "", "lib": "base (= {})", "app": "lib (= {})"}
-# Each package records the policy under which it was configured.
-POSTINST = f'#!/bin/sh\ncat "$DPKG_ROOT/{POLICY}" >"$DPKG_ROOT/policy-of-$DPKG_MAINTSCRIPT_PACKAGE" || :\n'
+# Each package records whether the policy allowed it to start a service.
+POSTINST = f'#!/bin/sh\n"$DPKG_ROOT/{POLICY}" x start; echo $? >"$DPKG_ROOT/policy-of-$DPKG_MAINTSCRIPT_PACKAGE"\n'
 PRERM = '#!/bin/sh\n[ -z "$KILL_REMOVAL" ] || kill -KILL $PPID\n'
 
 
 @pytest.fixture(scope="module")
 def archives(tmp_path_factory):
-    """Versions 1 and 2 of three packages. The index offers version 2."""
+    """Versions 1 and 2 of three packages. The index offers version 2, and the one in old/ version 1."""
     directory = tmp_path_factory.mktemp("archives")
-    index = []
+    index = {1: [], 2: []}
     for name, depends in DEPENDS.items():
         for version in (1, 2):
             control = f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: Tests\nDescription: Test\n"
@@ -37,9 +34,12 @@ def archives(tmp_path_factory):
                 (tree / "DEBIAN" / file).chmod(0o755)
             (tree / "DEBIAN").chmod(0o755)
             subprocess.run(["dpkg-deb", "-Znone", "--build", tree], check=True, capture_output=True)
-        data = (directory / f"{name}2.deb").read_bytes()
-        index.append(f"{control}Filename: {name}2.deb\nSize: {len(data)}\nSHA256: {hashlib.sha256(data).hexdigest()}\n")
-    (directory / "Packages").write_text("\n".join(index))
+            data = (directory / f"{tree.name}.deb").read_bytes()
+            checksum = hashlib.sha256(data).hexdigest()
+            index[version].append(f"{control}Filename: {tree.name}.deb\nSize: {len(data)}\nSHA256: {checksum}\n")
+    (directory / "Packages").write_text("\n".join(index[2]))
+    (directory / "old").mkdir()
+    (directory / "old/Packages").write_text("\n".join(index[1]))
     return directory
 
 
@@ -100,7 +100,7 @@ def test_a_killed_installation_is_finished_without_starting_services(run, root, 
     result = run("package_repair")
     assert (result["changed"], result["failed"]) == (True, False), result
     assert states() == {f"{name}:ii" for name in expected}
-    assert {path.read_text() for path in root.glob("policy-of-*")} == {REPAIR_POLICY}
+    assert {path.read_text() for path in root.glob("policy-of-*")} == {"101\n"}
     assert not (root / POLICY).exists()
     assert not run("package_repair")["changed"]
 
@@ -110,7 +110,7 @@ def test_a_killed_installation_is_finished_without_starting_services(run, root, 
 def test_a_killed_upgrade_is_finished(run, root, archives, unpacked, option):
     dpkg(archives, "--install", "base1.deb", "lib1.deb", "app1.deb")
     kill_unpacking(root, archives, *unpacked, option=option)
-    (root / POLICY).write_text(APT_MODULE_POLICY)
+    service_policy.install(str(root))
     result = run("package_repair")
     assert states() == {"base2:ii", "lib2:ii", "app2:ii"}, result
     assert not (root / POLICY).exists()
@@ -126,17 +126,22 @@ def test_a_killed_removal_is_finished(run, root, archives):
 def test_a_killed_repair_is_continued(run, root, archives):
     dpkg(archives, "--install", "--force-depends", "lib2.deb")
     assert not was_interrupted(str(root))
-    (root / POLICY).write_text(REPAIR_POLICY)
+    service_policy.install(str(root))
     assert was_interrupted(str(root))
     run("package_repair")
     assert states() == {"base2:ii", "lib2:ii"}
 
 
-def test_the_administrators_policy_stays(run, root, archives):
+@pytest.mark.parametrize("status", [0, 101])
+def test_the_administrators_policy_is_overridden_and_restored(run, root, archives, status):
+    own = f"#!/bin/sh\nexit {status}\n"
+    (root / POLICY).write_text(own)
+    (root / POLICY).chmod(0o755)
+    assert not run("package_repair")["changed"]
     kill_unpacking(root, archives, "base2")
-    (root / POLICY).write_text("#!/bin/sh\nexit 0\n")
     assert not run("package_repair")["failed"]
-    assert (root / POLICY).read_text() == "#!/bin/sh\nexit 0\n"
+    assert (root / "policy-of-base").read_text() == "101\n"
+    assert (root / POLICY).read_text() == own
 
 
 def test_no_package_is_removed_for_an_unavailable_dependency(run, root, archives):
@@ -145,14 +150,52 @@ def test_no_package_is_removed_for_an_unavailable_dependency(run, root, archives
     result = run("package_repair")
     assert result["failed"] and "remove is disabled" in result["msg"]
     assert states() == {"lib2:iU"}
-    assert not (root / POLICY).exists()
 
 
-def test_a_running_installation_is_left_alone(run, root):
-    (root / POLICY).write_text(APT_MODULE_POLICY)
-    script = f"import fcntl; lock = open('{root}/var/lib/dpkg/lock-frontend', 'w'); fcntl.lockf(lock, {fcntl.LOCK_EX})"
+def test_a_failed_repair_is_continued(run, root, archives):
+    """The failed repair leaves only configured packages, whose versions do not match."""
+    dpkg(archives, "--install", "base1.deb", "lib1.deb")
+    kill_unpacking(root, archives, "base2", "lib2", option="--control")
+    sources = (root / "etc/apt/sources.list").read_text()
+    (root / "etc/apt/sources.list").write_text("")
+    assert run("package_repair")["failed"]
+    assert states() == {"base2:ii", "lib1:ii"}
+    (root / "etc/apt/sources.list").write_text(sources)
+    assert "changed the version of lib." in run("package_repair")["warnings"][0]
+    assert states() == {"base2:ii", "lib2:ii"}
+
+
+def test_a_package_is_unpacked_again_in_its_recorded_version(run, root, archives):
+    with (root / "etc/apt/sources.list").open("a") as sources:
+        sources.write(f"deb [trusted=yes] file:{archives} old/\n")
+    dpkg(archives, "--install", "base1.deb", "lib1.deb")
+    kill_unpacking(root, archives, "base1")
+    assert run("package_repair")["warnings"] == []
+    assert states() == {"base1:ii", "lib1:ii"}
+
+
+def test_a_package_that_dpkg_refused_to_remove_is_repaired(run, root, archives):
+    kill_unpacking(root, archives, "base2")
+    dpkg(archives, "--remove", "base")
+    assert {state.partition(":")[2] for state in states()} == {"rHR"}
+    assert not run("package_repair")["failed"]
+    assert states() == {"base2:ii"}
+
+
+def test_a_hold_is_respected_and_explained(run, root, archives):
+    dpkg(archives, "--install", "base1.deb")
+    kill_unpacking(root, archives, "base1")
+    subprocess.run(["dpkg", "--set-selections"], input=b"base hold\n", check=True)
+    assert "apt-mark unhold" in run("package_repair")["msg"]
+    assert states() == {"base1:hHR"}
+
+
+@pytest.mark.parametrize("lock", ["var/lib/dpkg/lock-frontend", "var/lib/apt/lists/lock"])
+def test_a_running_apt_is_left_alone(run, root, lock):
+    service_policy.install(str(root))
+    script = f"import fcntl; lock = open('{root}/{lock}', 'w'); fcntl.lockf(lock, {fcntl.LOCK_EX})"
     command = [sys.executable, "-uc", f"{script}; print(); open(0).read()"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
         holder.stdout.readline()
         assert "another installation is running" in run("package_repair", timeout=0)["msg"]
-    assert (root / POLICY).read_text() == APT_MODULE_POLICY
+    assert service_policy.is_installed(str(root))

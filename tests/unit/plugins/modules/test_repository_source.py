@@ -105,18 +105,15 @@ def test_a_key_is_fetched_when_the_source_changes(run: Run, tmp_path: Path, monk
     assert failed["failed"] and "Correct one_source_key" in failed["msg"]
 
 
-def test_services_start_again_after_an_installation_that_was_killed(run: Run, tmp_path: Path) -> None:
+def test_a_policy_that_a_killed_run_may_have_left_is_reported_and_stays(run: Run, tmp_path: Path) -> None:
     policy = tmp_path / "policy-rc.d"
     given = {**texts("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path / "apt"), policy_rc_d=str(policy))
     policy.write_text("#!/bin/sh\nexit 101\n")
-    assert str(policy) in run("repository_source", check=True, **given)["written"]
+    assert str(policy) in run("repository_source", **given)["warnings"][0]
     assert policy.exists()
-    assert str(policy) in run("repository_source", **given)["written"]
-    assert not policy.exists()
     policy.write_text("#!/bin/sh\n# what its owner wants\nexit 101\n")
-    assert not run("repository_source", **given)["changed"]
-    assert policy.exists()
+    assert run("repository_source", **given)["warnings"] == []
 
 
 @pytest.mark.parametrize("credentials", ["user:s3cret", "s3cret", "user:p@s3cret"])

@@ -1,0 +1,63 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A temporary policy-rc.d that keeps the packages of one apt process from starting services.
+
+The option policy_rc_d of ansible.builtin.apt applies to every apt on the host. If that module is killed, its file
+stays in force and the administrator's own is left in /tmp. This policy acts only on processes that have VARIABLE in
+their environment, so it is harmless when it is left behind.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+
+PATH = "usr/sbin/policy-rc.d"
+SAVED_SUFFIX = ".nebula-ha-saved"
+VARIABLE = "NEBULA_HA_POLICY_RC_D"
+# The exit status that prevents packages from starting, stopping or restarting services.
+FORBID = 101
+# invoke-rc.d puts the action in parentheses if the service is disabled, and without a policy it would not run it.
+SCRIPT = f"""#!/bin/sh
+# Written by nebula.ha for a package installation, and removed when the installation is complete.
+[ -z "${VARIABLE}" ] || exit "${VARIABLE}"
+[ ! -x "$0{SAVED_SUFFIX}" ] || exec "$0{SAVED_SUFFIX}" "$@"
+case "$*" in *"("*) exit {FORBID};; esac
+"""
+
+
+def is_installed(root: str) -> bool:
+    """Return whether the temporary policy is in place."""
+    with contextlib.suppress(OSError), open(os.path.join(root, PATH), "rb") as policy:
+        return policy.read() == SCRIPT.encode()
+    return False
+
+
+def install(root: str) -> None:
+    """Put the temporary policy in place, and keep the administrator's beside it. Safe to interrupt at any point."""
+    if is_installed(root):
+        return
+    path = os.path.join(root, PATH)
+    saved, new = path + SAVED_SUFFIX, f"{path}.new"
+    if os.path.lexists(path):
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(saved)
+        os.link(path, saved, follow_symlinks=False)
+    with open(new, "w", encoding="utf-8") as policy:
+        policy.write(SCRIPT)
+        policy.flush()
+        os.fchmod(policy.fileno(), 0o755)
+        os.fsync(policy.fileno())
+    os.replace(new, path)
+
+
+def remove(root: str) -> None:
+    """Remove the temporary policy, and restore the administrator's."""
+    if not is_installed(root):
+        return
+    path = os.path.join(root, PATH)
+    if os.path.lexists(path + SAVED_SUFFIX):
+        os.replace(path + SAVED_SUFFIX, path)
+    else:
+        os.unlink(path)

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The temporary policy-rc.d affects only the apt that asks for it, and never loses the administrator's."""
+
+import subprocess
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.system.service_policy import PATH, VARIABLE
+
+OWN = '#!/bin/sh\n[ "$1" != forbidden ] || exit 101\nexit 104\n'
+
+
+@pytest.fixture
+def policy(tmp_path, monkeypatch):
+    monkeypatch.setenv("DPKG_ROOT", str(tmp_path))
+    (tmp_path / PATH).parent.mkdir(parents=True)
+    return tmp_path / PATH
+
+
+def ask(policy, *arguments, **environment):
+    return subprocess.run([policy, *arguments], env=environment, check=False).returncode
+
+
+def test_other_processes_get_debians_default(run, policy):
+    assert run("service_policy", state="present", check=True)["changed"]
+    assert not policy.exists()
+    assert [run("service_policy", state="present")["changed"] for _ in range(2)] == [True, False]
+    assert ask(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
+    assert ask(policy, "ssh", "start") == 0
+    assert ask(policy, "--quiet", "disabled", "(start)", "5") == 101
+    assert [run("service_policy", state="absent")["changed"] for _ in range(2)] == [True, False]
+    assert list(policy.parent.iterdir()) == []
+
+
+@pytest.mark.parametrize("link", [False, True], ids=["file", "link of update-alternatives"])
+def test_the_administrators_policy_applies_to_other_processes_and_returns(run, policy, tmp_path, link):
+    own = tmp_path / "own" if link else policy
+    own.write_text(OWN)
+    own.chmod(0o755)
+    if link:
+        policy.symlink_to(own)
+    assert not run("service_policy", state="absent")["changed"]
+    # The first run is killed before it restores the policy.
+    run("service_policy", state="present")
+    run("service_policy", state="present")
+    assert [ask(policy, name, "start") for name in ("forbidden", "ssh")] == [101, 104]
+    assert ask(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
+    run("service_policy", state="absent")
+    assert (policy.read_text(), policy.is_symlink(), list(policy.parent.iterdir())) == (OWN, link, [policy])
