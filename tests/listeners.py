@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 from testinfra.host import Host
 
+from plugins.module_utils.network import ports
+
 COMMAND = "ss --no-header --listening --tcp --udp --numeric --processes"
 WILDCARDS = {"0.0.0.0", "*", "::"}  # noqa: S104
 FIRST_EPHEMERAL_PORT = 32768
@@ -43,3 +45,12 @@ def is_service(listener: Listener) -> bool:
 def list_listeners(host: Host) -> set[Listener]:
     """List the sockets of the host's services."""
     return set(filter(is_service, map(parse_listener, host.check_output(COMMAND).splitlines())))
+
+
+def fits(claim: ports.Claim, listener: Listener) -> bool:
+    """Check the port and the protocol, and that the socket is bound to no more addresses than the table says."""
+    return (
+        listener.port == claim.number
+        and listener.protocol in claim.port.protocols
+        and claim.address in (None, listener.address)
+    )

@@ -170,6 +170,8 @@ def slow() -> Iterator[Step]:
     yield variant("guests", "often", "GUESTS_WHOLE=1")
     yield variant("hyperconverged", "whole", "HCI_WHOLE=1")
     yield variant("kernel", "whole", "KERNEL_WHOLE=1", "NEBULA_SNAPSHOT=converged")
+    yield variant("hyperconverged", "debian-13", "LAB_DEBIAN=13")
+    yield variant("kernel", "debian-13", "LAB_DEBIAN=13")
     yield Step("sanity", python("-m", "tools.sanity"))
 
 

@@ -6,6 +6,7 @@ scenario:
     - dependency
     - destroy
     - create
+    - prepare
     - verify first_check
     - converge
     - idempotence

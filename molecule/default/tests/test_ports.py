@@ -10,7 +10,7 @@ from testinfra.host import Host
 
 from lab.hosts.plan import Lab
 from plugins.module_utils.network import ports
-from tests.listeners import Listener, list_listeners
+from tests.listeners import Listener, fits, list_listeners
 
 # Services whose ports the test double does not all open.
 STANDIN_LACKS = ("monitord", "hook manager")
@@ -26,15 +26,6 @@ def claimed(table: tuple[ports.Port, ...], lab: Lab, name: str) -> list[ports.Cl
     """List the table's single ports for a host."""
     host = lab.host(name)
     return ports.claims(table, host.groups, str(host.address), str(lab.floating or ""), {})
-
-
-def fits(claim: ports.Claim, listener: Listener) -> bool:
-    """Check the port and the protocol, and that the socket is bound to no more addresses than the table says."""
-    return (
-        listener.port == claim.number
-        and listener.protocol in claim.port.protocols
-        and claim.address in (None, listener.address)
-    )
 
 
 def test_nothing_listens_that_the_table_does_not_have(

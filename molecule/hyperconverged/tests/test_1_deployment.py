@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import socket
 import xml.etree.ElementTree as ET
+from collections.abc import Mapping
 
 import pytest
+from testinfra.host import Host
 
 from lab.hosts.run import run
 from plugins.daemons.backup.vm_backups import CACHE_PROBE
+from plugins.module_utils.network import ports
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import ceph
+from tests.listeners import fits, list_listeners
 
 
 def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
@@ -57,6 +61,30 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
             socket.create_connection((address, port), 5, (stranger, 0))
     finally:
         run(["ip", "address", "delete", f"{stranger}/32", "dev", site.lab.bridge])
+
+
+def test_every_listening_port_is_in_the_port_table(
+    site: Site, machines: Mapping[str, Host], table: tuple[ports.Port, ...]
+) -> None:
+    """The firewall leaves other ports open. The console range does not count, because it contains nearly all."""
+    ranges = [range(port.number, port.last + 1) for port in table if port.last and port.role == "ceph_cluster"]
+    for host in site.lab.hosts:
+        claims = ports.claims(table, host.groups, str(host.address), str(site.lab.floating), {"one_monitoring": True})
+        unlisted = [
+            listener
+            for listener in list_listeners(machines[host.name])
+            if not any(fits(claim, listener) for claim in claims)
+            and not any(listener.port in numbers for numbers in ranges)
+            and not any(name.startswith("qemu") for name in listener.processes)
+        ]
+        assert unlisted == [], host.name
+
+
+def test_installations_start_no_service_and_keep_the_administrators_policy(site: Site) -> None:
+    """prepare.yml gave one3 a policy."""
+    assert "policy-rc.d returned 101" in site.shell("one1", "grep --text policy-rc.d /var/log/apt/term.log")
+    show = "find /usr/sbin -name 'policy-rc.d*' -exec cat {} +"
+    assert [site.shell(name, show) for name in ("one1", "one3")] == ["", "#!/bin/sh\nexit 101\n"]
 
 
 def test_other_users_can_read_no_key(site: Site) -> None:
