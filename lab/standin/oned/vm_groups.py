@@ -26,6 +26,7 @@ from .api import (
     updated,
     whose,
 )
+from .guests import guests
 from .template import Template, body, element, without
 from .wire import Scalar
 
@@ -90,8 +91,20 @@ def _roles(template: Template) -> list[Role]:
     return [value for key, value in template if key == "ROLE" and isinstance(value, dict)]
 
 
+def _with_vms(request: Request, text: str) -> VmGroup:
+    """Read a group, and list each role's VMs. oned stores that list, and omits it if it is empty."""
+    group = VmGroup.read(text)
+    members = {vm.oid: member for vm in guests(request.store) for member in vm.all_of("VMGROUP")}
+    roles = []
+    for role in map(_without_vms, group.roles):
+        key = (str(group.oid), role["NAME"])
+        vms = sorted(vm for vm, member in members.items() if (member["VMGROUP_ID"], member["ROLE"]) == key)
+        roles.append({**role, "VMS": ",".join(map(str, vms))} if vms else role)
+    return replace(group, roles=tuple(roles))
+
+
 def _group(request: Request) -> VmGroup:
-    return VmGroup.read(find(request, TABLE, "vm group", request.number(0)))
+    return _with_vms(request, find(request, TABLE, "vm group", request.number(0)))
 
 
 def _given_role(request: Request, position: int) -> Role:
@@ -115,7 +128,8 @@ def _save(request: Request, group: VmGroup, errno: int = ACTION) -> int:
 
 
 def pool_info(request: Request) -> Scalar:
-    return f"<VM_GROUP_POOL>{''.join(request.store.bodies(TABLE))}</VM_GROUP_POOL>"
+    groups = "".join(_with_vms(request, text).render() for text in request.store.bodies(TABLE))
+    return f"<VM_GROUP_POOL>{groups}</VM_GROUP_POOL>"
 
 
 def info(request: Request) -> Scalar:

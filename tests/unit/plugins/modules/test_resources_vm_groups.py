@@ -40,6 +40,13 @@ def test_template_names_the_owner_of_a_declared_group(zone):  # noqa: F811
     assert values(zone.read("templates"), "TEMPLATE/VMGROUP/VMGROUP_UID") == ["0"]
 
 
+def test_role_lists_its_vms(zone):  # noqa: F811
+    zone.converge("vm_groups", {"ROLE": [APP, "db"]})
+    template = f'CPU = 1\nMEMORY = 64\nVMGROUP = [ VMGROUP_NAME = "{zone.name}", ROLE = "app" ]'
+    first, second = (zone.call("vm.allocate", template, True) for _vm in range(2))
+    assert values(zone.read("vm_groups"), "ROLES/ROLE/VMS") == [f"{first},{second}"]
+
+
 def test_group_with_vms_gets_only_the_changes_that_oned_accepts():
     roles = "<ROLE><ID>0</ID><NAME>app</NAME><VMS>4,7</VMS></ROLE><ROLE><ID>1</ID><NAME>db</NAME></ROLE>"
     found = parse_one(KINDS["vm_groups"], f"<VM_GROUP><ROLES>{roles}</ROLES><TEMPLATE/></VM_GROUP>")
