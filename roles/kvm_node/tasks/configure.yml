@@ -59,28 +59,22 @@
     directory_mode: "0755"
   tags: [configure]
 
-# libvirt asks polkit about each of oneadmin's connections, which starts it on demand. Exit status 5 means that it is not installed.
-- name: Test whether polkit starts  # noqa: command-instead-of-module
-  ansible.builtin.command: systemctl start polkit.service
-  register: __kvm_node_polkit
-  changed_when: false
-  failed_when: __kvm_node_polkit.rc not in [0, 1, 5]
-  tags: [service]
-
-# On a front-end, packages may not touch services while they are installed, so polkitd could not reload D-Bus itself.
-- name: Reload D-Bus so that it knows polkit's user
-  ansible.builtin.systemd_service:
-    name: dbus
-    state: reloaded
-  when: __kvm_node_polkit.rc | default(0) == 1
-  tags: [service]
-
 - name: Read the state of libvirt's services
   nebula.ha.unit_info:
     name: libvirtd
     files: [/etc/libvirt/qemu.conf, /etc/libvirt/libvirtd.conf, /etc/libvirt/hooks/qemu.d/restore-uefi-variables]
-    beside: "{{ __kvm_node_network_sockets + __kvm_node_local_sockets + ['libvirt-guests.service'] }}"
+    beside: "{{ __kvm_node_network_sockets + __kvm_node_local_sockets + ['libvirt-guests.service', 'polkit.service'] }}"
   register: __kvm_node_unit
+  tags: [service]
+
+# libvirt asks polkit about each of oneadmin's connections, which starts it on demand. If polkitd was installed while packages could not
+# touch services, D-Bus refuses it its name. Starting polkit is no test for that: polkit 126 reports success before it exits.
+- name: Reload D-Bus so that it knows polkit's user
+  ansible.builtin.systemd_service:
+    name: dbus
+    state: reloaded
+  changed_when: false
+  when: "'polkit.service' not in __kvm_node_unit.active"
   tags: [service]
 
 # libvirt needs no network sockets, because migrations connect to it over SSH.
