@@ -137,7 +137,8 @@ def main() -> None:
         if upgraded := [name for name, version in before.items() if version and after.get(name, version) != version]:
             module.warn(f"Finishing an interrupted installation changed the version of {', '.join(upgraded)}.")
         if errors:
-            advice = "Fix the error, run `sudo apt-get install --fix-broken`, then run this again"
+            command = f"sudo {service_policy.VARIABLE}={service_policy.FORBID} apt-get install --fix-broken"
+            advice = f"Fix the error, run `{command}`, then run this again"
             module.fail_json(
                 msg="Cannot finish an interrupted package installation. "
                 + (HOLD_ADVICE if is_on_hold({"stderr": errors}) else f"{advice}: {errors.strip()[-1000:]}"),

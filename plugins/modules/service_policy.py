@@ -16,6 +16,7 @@ description:
   - M(nebula.ha.packages) calls this module before and after an installation that must not start services.
   - The policy exits with the status in the environment variable E(NEBULA_HA_POLICY_RC_D). Without that variable it
     calls the administrator's own policy, which is kept as C(/usr/sbin/policy-rc.d.nebula-ha-saved) meanwhile.
+  - Concurrent runs on one host share the policy, and the first to finish removes it.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
   - nebula.ha.attributes

@@ -18,9 +18,10 @@ SAVED_SUFFIX = ".nebula-ha-saved"
 VARIABLE = "NEBULA_HA_POLICY_RC_D"
 # The exit status that prevents packages from starting, stopping or restarting services.
 FORBID = 101
+MARKER = "# Written by nebula.ha for a package installation"
 # invoke-rc.d puts the action in parentheses if the service is disabled, and without a policy it would not run it.
 SCRIPT = f"""#!/bin/sh
-# Written by nebula.ha for a package installation, and removed when the installation is complete.
+{MARKER}, and removed when the installation is complete.
 [ -z "${VARIABLE}" ] || exit "${VARIABLE}"
 [ ! -x "$0{SAVED_SUFFIX}" ] || exec "$0{SAVED_SUFFIX}" "$@"
 case "$*" in *"("*) exit {FORBID};; esac
@@ -28,9 +29,9 @@ case "$*" in *"("*) exit {FORBID};; esac
 
 
 def is_installed(root: str) -> bool:
-    """Return whether the temporary policy is in place."""
+    """Return whether the temporary policy is in place, even if somebody has edited it."""
     with contextlib.suppress(OSError), open(os.path.join(root, PATH), "rb") as policy:
-        return policy.read() == SCRIPT.encode()
+        return MARKER.encode() in policy.read()
     return False
 
 
@@ -44,6 +45,9 @@ def install(root: str) -> None:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(saved)
         os.link(path, saved, follow_symlinks=False)
+    elif os.path.lexists(saved):
+        # The administrator has deleted the policy since an interrupted run, so the saved one must not return.
+        os.replace(saved, f"{saved}.old")
     with open(new, "w", encoding="utf-8") as policy:
         policy.write(SCRIPT)
         policy.flush()

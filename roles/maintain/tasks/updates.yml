@@ -7,6 +7,15 @@
 # Also without the marker: after an interrupted automatic update, apt would fail only once the host is out of service.
 - name: Finish interrupted package installations
   nebula.ha.package_repair:
+  register: __maintain_repair
+
+# The repair restarts no service, so the host needs its reboot even if no update is left.
+- name: Create the update-in-progress marker after a repair  # noqa: no-handler
+  ansible.builtin.copy:
+    content: ""
+    dest: "{{ __maintain_marker }}"
+    mode: "0644"
+  when: __maintain_repair is changed
 
 - name: Update apt's package lists
   nebula.ha.packages:

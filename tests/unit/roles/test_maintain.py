@@ -65,12 +65,19 @@ def test_keepalived_is_stopped_only_where_there_is_a_virtual_ip(tmp_path, addres
 def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
     missing = {"stat": {"exists": False}}
     answers = {
-        "all": {"apt": [{"changed": False}], "stat": [missing], "command": [{"stdout": "NEEDRESTART-VER: 3.6"}]},
+        "all": {
+            "apt": [{"changed": False}],
+            "package_repair": [{"changed": False}],
+            "stat": [missing],
+            "command": [{"stdout": "NEEDRESTART-VER: 3.6"}],
+        },
+        "repaired": {"package_repair": [{"changed": True}]},
         "kernel": {"stat": [missing, {"stat": {"exists": True}}]},
         "library": {"command": [{"stdout": "NEEDRESTART-VER: 3.6\nNEEDRESTART-SVC: mariadb.service"}]},
     }
-    calls = played(tmp_path, PLAY, {"current": {}, "kernel": {}, "library": {}}, answers, "--check")
-    assert [host for host, _module, given in calls if given.get("state") == "stopped"] == ["kernel", "library"]
+    pending = ["kernel", "library", "repaired"]
+    calls = played(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, answers, "--check")
+    assert [host for host, _module, given in calls if given.get("state") == "stopped"] == pending
 
 
 @pytest.mark.parametrize(

@@ -46,3 +46,22 @@ def test_the_administrators_policy_applies_to_other_processes_and_returns(run, p
     assert ask(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
     run("service_policy", state="absent")
     assert (policy.read_text(), policy.is_symlink(), list(policy.parent.iterdir())) == (OWN, link, [policy])
+
+
+def test_an_edited_leftover_does_not_replace_the_administrators_policy(run, policy):
+    policy.write_text(OWN)
+    run("service_policy", state="present")
+    policy.write_text(policy.read_text() + "# A comment\n")
+    run("service_policy", state="present")
+    run("service_policy", state="absent")
+    assert policy.read_text() == OWN
+
+
+def test_a_deleted_policy_does_not_return(run, policy):
+    policy.write_text(OWN)
+    run("service_policy", state="present")
+    policy.unlink()
+    run("service_policy", state="present")
+    run("service_policy", state="absent")
+    assert not policy.exists()
+    assert [path.read_text() for path in policy.parent.iterdir()] == [OWN]
