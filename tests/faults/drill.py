@@ -89,8 +89,11 @@ def whole(environment: Mapping[str, str] = os.environ) -> bool:
 
 
 def write_interval(environment: Mapping[str, str] = os.environ) -> float:
-    """Seconds between two writes of each client: where processors are few, they alone would fill them."""
-    return 0.1 if whole(environment) else 0.25
+    """Return the seconds between the writes of each of the two clients.
+
+    On two cores the test double serves about 20 writes per second, so at that rate it never clears an outage's backlog.
+    """
+    return 0.1 if whole(environment) and environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.25
 
 
 def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
