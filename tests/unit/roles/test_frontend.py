@@ -92,7 +92,9 @@ def test_each_step_is_done_on_its_front_ends_in_the_order_of_the_plan(tmp_path: 
         ("fe1", "zone_server", "absent"),
         ("fe3", "systemd_service", "stopped"),
         # Before the zone counts on it: an upgrade takes minutes.
+        ("fe3", "service_policy", "present"),
         ("fe3", "apt", "latest"),
+        ("fe3", "service_policy", "absent"),
         ("fe1", "zone_credentials", ""),
         ("fe3", "zone_credentials", ""),
         ("fe3", "database_clone", ""),
