@@ -58,7 +58,8 @@ class ActionModule(ActionBase):
         finally:
             self._task.environment = environment
         absent = self._execute_module("nebula.ha.service_policy", {"state": "absent"}, task_vars=task_vars)
-        return absent if absent.get("failed") and not result.get("failed") else result
+        warnings = [warning for step in (present, result, absent) for warning in step.get("warnings", ())]
+        return {**(absent if absent.get("failed") and not result.get("failed") else result), "warnings": warnings}
 
     def retry_apt(self, requested: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         """Return the apt module's result, after retrying on held locks and outdated package lists."""

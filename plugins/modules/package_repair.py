@@ -19,6 +19,8 @@ description:
     version had to change.
   - Packages may not start or restart services meanwhile. The policy of M(nebula.ha.service_policy) stays until the
     repair succeeds, so that the next run continues a failed repair.
+  - Services may therefore keep running old code. A repair creates C(/run/nebula-ha-reboot-required), so that the role
+    C(maintain) reboots the host with its next update.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
   - nebula.ha.attributes
@@ -53,12 +55,15 @@ import contextlib
 import fcntl
 import os
 import time
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.system import dpkg, service_policy
 from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import HOLD_ADVICE, is_on_hold
 
 LOCKS = ("var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/apt/lists/lock", "var/cache/apt/archives/lock")
+# Not /run/reboot-required: unattended-upgrades may be configured to reboot for that, on all hosts at once.
+REBOOT_MARKER = "run/nebula-ha-reboot-required"
 KEEP_CONFIGURATION = ("--force-confdef", "--force-confold")
 APT_INSTALL = (
     *("apt-get", "install", "--yes", "--no-remove", "--no-install-recommends", "-oDPkg::Lock::Timeout=300"),
@@ -130,7 +135,9 @@ def main() -> None:
     packages = sorted(read_states(module))
     changed = bool(packages or dpkg.was_interrupted(root))
     if changed and not module.check_mode:
-        service_policy.install(root)
+        # Written first, so that a killed run cannot forget the reboot.
+        Path(root, REBOOT_MARKER).touch()
+        service_policy.install(root, module.warn)
         before = read_field(module, "Version")
         errors = repair(module)
         after = read_field(module, "Version")
@@ -144,7 +151,7 @@ def main() -> None:
                 + (HOLD_ADVICE if is_on_hold({"stderr": errors}) else f"{advice}: {errors.strip()[-1000:]}"),
                 changed=True,
             )
-        service_policy.remove(root)
+        service_policy.remove(root, module.warn)
     module.exit_json(changed=changed, packages=packages)
 
 

@@ -16,6 +16,7 @@ description:
   - M(nebula.ha.packages) calls this module before and after an installation that must not start services.
   - The policy exits with the status in the environment variable E(NEBULA_HA_POLICY_RC_D). Without that variable it
     calls the administrator's own policy, which is kept as C(/usr/sbin/policy-rc.d.nebula-ha-saved) meanwhile.
+  - If an interrupted run has left the policy and somebody has edited it, a warning names a copy of the edited file.
   - Concurrent runs on one host share the policy, and the first to finish removes it.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
@@ -63,10 +64,10 @@ def main() -> None:
     root = os.environ.get("DPKG_ROOT") or "/"
     path = os.path.join(root, service_policy.PATH)
     wanted = module.params["state"] == "present"
-    changed = wanted != service_policy.is_installed(root)
-    if not module.check_mode:
+    changed = wanted != service_policy.is_installed(root) or service_policy.is_edited(root)
+    if changed and not module.check_mode:
         try:
-            (service_policy.install if wanted else service_policy.remove)(root)
+            (service_policy.install if wanted else service_policy.remove)(root, module.warn)
         except OSError as error:
             module.fail_json(msg=f"Cannot replace {path}: {error.strerror}.")
     module.exit_json(changed=changed, path=path)

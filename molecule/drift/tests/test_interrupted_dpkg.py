@@ -32,6 +32,7 @@ KILLED_UPDATE = f"""
 touch /var/lib/nebula-ha-updating
 printf %s {shlex.quote(service_policy.SCRIPT)} | install /dev/stdin /{service_policy.PATH}
 """
+REBOOT_MARKER = "/run/nebula-ha-reboot-required"
 UPDATE = "--extra-vars=maintain_host=cache2 maintain_update=true"
 
 
@@ -55,3 +56,7 @@ def test_a_half_unpacked_package_and_its_missing_dependency_are_installed(
     assert host.check_output(STATES).split() == ["installed", "installed"]
     assert host.check_output("dpkg --audit") == ""
     assert not host.file("/usr/sbin/policy-rc.d").exists
+    assert host.file(REBOOT_MARKER).exists == (playbook == "site")
+    if playbook == "site":
+        run("playbooks/maintain.yml", inventory, UPDATE.replace("cache2", name)).must_succeed()
+        assert not host.file(REBOOT_MARKER).exists

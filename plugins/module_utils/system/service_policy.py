@@ -11,7 +11,9 @@ their environment, so it is harmless when it is left behind.
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
+from collections.abc import Callable
 
 PATH = "usr/sbin/policy-rc.d"
 SAVED_SUFFIX = ".nebula-ha-saved"
@@ -28,20 +30,43 @@ case "$*" in *"("*) exit {FORBID};; esac
 """
 
 
+def _read(root: str) -> bytes:
+    with contextlib.suppress(OSError), open(os.path.join(root, PATH), "rb") as policy:
+        return policy.read()
+    return b""
+
+
 def is_installed(root: str) -> bool:
     """Return whether the temporary policy is in place, even if somebody has edited it."""
-    with contextlib.suppress(OSError), open(os.path.join(root, PATH), "rb") as policy:
-        return MARKER.encode() in policy.read()
-    return False
+    return MARKER.encode() in _read(root)
 
 
-def install(root: str) -> None:
-    """Put the temporary policy in place, and keep the administrator's beside it. Safe to interrupt at any point."""
-    if is_installed(root):
+def is_edited(root: str) -> bool:
+    """Return whether the temporary policy is in place and differs from the one that this module writes."""
+    return is_installed(root) and _read(root) != SCRIPT.encode()
+
+
+def _keep_edits(root: str, warn: Callable[[str], None]) -> None:
+    """Keep an edited temporary policy under another name. The checksum in that name protects earlier copies."""
+    if not is_edited(root):
         return
     path = os.path.join(root, PATH)
+    copy = f"{path}.nebula-ha-edited-{hashlib.sha256(_read(root)).hexdigest()[:8]}"
+    with contextlib.suppress(FileExistsError):
+        os.link(path, copy)
+    warn(
+        f"{path} was a temporary file of an interrupted run, and has been edited. The edited file is now {copy} and "
+        f"no longer applies. After this run, add your rules to {path} again."
+    )
+
+
+def install(root: str, warn: Callable[[str], None]) -> None:
+    """Put the temporary policy in place, and keep the administrator's beside it. Safe to interrupt at any point."""
+    path = os.path.join(root, PATH)
     saved, new = path + SAVED_SUFFIX, f"{path}.new"
-    if os.path.lexists(path):
+    if is_installed(root):
+        _keep_edits(root, warn)
+    elif os.path.lexists(path):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(saved)
         os.link(path, saved, follow_symlinks=False)
@@ -56,10 +81,11 @@ def install(root: str) -> None:
     os.replace(new, path)
 
 
-def remove(root: str) -> None:
+def remove(root: str, warn: Callable[[str], None]) -> None:
     """Remove the temporary policy, and restore the administrator's."""
     if not is_installed(root):
         return
+    _keep_edits(root, warn)
     path = os.path.join(root, PATH)
     if os.path.lexists(path + SAVED_SUFFIX):
         os.replace(path + SAVED_SUFFIX, path)

@@ -9,31 +9,28 @@
   nebula.ha.package_repair:
   register: __maintain_repair
 
-# The repair restarts no service, so the host needs its reboot even if no update is left.
-- name: Create the update-in-progress marker after a repair  # noqa: no-handler
-  ansible.builtin.copy:
-    content: ""
-    dest: "{{ __maintain_marker }}"
-    mode: "0644"
-  when: __maintain_repair is changed
-
 - name: Update apt's package lists
   nebula.ha.packages:
     update_cache: true
     cache_valid_time: 3600
   changed_when: false
 
+# apt fails on packages that are not repaired yet, which is their state in check mode.
 - name: Check for system updates
   nebula.ha.packages:
     upgrade: dist
   check_mode: true
   register: __maintain_updates
-  when: not __maintain_marker_file.stat.exists
+  when:
+    - not __maintain_marker_file.stat.exists
+    - __maintain_repair is not changed
 
 # Automatic updates may have installed a kernel or library already. The role update_policy leaves the restart to this role.
+# So does package_repair, which restarts no service.
 - name: Check for a pending reboot
   ansible.builtin.stat:
-    path: /run/reboot-required
+    path: "{{ item }}"
+  loop: [/run/reboot-required, /run/nebula-ha-reboot-required]
   register: __maintain_reboot_required
 
 - name: List services that use outdated libraries

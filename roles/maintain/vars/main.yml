@@ -9,7 +9,8 @@ __maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"
 __maintain_marker: /var/lib/nebula-ha-updating
 __maintain_needed: >-
   {{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_marker_file.stat.exists
-  or __maintain_repair is changed or __maintain_reboot_required.stat.exists or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout }}
+  or __maintain_repair is changed or __maintain_reboot_required.results | map(attribute='stat.exists') is any
+  or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout }}
 
 # This host's endpoint if it is a front-end, and another front-end to query about the zone.
 __maintain_endpoint: >-

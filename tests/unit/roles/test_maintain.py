@@ -72,12 +72,16 @@ def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
             "command": [{"stdout": "NEEDRESTART-VER: 3.6"}],
         },
         "repaired": {"package_repair": [{"changed": True}]},
-        "kernel": {"stat": [missing, {"stat": {"exists": True}}]},
+        "earlier": {"stat": [missing, missing, {"stat": {"exists": True}}]},
+        "kernel": {"stat": [missing, {"stat": {"exists": True}}, missing]},
         "library": {"command": [{"stdout": "NEEDRESTART-VER: 3.6\nNEEDRESTART-SVC: mariadb.service"}]},
     }
-    pending = ["kernel", "library", "repaired"]
+    pending = ["earlier", "kernel", "library", "repaired"]
     calls = played(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, answers, "--check")
     assert [host for host, _module, given in calls if given.get("state") == "stopped"] == pending
+    # apt cannot simulate an upgrade before the repair, which check mode only predicts.
+    simulated = [host for host, _module, given in calls if given.get("upgrade")]
+    assert (simulated.count("kernel"), simulated.count("repaired")) == (1, 0)
 
 
 @pytest.mark.parametrize(

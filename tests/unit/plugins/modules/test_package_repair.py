@@ -48,6 +48,7 @@ def root(tmp_path, archives, monkeypatch):
     for path in ("var/lib/dpkg/updates", "var/lib/apt/lists", "var/cache/apt/archives", "var/log/apt", "usr/sbin"):
         (tmp_path / path).mkdir(parents=True)
     (tmp_path / "etc/apt").mkdir(parents=True)
+    (tmp_path / "run").mkdir()
     (tmp_path / "var/lib/dpkg/status").touch()
     (tmp_path / "etc/apt/sources.list").write_text(f"deb [trusted=yes] file:{archives} ./\n")
     (tmp_path / "apt.conf").write_text(
@@ -110,7 +111,7 @@ def test_a_killed_installation_is_finished_without_starting_services(run, root, 
 def test_a_killed_upgrade_is_finished(run, root, archives, unpacked, option):
     dpkg(archives, "--install", "base1.deb", "lib1.deb", "app1.deb")
     kill_unpacking(root, archives, *unpacked, option=option)
-    service_policy.install(str(root))
+    service_policy.install(str(root), pytest.fail)
     result = run("package_repair")
     assert states() == {"base2:ii", "lib2:ii", "app2:ii"}, result
     assert not (root / POLICY).exists()
@@ -126,7 +127,7 @@ def test_a_killed_removal_is_finished(run, root, archives):
 def test_a_killed_repair_is_continued(run, root, archives):
     dpkg(archives, "--install", "--force-depends", "lib2.deb")
     assert not was_interrupted(str(root))
-    service_policy.install(str(root))
+    service_policy.install(str(root), pytest.fail)
     assert was_interrupted(str(root))
     run("package_repair")
     assert states() == {"base2:ii", "lib2:ii"}
@@ -165,6 +166,25 @@ def test_a_failed_repair_is_continued(run, root, archives):
     assert states() == {"base2:ii", "lib2:ii"}
 
 
+def test_only_a_repair_requests_a_reboot_and_does_so_before_it_ends(run, root, archives):
+    marker = root / "run/nebula-ha-reboot-required"
+    run("package_repair")
+    kill_unpacking(root, archives, "lib2", "base2", option="--control")
+    run("package_repair", check=True)
+    assert not marker.exists()
+    (root / "etc/apt/sources.list").write_text("")
+    assert run("package_repair")["failed"]
+    assert marker.exists()
+
+
+def test_an_edited_leftover_policy_starts_no_service(run, root, archives):
+    kill_unpacking(root, archives, "base2")
+    service_policy.install(str(root), pytest.fail)
+    (root / POLICY).write_text(service_policy.SCRIPT.replace("\n", "\nexit 0\n", 1))
+    assert "has been edited" in run("package_repair")["warnings"][0]
+    assert (root / "policy-of-base").read_text() == "101\n"
+
+
 def test_a_package_is_unpacked_again_in_its_recorded_version(run, root, archives):
     with (root / "etc/apt/sources.list").open("a") as sources:
         sources.write(f"deb [trusted=yes] file:{archives} old/\n")
@@ -192,7 +212,7 @@ def test_a_hold_is_respected_and_explained(run, root, archives):
 
 @pytest.mark.parametrize("lock", ["var/lib/dpkg/lock-frontend", "var/lib/apt/lists/lock"])
 def test_a_running_apt_is_left_alone(run, root, lock):
-    service_policy.install(str(root))
+    service_policy.install(str(root), pytest.fail)
     script = f"import fcntl; lock = open('{root}/{lock}', 'w'); fcntl.lockf(lock, {fcntl.LOCK_EX})"
     command = [sys.executable, "-uc", f"{script}; print(); open(0).read()"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:

@@ -48,13 +48,21 @@ def test_the_administrators_policy_applies_to_other_processes_and_returns(run, p
     assert (policy.read_text(), policy.is_symlink(), list(policy.parent.iterdir())) == (OWN, link, [policy])
 
 
-def test_an_edited_leftover_does_not_replace_the_administrators_policy(run, policy):
+@pytest.mark.parametrize("state", ["present", "absent"])
+def test_every_edited_leftover_is_kept_and_the_administrators_policy_returns(run, policy, state):
     policy.write_text(OWN)
-    run("service_policy", state="present")
-    policy.write_text(policy.read_text() + "# A comment\n")
-    run("service_policy", state="present")
+    copies = {}
+    for rule in ("# One rule\n", "# Another rule\n"):
+        run("service_policy", state="present")
+        edited = policy.read_text() + rule
+        policy.write_text(edited)
+        result = run("service_policy", state=state)
+        assert result["changed"]
+        (copy,) = set(policy.parent.glob("*-edited-*")) - set(copies)
+        assert str(copy) in result["warnings"][0]
+        copies[copy] = edited
     run("service_policy", state="absent")
-    assert policy.read_text() == OWN
+    assert {path: path.read_text() for path in policy.parent.iterdir()} == {policy: OWN, **copies}
 
 
 def test_a_deleted_policy_does_not_return(run, policy):
