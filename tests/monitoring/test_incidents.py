@@ -36,10 +36,25 @@ def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
     assert (uncovered(cloud), cloud.series("nebula_vm_restarted")) == ([], [])
 
 
+@pytest.mark.parametrize("restarted", [False, True])
+def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_one_that_left(cloud, restarted):
+    cloud.record("node1", "node1 was fenced")
+    if restarted:
+        cloud.record("node1", "Restarting db (8) on node2", "db (8)")
+    cloud.run(40, down("node1"), vms(MOVED, VmStatus(8, "db", "node2" if restarted else "node1")))
+    assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
+
+
+def test_an_incident_names_a_vm_that_was_moved_and_is_still_down(cloud):
+    cloud.run(40, down("node1"), vms(VmStatus(7, "web", "node2", "down", "restart", "keeps failing", "Fix it.")))
+    assert "These VMs ran on it: web (7)." in cloud.series("nebula_host_failed")[0]
+
+
 def test_a_host_that_is_fenced_and_back_at_once_is_reported(cloud):
     cloud.record("node1", "node1 was fenced")
+    cloud.record("node1", "Restarting web (7) on node2", "web (7)")
     (incident,) = cloud.run(40, vms(MOVED)).series("nebula_host_failed")
-    assert "web (7)" in incident
+    assert "These VMs ran on it: web (7)." in incident
     assert "node1 responds again" in incident
     assert cloud.run(60, vms(MOVED)).series("nebula_host_failed") == []
     assert cloud.run(300, vms(MOVED)).history[-30:] == [cloud.history[-1]] * 30

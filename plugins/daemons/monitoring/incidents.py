@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ...module_utils.zone.protection import DOWN
 from .. import events
 from ..events import Event
 from .collector import Snapshot
@@ -96,7 +97,15 @@ class Tracker:
                 failed[event.host] = min(event.time, failed.get(event.host, event.time))
         for name, since in failed.items():
             if name not in self.incidents and now - since >= DELAY_S:
-                self.incidents[name] = Incident(since, self.vms.get(name, []), now, now)
+                self.incidents[name] = Incident(since, self._list_vms(name, since, snapshot), now, now)
+
+    def _list_vms(self, name: str, since: float, snapshot: Snapshot) -> list[str]:
+        """Return a failed host's VMs. Some may have arrived or left between the last probe and the failure."""
+        protection = snapshot.health["protection"] or {"vms": []}
+        elsewhere = {_label(vm) for vm in protection["vms"] if vm["node"] != name and vm["state"] != DOWN}
+        restarted = {event.vm for event in self.events if event.time >= since - SKEW_S}
+        stayed = [vm for vm in self.vms.get(name, []) if vm in restarted or vm not in elsewhere]
+        return list(dict.fromkeys([*stayed, *(_label(vm) for vm in protection["vms"] if vm["node"] == name)]))
 
     def _list_new_fencing(self, now: float) -> list[Event]:
         return [
@@ -107,7 +116,7 @@ class Tracker:
         if protection := snapshot.health["protection"]:
             fenced = {event.host for event in self._list_new_fencing(snapshot.time)}
             for name in hosts - snapshot.unreachable - fenced:
-                self.vms[name] = [f"{vm['name']} ({vm['id']})" for vm in protection["vms"] if vm["node"] == name]
+                self.vms[name] = [_label(vm) for vm in protection["vms"] if vm["node"] == name]
 
     def _attribute(self, snapshot: Snapshot) -> None:
         earlier = {_identify(finding.problem): finding for finding in self.findings}
@@ -148,6 +157,8 @@ class Tracker:
             own = event.host == name or (moved and event.host not in self.incidents)
             if own and not reported and event.time >= incident.since - SKEW_S:
                 incident.events.append(event)
+                if event.vm and event.vm not in incident.vms:
+                    incident.vms.append(event.vm)
                 self.events[event] = True
                 incident.last_effect = now
         if name in snapshot.unreachable:
@@ -189,6 +200,10 @@ def find_subject(problem: Problem) -> str:
     """Return what tells a problem from others with its code and host: its VM, or the name of Ceph's health check."""
     check = re.match(r"Ceph reports (\w+),", problem["sentence"])
     return check[1] if check else str(problem.get("vm", ""))
+
+
+def _label(vm: Mapping[str, Any]) -> str:
+    return f"{vm['name']} ({vm['id']})"
 
 
 def _identify(problem: Problem) -> tuple[str, str, str]:
