@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import re
 import subprocess
 import threading
 import time
@@ -105,6 +106,16 @@ def subjects(cloud, count):
 def silence(cloud, host, duration, create=True, check_mode=False):
     module = SimpleNamespace(params={"host": host, "duration": duration, "create": create}, check_mode=check_mode)
     return alert_silence.silence(cloud.api, module)
+
+
+def test_the_last_of_five_alertmanagers_waits_less_than_the_interval_of_any_resolved_message():
+    """Otherwise Alertmanager 0.25 sends most alerts, and their ends, a second time."""
+    unit = (FILES.parent / "templates/nebula-alertmanager.service.j2").read_text()
+    wait = 4 * int(re.search(r"--cluster.peer-timeout=(\d+)s", unit)[1])
+    root = config.configure_alertmanager(settings(), "fe1")["route"]
+    routes = [{**root, **route} for route in ({}, *root["routes"])]
+    intervals = [route["group_interval"] for route in routes if route["receiver"] == "operators"]
+    assert wait < min(int(interval[:-1]) * {"s": 1, "m": 60}[interval[-1]] for interval in intervals)
 
 
 def test_a_failure_and_its_end_are_one_plain_mail_each(start):

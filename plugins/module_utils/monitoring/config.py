@@ -87,11 +87,13 @@ def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, An
             "repeat_interval": "1m",
         },
         # A group of its own, so that this message never waits for the interval of the host's other alerts.
+        # Its interval must exceed the last Alertmanager's wait for its peers. That one sends what it saw before the
+        # wait, so it would report the failure again after its end: https://github.com/prometheus/alertmanager/pull/3283
         {
             "matchers": ['alertname="NebulaHostFailed"'],
             "group_by": ["cloud", "alertname", "host"],
             "group_wait": "5s",
-            "group_interval": "15s",
+            "group_interval": "30s",
         },
         {
             "matchers": [f'alertname=~"{EVENT_ALERTS}"'],
