@@ -51,6 +51,7 @@ class ActionModule(Packages):
             return installed
         # Skip the package check this time, because dpkg does not recognize versioned or virtual package names.
         second = self._execute_module(module_args={**arguments, "packages": []}, task_vars=task_vars)
+        second["warnings"] = [*installed.get("warnings", ()), *second.get("warnings", ())]
         if second.get("failed"):
             return second
         return {

@@ -25,7 +25,7 @@ def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str,
         return {"changed": bool(missing), "written": [], "diff": [], **told}
 
     monkeypatch.setattr(service.ActionModule, "_execute_module", execute)
-    monkeypatch.setattr(service.ActionModule, "apt", lambda *_arguments: {"changed": changed})
+    monkeypatch.setattr(service.ActionModule, "apt", lambda *_arguments: {"changed": changed, "warnings": ["of apt"]})
     action = service.ActionModule.__new__(service.ActionModule)
     action._task = SimpleNamespace(
         args={"packages": [PINNED], "units": {"haproxy": {"at_once": True}}}, check_mode=False
@@ -39,6 +39,10 @@ def test_a_pinned_package_is_judged_by_apt(monkeypatch: pytest.MonkeyPatch, chan
     """Dpkg lists no such name: the service is configured and started all the same, and apt says what changed."""
     result = run(monkeypatch, changed, "all")
     assert (result["started"], result["missing"], result["changed"]) == (["haproxy"], [PINNED], changed)
+
+
+def test_the_installations_warnings_are_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert run(monkeypatch, True, "all")["warnings"] == ["of apt"]
 
 
 def test_a_run_that_only_installs_starts_and_restarts_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
