@@ -45,6 +45,13 @@ def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_
     assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
 
 
+def test_an_incident_names_no_vm_that_arrived_during_the_recovery(cloud):
+    cloud.run(60, down("node1")).run(120, fails("node1", "libvirt"))
+    cloud.record("node1", "Restarting new (9) on node1", "new (9)")
+    (incident,) = cloud.run(10, fails("node1", "libvirt")).series("nebula_host_failed")
+    assert "These VMs ran on it: web (7)." in incident
+
+
 def test_an_incident_names_a_vm_that_was_moved_and_is_still_down(cloud):
     cloud.run(40, down("node1"), vms(VmStatus(7, "web", "node2", "down", "restart", "keeps failing", "Fix it.")))
     assert "These VMs ran on it: web (7)." in cloud.series("nebula_host_failed")[0]

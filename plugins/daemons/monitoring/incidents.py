@@ -157,7 +157,7 @@ class Tracker:
             own = event.host == name or (moved and event.host not in self.incidents)
             if own and not reported and event.time >= incident.since - SKEW_S:
                 incident.events.append(event)
-                if event.vm and event.vm not in incident.vms:
+                if event.vm and event.vm not in incident.vms and event.time <= incident.last_down + SKEW_S:
                     incident.vms.append(event.vm)
                 self.events[event] = True
                 incident.last_effect = now
