@@ -9,10 +9,10 @@
   nebula.ha.package_repair:
   register: __maintain_repair
 
+# Also if they are recent: a host would be skipped for an update that was published a moment ago.
 - name: Update apt's package lists
   nebula.ha.packages:
     update_cache: true
-    cache_valid_time: 3600
   changed_when: false
 
 # apt fails on packages that are not repaired yet, which is their state in check mode.

@@ -79,6 +79,7 @@ def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
     pending = ["earlier", "kernel", "library", "repaired"]
     calls = played(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, answers, "--check")
     assert [host for host, _module, given in calls if given.get("state") == "stopped"] == pending
+    assert {given.get("cache_valid_time", 0) for _host, _module, given in calls if given.get("update_cache")} == {0}
     # apt cannot simulate an upgrade before the repair, which check mode only predicts.
     simulated = [host for host, _module, given in calls if given.get("upgrade")]
     assert (simulated.count("kernel"), simulated.count("repaired")) == (1, 0)
