@@ -135,6 +135,13 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
         os.killpg(playbook.pid, signal.SIGKILL)
     run(CEPH, inventory, seconds=900).must_succeed()
     osds = ceph(site, "osd dump")["osds"]
+    assert [osd["up"] for osd in osds if osd["uuid"] not in uuids] == [1] * 3
+    # The old OSDs remain if Ceph needs more than five minutes to rebuild their replicas. docs/ceph.md says what to do.
+    if remaining := [osd for osd in osds if osd["uuid"] in uuids]:
+        assert not any(osd["in"] for osd in remaining)
+        site.shell("one1", f"until ceph osd safe-to-destroy {' '.join(map(str, old))}; do sleep 5; done", 900)
+        run(CEPH, inventory, seconds=900).must_succeed()
+        osds = ceph(site, "osd dump")["osds"]
     assert [(osd["up"], osd["uuid"] in uuids) for osd in osds] == [(1, False)] * 3
     hyperconverged.wait_until_healthy(site, inventory)
 
