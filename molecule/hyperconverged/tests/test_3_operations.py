@@ -125,6 +125,8 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
         file.unlink()
     disks.create(host)
     trial.heal(site)
+    # The host is back before it is fenced, so only Ceph can end its old CephFS session, which holds this file.
+    site.shell("one2", "until timeout 5 stat /var/lib/one/datastores/.nebula-ha/one2.alive; do sleep 1; done", 150)
     command = ["ansible-playbook", f"--inventory={inventory}", CEPH]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
         # The module dies with ceph-volume while the disk has a label, but no complete OSD.

@@ -78,10 +78,12 @@ __ceph_cluster_timers:
   mds_beacon_grace: [8, 15]
   mds_beacon_mon_down_grace: [6, 60]
   mds_reconnect_timeout: [15, 45]
+# https://tracker.ceph.com/issues/64685: while any OSD counts as laggy, Ceph 16.2.15 keeps the CephFS session of a host that has
+# crashed, and that session's files are blocked. Later releases turn this off by default. ceph_cluster_options can turn it on.
 __ceph_cluster_options: >-
   {{ dict(__ceph_cluster_timers | zip(__ceph_cluster_timers.values() | map('first' if ceph_cluster_fast_failover | bool else 'last')))
-  | combine({'auth_allow_insecure_global_id_reclaim': false, 'osd_memory_target': 'one_ceph_osd_memory_mb' | nebula.ha.setting * 1048576},
-  ceph_cluster_options) }}
+  | combine({'auth_allow_insecure_global_id_reclaim': false, 'osd_memory_target': 'one_ceph_osd_memory_mb' | nebula.ha.setting * 1048576,
+  'defer_client_eviction_on_laggy_osds': false}, ceph_cluster_options) }}
 
 # The file system holds only the VMs' small files. It is not needed beside other shared storage.
 __ceph_cluster_file_system: >-
