@@ -48,11 +48,11 @@ def servers(endpoints: Sequence[str], session: str) -> dict[str, Server | None]:
         return dict(zip(endpoints, pool.map(lambda endpoint: server(endpoint, session), endpoints), strict=True))
 
 
-def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: float) -> T:
+def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: float, every: float = 0.5) -> T:
     """Ask until the answer is good or the time is up; give the last answer, for the caller to judge."""
     end = time.monotonic() + seconds
     while not good(answer := question()) and time.monotonic() < end:
-        time.sleep(0.5)
+        time.sleep(every)
     return answer
 
 

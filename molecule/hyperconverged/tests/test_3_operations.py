@@ -44,6 +44,10 @@ def name_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
     return run(CEPH, inventory, "-e", f'{{"one_ceph_disks": "{named}"}}', *options, seconds=900)
 
 
+def succeeds(site: Site, host: str, command: str) -> bool:
+    return site.shell(host, f"if {command} >/dev/null; then echo yes; fi").strip() == "yes"
+
+
 def osds_by_host(site: Site) -> dict[str, list[int]]:
     return {
         node["name"]: sorted(node["children"]) for node in ceph(site, "osd tree")["nodes"] if node["type"] == "host"
@@ -126,7 +130,8 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
     disks.create(host)
     trial.heal(site)
     # The host is back before it is fenced, so only Ceph can end its old CephFS session, which holds this file.
-    site.shell("one2", "until timeout 5 stat /var/lib/one/datastores/.nebula-ha/one2.alive; do sleep 1; done", 150)
+    stat = "timeout 5 stat /var/lib/one/datastores/.nebula-ha/one2.alive"
+    assert wait_for(lambda: succeeds(site, "one2", stat), bool, 150), "Ceph kept the old CephFS session of one2"
     command = ["ansible-playbook", f"--inventory={inventory}", CEPH]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
         # The module dies with ceph-volume while the disk has a label, but no complete OSD.
@@ -141,7 +146,8 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
     # The old OSDs remain if Ceph needs more than five minutes to rebuild their replicas. docs/ceph.md says what to do.
     if remaining := [osd for osd in osds if osd["uuid"] in uuids]:
         assert not any(osd["in"] for osd in remaining)
-        site.shell("one1", f"until ceph osd safe-to-destroy {' '.join(map(str, old))}; do sleep 5; done", 900)
+        safe = f"ceph osd safe-to-destroy {' '.join(map(str, old))}"
+        assert wait_for(lambda: succeeds(site, "one1", safe), bool, 900, every=5), "Ceph did not rebuild the replicas"
         run(CEPH, inventory, seconds=900).must_succeed()
         osds = ceph(site, "osd dump")["osds"]
     assert [(osd["up"], osd["uuid"] in uuids) for osd in osds] == [(1, False)] * 3
