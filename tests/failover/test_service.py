@@ -247,6 +247,21 @@ def test_a_failed_blocklisting_moves_nothing_and_is_reported(site, monkeypatch):
     assert "vm.migrate" not in site.cloud.calls
 
 
+def test_a_node_with_stale_vms_stays_blocklisted_and_is_reported(site, monkeypatch):
+    monkeypatch.setattr(Ceph, "add_to_blocklist", lambda _self, _addresses: None)
+    monkeypatch.setattr(Ceph, "_query", lambda *_arguments: {})
+    monkeypatch.setattr(ssh, "destroy_vms", lambda _node, _stay: False)
+    site.restart(bmcs={}, ceph=Ceph("", "", ""))
+    site.unreachable = {"node0"}
+    site.until(lambda: site.cloud.marks)
+    marks = dict(site.cloud.marks)
+    site.reconnect()
+    site.until(lambda: "node0 cannot be removed from Ceph's blocklist" in site.waits)
+    assert site.cloud.marks == marks
+    # Health adds the period.
+    assert site.waits.endswith("restart it\n")
+
+
 def test_a_paused_vm_is_resumed_after_a_minute(site, monkeypatch):
     sent = site.directory / "sent"
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f"echo $0 $1 >>{sent}"))

@@ -36,13 +36,6 @@ def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
     assert (uncovered(cloud), cloud.series("nebula_vm_restarted")) == ([], [])
 
 
-def test_an_event_that_ends_with_a_period_gets_no_second_one(cloud):
-    cloud.record("node1", "node1 cannot be blocklisted: Ceph does not respond.")
-    (incident,) = cloud.run(40, down("node1")).series("nebula_host_failed")
-    assert "Ceph does not respond." in incident
-    assert ".." not in incident
-
-
 @pytest.mark.parametrize("restarted", [False, True])
 def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_one_that_left(cloud, restarted):
     cloud.record("node1", "node1 was fenced")

@@ -96,7 +96,7 @@ def _restarts(found: Sequence[Event]) -> Iterator[Sample]:
 
 
 def _format_event(event: Event) -> str:
-    return f"{_format_time(event.time)}: {event.message.removesuffix('.')}."
+    return f"{_format_time(event.time)}: {event.message}."
 
 
 def _format_time(seconds: float) -> str:

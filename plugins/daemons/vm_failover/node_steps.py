@@ -216,8 +216,8 @@ class NodeSteps:
             self._ceph_errors.pop(node.name, None)
 
     def _record_ceph_error(self, node: Node, action: Action, error: CephError) -> None:
-        hint = manual_fencing_hint(node.name) if action is Action.BLOCKLIST else ""
-        message = f"{node.name} cannot be {CEPH_FAILURES[action]}: {error}. {hint}".strip()
+        hint = f". {manual_fencing_hint(node.name)}" if action is Action.BLOCKLIST else ""
+        message = f"{node.name} cannot be {CEPH_FAILURES[action]}: {error}{hint}"
         if self._ceph_errors.get(node.name) != message:
             log(message, ERROR)
         self._ceph_errors[node.name] = message
