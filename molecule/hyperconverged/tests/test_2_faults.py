@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import itertools
 import json
 import os
 import subprocess
@@ -16,12 +17,12 @@ from tests.drift.play import ROOT
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import Outage, ceph, health, whole
-from tests.monitoring.mailbox import Mailbox
+from tests.monitoring.mailbox import Mail, Mailbox
 from tests.zone.ask import wait_for
 
 # Wide bounds, which Ceph's default timers would still miss. make bench gives the figures.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
-MAIL_S, RESOLVED_S = 90.0, 400.0
+MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
@@ -56,7 +57,11 @@ def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) 
         assert outage.back < BACK_S
         assert outage.api_pause < API_PAUSE_S
         assert_virtual_ip_is_announced(site)
-        (mail,) = wait_for(lambda: mailbox.since(outage.struck, f"] {host.name} has failed"), bool, MAIL_S)
+        subject = f"] {host.name} has failed"
+        mails = wait_for(lambda: mailbox.since(outage.struck, subject), bool, MAIL_S)
+        # After a host's earlier failure, some Alertmanagers still have its group, whose timer is out of step.
+        failed_before = mails != mailbox.since(0, subject)
+        (mail,) = drop_copies(mails) if failed_before else mails
         figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.struck:.0f} s")
         assert mail.at - outage.struck < MAIL_S
         assert f"These VMs ran on it: on-{host.name} (" in mail.text
@@ -70,6 +75,12 @@ def assert_virtual_ip_is_announced(site: Site) -> None:
     script = f"if ip address show br0 | grep -qw {site.lab.floating}; then cat /sys/class/net/br0/address; fi"
     (holder,) = filter(None, (site.shell(host.name, script).strip() for host in site.lab.of("balancers")))
     assert holder in neighbor
+
+
+def drop_copies(mails: list[Mail]) -> list[Mail]:
+    """Drop each mail that a second Alertmanager sent before the first one's gossip could reach it."""
+    pairs = itertools.pairwise(mails)
+    return mails[:1] + [new for old, new in pairs if new.subject != old.subject or new.at - old.at > GOSSIP_S]
 
 
 def list_unresolved(mailbox: Mailbox) -> list[str]:
@@ -92,7 +103,10 @@ def test_each_host_may_fail(site: Site, fail_host: Callable[[Host, str], None], 
 @whole
 def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
     assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
-    mails = mailbox.since(mailbox.since(0, " has failed")[0].at)
+    received = mailbox.since(mailbox.since(0, " has failed")[0].at)
+    mails = drop_copies(received)
+    # A copy is a coincidence of timers. Without gossip, every mail would have copies.
+    assert len(received) - len(mails) <= 2
     resolved = [mail for mail in mails if "Resolved" in mail.subject]
     assert [mail.subject for mail in mails if not mail.subject.endswith(" has failed")] == []
     assert len(mails) == 2 * len(resolved)
