@@ -88,7 +88,7 @@ def monitoring_config(context: Any, kind: str, probes: Mapping[str, Any] | None 
             "agent_port": agent_port,
         },
         "targets": lambda: config.list_targets(setting(context, "one_zone_name"), addresses, frontends, agent_port),
-        "prometheus": lambda: config.configure_prometheus(addresses[name], [addresses[host] for host in frontends]),
+        "prometheus": lambda: config.configure_prometheus(name, addresses[name], [addresses[one] for one in frontends]),
         "alertmanager": lambda: config.configure_alertmanager(
             {variable: setting(context, variable) for variable in config.ALERT_VARIABLES}, name
         ),

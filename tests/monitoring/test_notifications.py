@@ -27,6 +27,7 @@ from tests.ports import free_port
 from tests.zone.ask import wait_for
 
 HERE = "127.0.0.1"
+PROMETHEUS = ROOT / ".cache/prometheus/usr/bin/prometheus"
 UNPACKED = ROOT / ".cache/prometheus-alertmanager"
 # Debian's build reads its default templates from /usr/share.
 LAUNCHER = (
@@ -46,6 +47,14 @@ class Webhook(BaseHTTPRequestHandler):
         self.end_headers()
 
 
+def serve_webhook(stack):
+    webhook = stack.enter_context(HTTPServer((HERE, 0), Webhook))
+    webhook.received = []
+    threading.Thread(target=webhook.serve_forever, daemon=True).start()
+    stack.callback(webhook.shutdown)
+    return webhook
+
+
 def settings(**given):
     return {name: read(name, given.get(name, "")) for name in config.ALERT_VARIABLES}
 
@@ -55,10 +64,7 @@ def start(tmp_path):
     with contextlib.ExitStack() as stack:
         smtp_port, port = free_port(), free_port()
         mailbox = stack.enter_context(Mailbox(HERE, smtp_port, "cloud@example.org", PASSWORD, tmp_path))
-        webhook = stack.enter_context(HTTPServer((HERE, 0), Webhook))
-        webhook.received = []
-        threading.Thread(target=webhook.serve_forever, daemon=True).start()
-        stack.callback(webhook.shutdown)
+        webhook = serve_webhook(stack)
 
         def run(path="/hook", password=PASSWORD):
             values = settings(
@@ -116,6 +122,28 @@ def test_the_last_of_five_alertmanagers_waits_less_than_the_interval_of_any_reso
     routes = [{**root, **route} for route in ({}, *root["routes"])]
     intervals = [route["group_interval"] for route in routes if route["receiver"] == "operators"]
     assert wait < min(int(interval[:-1]) * {"s": 1, "m": 60}[interval[-1]] for interval in intervals)
+
+
+def test_prometheus_leaves_its_own_hosts_failure_to_the_others(tmp_path):
+    """The webhook takes Alertmanager's place. Two deliveries of the last rule's alert span a whole evaluation."""
+    own = "fe-1.lab"
+    alerts = [("NebulaHostFailed", host) for host in (own, f"{own}2", "fe-1-lab")] + [("NebulaQuorumLost", own)]
+    rules = [{"alert": name, "expr": "vector(1)", "labels": {"host": host}} for name, host in alerts]
+    (tmp_path / "rules.yml").write_text(json.dumps({"groups": [{"name": "test", "interval": "1s", "rules": rules}]}))
+    with contextlib.ExitStack() as stack:
+        webhook = serve_webhook(stack)
+        document = {**config.configure_prometheus(own, HERE, [HERE]), "scrape_configs": []}
+        document["alerting"]["alertmanagers"][0]["static_configs"] = [{"targets": [f"{HERE}:{webhook.server_port}"]}]
+        (tmp_path / "prometheus.yml").write_text(json.dumps(document).replace(config.DIRECTORY, str(tmp_path)))
+        options = "--config.file=prometheus.yml --storage.tsdb.path=data --rules.alert.resend-delay=1s"
+        command = [PROMETHEUS, *options.split(), f"--web.listen-address={HERE}:0"]
+        stack.callback(stack.enter_context(subprocess.Popen(command, cwd=tmp_path)).kill)
+
+        def list_received():
+            labels = (alert["labels"] for *_, sent in webhook.received for alert in sent)
+            return [(one["alertname"], one["host"]) for one in labels]
+
+        assert set(wait_for(list_received, lambda got: got.count(alerts[-1]) > 1, WAIT_S)) == set(alerts[1:])
 
 
 def test_a_failure_and_its_end_are_one_plain_mail_each(start):

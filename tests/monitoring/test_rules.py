@@ -162,7 +162,7 @@ def test_prometheus_accepts_its_configuration(tmp_path):
     ]
     (tmp_path / "targets.json").write_text(json.dumps(targets))
     (tmp_path / "rules.yml").symlink_to(FILES / "rules.yml")
-    text = json.dumps(config.configure_prometheus("10.0.0.1", ["10.0.0.1"]))
+    text = json.dumps(config.configure_prometheus("fe1", "10.0.0.1", ["10.0.0.1"]))
     (tmp_path / "prometheus.yml").write_text(text.replace(config.DIRECTORY, str(tmp_path)))
     promtool("check", "config", tmp_path / "prometheus.yml")
 

@@ -58,15 +58,24 @@ def list_targets(
     ]
 
 
-def configure_prometheus(own: str, frontends: Sequence[str]) -> dict[str, Any]:
-    """Return the configuration of the Prometheus on the address `own`, which alerts every Alertmanager."""
+def configure_prometheus(host: str, own: str, frontends: Sequence[str]) -> dict[str, Any]:
+    """Return the configuration of the Prometheus on a host with the address `own`. It alerts every Alertmanager."""
     return {
         "global": {"scrape_interval": "30s", "evaluation_interval": "30s"},
         "rule_files": [f"{DIRECTORY}/rules.yml"],
         "alerting": {
+            # The other front-ends report this host's failure. Prometheus repeats a resolved alert for 15 minutes, so a
+            # host that is cut off again in that time would announce the end of the new failure.
+            "alert_relabel_configs": [
+                {
+                    "source_labels": ["alertname", "host"],
+                    "regex": f"NebulaHostFailed;{re.escape(host)}",
+                    "action": "drop",
+                }
+            ],
             "alertmanagers": [
                 {"timeout": "3s", "static_configs": [{"targets": [f"{one}:{ALERTMANAGER_PORT}" for one in frontends]}]}
-            ]
+            ],
         },
         "scrape_configs": [
             {"job_name": "nebula", "file_sd_configs": [{"files": [f"{DIRECTORY}/targets.json"]}]},
