@@ -95,6 +95,7 @@ METHODS: dict[str, Method] = {
     "one.image.allocate": _write("si?b", IMAGES.allocate),
     "one.image.update": _write("isi", IMAGES.update),
     "one.image.chmod": _write("iiiiiiiiii", IMAGES.chmod),
+    "one.image.delete": _write("i?b", vm_calls.image_delete),
     "one.vnpool.info": _read("iii", NETWORKS.pool),
     "one.vn.allocate": _write("si", NETWORKS.allocate),
     "one.vn.update": _write("isi", NETWORKS.update),

@@ -72,9 +72,23 @@ def _lease(request: Request, wanted: dict[str, str], taken: set[str]) -> dict[st
     return {**wanted, **driver, "IP": str(address), "MAC": mac}
 
 
-def _disk(request: Request, name: str) -> dict[str, str]:
-    """What a disk has of its image."""
-    image = _named(request, IMAGES, name)
+def _image(request: Request, oid: int) -> Resource:
+    return Resource.read(find(request, IMAGES.table, "image", oid))
+
+
+def image_delete(request: Request) -> Scalar:
+    """Delete an image that no VM uses. Its data stays in the datastore."""
+    image = _image(request, request.number(0))
+    users = [one for one in guests(request.store) if any(disk["SOURCE"] == image.source for disk in one.all_of("DISK"))]
+    if users:
+        raise Refused(ACTION, f"Cannot delete image. There are {len(users)} VMs using it.")
+    request.node.write(f"DELETE FROM {IMAGES.table} WHERE oid = {image.oid}")
+    return image.oid
+
+
+def _disk(request: Request, disk: dict[str, str]) -> dict[str, str]:
+    """Return the attributes that a disk gets from its image, which it names by ID or by name."""
+    image = _image(request, int(disk["IMAGE_ID"])) if "IMAGE_ID" in disk else _named(request, IMAGES, disk["IMAGE"])
     store = Datastore.read(find(request, "datastore_pool", "datastore", image.datastore))
     return {"SOURCE": image.source, "DRIVER": image.format, **access(image.image_type), **inherited(store)}
 
@@ -108,7 +122,7 @@ def _make(request: Request, name: str, prefix: str, wanted: Template, hold: bool
     disks = [value for key, value in wanted if key == "DISK" and isinstance(value, dict)]
     own: Template = [
         ("AUTOMATIC_REQUIREMENTS", RELEASE.automatic_requirements),
-        *(("DISK", {**disk, "DISK_ID": str(at), **_disk(request, disk["IMAGE"])}) for at, disk in enumerate(disks)),
+        *(("DISK", {**disk, "DISK_ID": str(at), **_disk(request, disk)}) for at, disk in enumerate(disks)),
     ]
     for key, value in without(wanted, "DISK"):
         if key == "NIC" and isinstance(value, dict):
