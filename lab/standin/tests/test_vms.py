@@ -72,6 +72,17 @@ def log_in(oned):
     return f"manager:{oned.call('one.user.login', 'manager', '', 60, -1)[1]}"
 
 
+def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
+    """The refusal is that of a real 6.10.5."""
+    image = oned.call("one.image.allocate", 'NAME = "a"\nPATH = "/a"', 1, False)[1]
+    assert oned.call("one.vm.allocate", f"CPU = 1\nMEMORY = 96\nDISK = [ IMAGE_ID = {image} ]", True)[:2] == [True, 0]
+    refusal = "[one.image.delete] Cannot delete image. There are 1 VMs using it."
+    assert oned.call("one.image.delete", image)[:3] == [False, refusal, 2048]
+    assert oned.call("one.vm.action", "terminate-hard", 0)[0] is True
+    assert oned.call("one.image.delete", image, False)[:2] == [True, image]
+    assert oned.call("one.image.info", image)[0] is False
+
+
 def test_history_names_who_stopped_a_vm_but_the_owner_for_a_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
