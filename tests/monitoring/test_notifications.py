@@ -146,6 +146,15 @@ def test_prometheus_leaves_its_own_hosts_failure_to_the_others(tmp_path):
         assert set(wait_for(list_received, lambda got: got.count(alerts[-1]) > 1, WAIT_S)) == set(alerts[1:])
 
 
+def test_alertmanager_leaves_its_own_hosts_failure_to_the_others(start):
+    cloud = start()
+    fire(cloud, "fe1")
+    fire(cloud, "fe10")
+    subjects(cloud, 1)
+    fire(cloud, "fe10", 0)
+    assert subjects(cloud, 2) == ["[One] fe10 has failed", "[One] Resolved: fe10 has failed"]
+
+
 def test_a_failure_and_its_end_are_one_plain_mail_each(start):
     cloud = start()
     fire(cloud, "node1")

@@ -14,7 +14,7 @@ from .cloud import MONITORED, Datastore, Host, hosts
 from .disks import access, inherited
 from .guests import ACTIVE, HOLD, PROLOG, SHUTDOWN_POWEROFF, SYSTEM_DS, TABLE, Guest, guests, save
 from .release import RELEASE
-from .resources import IMAGES, NETWORKS, READY, TEMPLATES, Kind, Resource
+from .resources import IMAGES, LOCKED, NETWORKS, READY, TEMPLATES, Kind, Resource
 from .template import Template, merge, without
 from .wire import Scalar
 
@@ -79,6 +79,8 @@ def _image(request: Request, oid: int) -> Resource:
 def image_delete(request: Request) -> Scalar:
     """Delete an image that no VM uses. Its data stays in the datastore."""
     image = _image(request, request.number(0))
+    if image.state == LOCKED and request.args[1:] != (True,):
+        raise Refused(INTERNAL, "The image is locked, and the deletion is not forced")
     users = [one for one in guests(request.store) if any(disk["SOURCE"] == image.source for disk in one.all_of("DISK"))]
     if users:
         raise Refused(ACTION, f"Cannot delete image. There are {len(users)} VMs using it.")

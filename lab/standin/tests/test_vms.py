@@ -75,6 +75,7 @@ def log_in(oned):
 def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
     """The refusal is that of a real 6.10.5."""
     image = oned.call("one.image.allocate", 'NAME = "a"\nPATH = "/a"', 1, False)[1]
+    wait_for("the end of the copy", lambda: "<STATE>5</STATE>" in oned.call("one.image.info", image)[1])
     assert oned.call("one.vm.allocate", f"CPU = 1\nMEMORY = 96\nDISK = [ IMAGE_ID = {image} ]", True)[:2] == [True, 0]
     refusal = "[one.image.delete] Cannot delete image. There are 1 VMs using it."
     assert oned.call("one.image.delete", image)[:3] == [False, refusal, 2048]

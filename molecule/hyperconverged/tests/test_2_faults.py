@@ -110,6 +110,7 @@ def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
     resolved = [mail for mail in mails if "Resolved" in mail.subject]
     assert [mail.subject for mail in mails if not mail.subject.endswith(" has failed")] == []
     assert len(mails) == 2 * len(resolved)
+    assert len({mail.text for mail in resolved}) == len(resolved)
     assert all("was fenced: it was blocklisted in Ceph" in one.text and "Restarting " in one.text for one in resolved)
 
 

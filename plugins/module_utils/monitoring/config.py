@@ -95,6 +95,8 @@ def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, An
             "group_interval": "15s",
             "repeat_interval": "1m",
         },
+        # The other front-ends report this host's failure. During a long outage, the alert would expire here.
+        {"matchers": ['alertname="NebulaHostFailed"', f'host="{host}"'], "receiver": "nobody"},
         # A group of its own, so that this message never waits for the interval of the host's other alerts.
         # Its interval must exceed the last Alertmanager's wait for its peers. That one sends what it saw before the
         # wait, so it would report the failure again after its end: https://github.com/prometheus/alertmanager/pull/3283
