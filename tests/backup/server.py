@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
-import socket
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -33,7 +32,6 @@ class BackupServer:
     """Has the user backup, who may write to /srv/backups and /var/lib/one/datastores."""
 
     def __init__(self, address: str, port: int, directory: Path) -> None:
-        self._address = address, port
         self._directory = directory
         self.backups = directory / "srv/backups"
         owned = ("srv/backups", "srv/home", "srv/home/.ssh", "lib/one/datastores", "tmp")
@@ -62,20 +60,16 @@ class BackupServer:
         self.stop()
 
     def start(self) -> None:
-        script = SETUP.format(sshd=SSHD)
-        with (self._directory / "log").open("ab") as log:
-            self._process = subprocess.Popen(
-                ["unshare", "--mount", "sh", "-ec", script], cwd=self._directory, stderr=log
-            )
-        assert wait_for(self._listens, bool, 20), (self._directory / "log").read_text()
+        # The server must end with a killed test run, or the next run would find its port taken.
+        command = ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "sh", "-ec", SETUP.format(sshd=SSHD)]
+        log = self._directory / "log"
+        with log.open("wb") as stream:
+            self._process = subprocess.Popen(command, cwd=self._directory, stderr=stream)
+        assert "Server listening" in wait_for(log.read_text, lambda text: "Server listening" in text, 20)
 
     def stop(self) -> None:
         self._process.terminate()
         self._process.wait(20)
-
-    def _listens(self) -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(self._address) == 0
 
     def authorize(self, key: str) -> None:
         keys = self._directory / "srv/home/.ssh/authorized_keys"
