@@ -26,6 +26,8 @@
     csr_content: "{{ __balancer_request.csr }}"
     ownca_content: "{{ one_ca_certificate }}"
     ownca_privatekey_content: "{{ one_ca_key }}"
+    # The controller's clock may be ahead of the hosts', which would reject the certificate as not yet valid.
+    ownca_not_before: -1d
     ownca_not_after: "+{{ balancer_certificate_days }}d"
   delegate_to: localhost
   become: false

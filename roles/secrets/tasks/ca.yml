@@ -22,6 +22,8 @@
     provider: selfsigned
     privatekey_content: "{{ __secrets_ca_key.privatekey }}"
     csr_content: "{{ __secrets_ca_request.csr }}"
+    # The controller's clock may be ahead of the hosts', which would reject the certificate as not yet valid.
+    selfsigned_not_before: -1d
     selfsigned_not_after: "+{{ secrets_ca_days }}d"
   register: __secrets_ca_certificate
   no_log: true

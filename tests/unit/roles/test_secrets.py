@@ -4,9 +4,11 @@
 from __future__ import annotations
 
 import subprocess
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import yaml
+from cryptography import x509
 
 from tests.unit.roles.pretended import played
 from tests.unit.roles.vault import VAULT, sealed
@@ -28,3 +30,10 @@ def test_missing_secrets_stand_on_lines_of_their_own(tmp_path: Path) -> None:
     played(tmp_path, PLAY, {}, {"all": {}}, option)
     held = yaml.safe_load(subprocess.run([VAULT, "view", option, vault], check=True, capture_output=True).stdout)
     assert held["mine"] == 1 and len(held["one_db_password"]) == len(held["one_oneadmin_password"]) == 32
+
+
+def test_ca_is_valid_on_hosts_whose_clock_is_behind_the_controllers(tmp_path: Path) -> None:
+    vault, option = sealed(tmp_path, "mine: 1")
+    played(tmp_path, PLAY, {}, {"all": {}}, option)
+    certificate = x509.load_pem_x509_certificate(vault.with_name("ca.crt").read_bytes())
+    assert datetime.now(UTC) - certificate.not_valid_before_utc > timedelta(hours=14)

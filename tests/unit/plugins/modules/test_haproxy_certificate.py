@@ -6,12 +6,14 @@ import os
 import subprocess
 import sys
 from base64 import b64encode
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.certificate import check_certificate
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.cloud import Cloud
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.pem import load_with_openssl
+from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -128,6 +130,8 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(installed, 
     assert play() == ""
     signed = contents(installed)
     assert signed != contents(rsa) and load_with_openssl(*signed) == ""
+    valid_for = datetime.now(UTC) - x509.load_pem_x509_certificate(signed[0]).not_valid_before_utc
+    assert valid_for > timedelta(hours=14), "the controller's clock may be ahead by a time zone's offset"
     assert sorted(tmp_path.glob("one.pem*")) == list(installed)
     assert play() == ""
     assert contents(installed) == signed
