@@ -46,6 +46,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
     subnets: set[str] = set()
     sources: set[str] = set()
     floating: set[str] = set()
+    dilations: set[str] = set()
     addresses: dict[str, str] = {}
     groups: dict[str, list[str]] = {}
     debian: dict[str, str] = {}
@@ -64,6 +65,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         subnets.add(str(templar.template(known["lab_subnet"])))
         sources.add(str(templar.template(known.get("lab_source", ""))))
         floating.add(str(templar.template(known.get("one_floating_address", ""))))
+        dilations.add(str(templar.template(known.get("lab_time_dilation", 1))))
         addresses[str(host.name)] = str(templar.template(known["ansible_host"]))
         groups[str(host.name)] = [str(group.name) for group in host.get_groups()]
         kernels[str(host.name)] = str(templar.template(known.get("lab_kernel", SHARED_KERNEL)))
@@ -81,6 +83,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         ("lab_subnet", subnets),
         ("lab_source", sources),
         ("one_floating_address", floating),
+        ("lab_time_dilation", dilations),
     ):
         if len(values) != 1:
             raise LabError(
@@ -88,4 +91,4 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
             )
     wanted = os.environ.get("ONE_SOURCE") or sources.pop()
     per_host = (debian, kernels, networks, disks)
-    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), *per_host)
+    return make_lab(names.pop(), subnets.pop(), addresses, wanted, groups, floating.pop(), *per_host, dilations.pop())

@@ -89,7 +89,7 @@ def start(lab: Lab, host: Host, ways: Groups) -> None:
     network.unplug(host)
     if host.own_kernel:
         network.add_taps(lab, host)
-        command = [*qemu.command(host, lab.repository), *disks.qemu_options(host)]
+        command = [*qemu.command(lab, host), *disks.qemu_options(host)]
     else:
         layers.mount(host, known.layers)
         command = [*nspawn(host, lab.repository), f"--network-bridge={lab.bridge}", *disks.nspawn_options(host)]

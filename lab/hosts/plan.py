@@ -97,6 +97,7 @@ class Lab:
     hosts: tuple[Host, ...]
     source: str = ""  # what ONE_SOURCE or the inventory asks for; empty: the lab chooses
     floating: ipaddress.IPv4Address | None = None  # what two balancers share
+    time_dilation: int = 1  # the factor by which the clocks of emulated hosts are slow
 
     @property
     def folder(self) -> Path:
@@ -158,6 +159,7 @@ def make_lab(
     kernels: Mapping[str, str] | None = None,
     networks: Mapping[str, str] | None = None,
     disks: Mapping[str, str] | None = None,
+    time_dilation: str = "1",
 ) -> Lab:
     """The lab that an inventory describes, or a sentence about the first thing wrong with it."""
     if not NAME.fullmatch(name):
@@ -207,7 +209,15 @@ def make_lab(
                 f"The hosts {links[made.link]} and {made.name} would share the link {made.link}: rename one of them."
             )
         links[made.link] = made.name
-    return Lab(name=name, subnet=network, hosts=tuple(hosts), source=source, floating=shared)
+    return Lab(name, network, tuple(hosts), source, shared, _time_dilation(time_dilation, hosts))
+
+
+def _time_dilation(value: str, hosts: Collection[Host]) -> int:
+    if not value.isdecimal() or int(value) < 1:
+        raise LabError(f"lab_time_dilation is {value!r}: set it to a whole number, or to 1 for real time.")
+    if int(value) > 1 and not all(host.own_kernel for host in hosts):
+        raise LabError("lab_time_dilation cannot slow a container's clock: set lab_kernel to own for all hosts.")
+    return int(value)
 
 
 def _own_kernel(host: str, value: str, groups: frozenset[str]) -> bool:

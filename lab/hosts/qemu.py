@@ -6,9 +6,11 @@ import functools
 import re
 import socket
 import subprocess
+import time
 from pathlib import Path
 
-from lab.hosts.plan import NFS, Host, LabError
+from lab.hosts import clock
+from lab.hosts.plan import NFS, Host, Lab, LabError
 
 QEMU = "qemu-system-x86_64"
 # Without virtualization extensions the host has no /dev/kvm, like the containers, so VMs can migrate between both.
@@ -23,6 +25,7 @@ KERNEL_OPTIONS = "root=/dev/vda ro console=ttyS0 quiet no_timer_check cryptomgr.
 REPOSITORY_TAG = "one-repo"
 FIRST_NIC_SLOT = 3
 PROBE_S = 20
+CPUINFO = Path("/proc/cpuinfo")
 
 
 def memory_mib(host: Host) -> int:
@@ -41,7 +44,7 @@ def mac(host: Host, index: int) -> str:
 @functools.cache
 def kvm_works(kernel: Path) -> bool:
     """Check whether KVM boots the kernel. Some cloud machines have a /dev/kvm that cannot run a stock kernel."""
-    if not Path("/dev/kvm").exists() or not re.search(r"\b(vmx|svm)\b", Path("/proc/cpuinfo").read_text()):
+    if not Path("/dev/kvm").exists() or not re.search(r"\b(vmx|svm)\b", CPUINFO.read_text()):
         return False
     boot = ["-kernel", str(kernel), "-append", "console=ttyS0 panic=-1", "-no-reboot"]
     probe = [QEMU, *MACHINE, *KVM, "-m", "256", *boot]
@@ -52,23 +55,33 @@ def kvm_works(kernel: Path) -> bool:
     return b"Unable to mount root fs" in done.stdout
 
 
-def command(host: Host, repository: Path) -> list[str]:
+def time_dilation(lab: Lab) -> int:
+    """Return the factor by which the hosts' clocks are slow. With KVM, they run in real time."""
+    return 1 if lab.time_dilation == 1 or kvm_works(lab.hosts[0].folder / "vmlinuz") else lab.time_dilation
+
+
+def command(lab: Lab, host: Host) -> list[str]:
     """Build the command that boots the host."""
     kernel = host.folder / "vmlinuz"
     emulated = (*EMULATED[:-1], EMULATED[-1] + CEPH_FEATURES) if host.spare_disks else EMULATED
     words = [QEMU, "-name", host.machine, *MACHINE, *(KVM if kvm_works(kernel) else emulated)]
+    options = KERNEL_OPTIONS
+    if (factor := time_dilation(lab)) > 1:
+        options += f" {clock.kernel_options(factor, CPUINFO.read_text())}"
+        # The SSH key is as old as the lab.
+        words += ["-rtc", f"base={clock.rtc_base(factor, lab.key.stat().st_mtime, time.time())}"]
     for index, link in enumerate(host.links):
         words += ["-netdev", f"tap,id=nic{index},ifname={link},script=no,downscript=no"]
         words += ["-device", f"virtio-net-pci,netdev=nic{index},mac={mac(host, index)},addr={FIRST_NIC_SLOT + index}"]
     return [
         *words,
         *("-m", str(memory_mib(host))),
-        *("-kernel", str(kernel), "-initrd", str(host.folder / "initrd.img"), "-append", KERNEL_OPTIONS),
+        *("-kernel", str(kernel), "-initrd", str(host.folder / "initrd.img"), "-append", options),
         # A power loss drops the host's own page cache. What it has flushed survives in this machine's.
         *("-drive", f"file={host.image},format=raw,if=none,id=root,cache=unsafe"),
         *("-device", "virtio-blk-pci,drive=root"),
         *("-device", "virtio-rng-pci"),
-        *("-virtfs", f"local,path={repository},mount_tag={REPOSITORY_TAG},security_model=none,readonly=on"),
+        *("-virtfs", f"local,path={lab.repository},mount_tag={REPOSITORY_TAG},security_model=none,readonly=on"),
         *("-qmp", f"unix:{host.folder / 'qmp'},server=on,wait=off"),
     ]
 

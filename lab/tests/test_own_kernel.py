@@ -1,7 +1,7 @@
 """Hosts with their own kernel, without booting one. The scenarios kernel and rack boot them."""
 
+import os
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -35,8 +35,30 @@ def test_hosts_file_has_the_installers_line():
 @pytest.mark.parametrize(("works", "accelerator"), [(True, "kvm"), (False, "tcg")])
 def test_kvm_is_used_where_it_works(monkeypatch, works, accelerator):
     monkeypatch.setattr(qemu, "kvm_works", lambda _kernel: works)
-    command = qemu.command(plan().host("nas"), Path("/repository"))
+    command = qemu.command(plan(), plan().host("nas"))
     assert command[command.index("-accel") + 1].startswith(accelerator)
+
+
+@pytest.mark.parametrize("kvm", [True, False])
+def test_only_emulated_hosts_get_a_slow_clock(tmp_path, monkeypatch, kvm):
+    monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
+    monkeypatch.setattr(qemu, "kvm_works", lambda _kernel: kvm)
+    monkeypatch.setattr(qemu, "CPUINFO", tmp_path / "cpuinfo")
+    monkeypatch.setattr(qemu.time, "time", lambda: 3000)
+    qemu.CPUINFO.write_text("cpu MHz\t\t: 800.000\nbogomips\t: 4000.00\n")
+    lab = make_lab("labdev", "10.213.92.0/24", ADDRESSES, kernels=dict.fromkeys(ADDRESSES, "own"), time_dilation="5")
+    lab.folder.mkdir()
+    lab.key.touch()
+    os.utime(lab.key, (0, 0))
+    command = " ".join(qemu.command(lab, lab.host("nas")))
+    assert ("tsc_early_khz=10000000 " in command) != kvm
+    assert ("-rtc base=1970-01-01T06:10:00 " in command) != kvm
+
+
+@pytest.mark.parametrize(("factor", "message"), [("0", "whole number"), ("2.5", "whole number"), ("5", "container")])
+def test_invalid_time_dilation_is_refused(factor, message):
+    with pytest.raises(LabError, match=message):
+        make_lab("labdev", "10.213.92.0/24", ADDRESSES, time_dilation=factor)
 
 
 def test_host_keeps_its_kind_until_it_is_destroyed(tmp_path, monkeypatch):

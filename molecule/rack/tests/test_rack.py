@@ -5,6 +5,7 @@ import xml.etree.ElementTree as ET
 
 import pytest
 
+from lab.hosts import access, qemu
 from lab.hosts import machines as power
 from lab.hosts.installer import EXPORT
 from tests.drift.play import run
@@ -28,6 +29,12 @@ def play(inventory):
 @pytest.fixture(scope="module")
 def site(lab, cloud, session, endpoints, machines):
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
+
+
+@pytest.fixture(scope="module")
+def dilation(lab):
+    """The real duration of one second on the hosts."""
+    return qemu.time_dilation(lab)
 
 
 @pytest.fixture(scope="module")
@@ -112,15 +119,26 @@ def test_vlan_on_a_bond_carries_traffic_and_survives_the_loss_of_a_nic(site, nas
     assert wait_for(site.guests, lambda left: not left, 120) == {}
 
 
-def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, frontends, play):
+def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, site, frontends, play, dilation):
+    vm = site.instantiate("survivor")
+    before = guest.next_heartbeat(frontends[vm.node], vm)
     power.each(power.power_cut, lab.hosts)
+    access.close_masters(lab.masters)
     restored = time.monotonic()
     power.each(lambda host: power.power_on(lab, host), lab.of("frontends"))
     for machine in frontends.values():
         assert not mounted(machine)
         assert machine.run(f"runuser -u oneadmin -- touch {DATASTORES}/lost").failed
-    time.sleep(max(0, restored + NAS_DELAY_S - time.monotonic()))  # the fault itself
+    time.sleep(max(0, restored + NAS_DELAY_S * dilation - time.monotonic()))  # the fault itself
     power.power_on(lab, lab.host("nas"))
-    assert wait_for(lambda: all(map(mounted, frontends.values())), bool, 300)
+    assert wait_for(lambda: all(map(mounted, frontends.values())), bool, 300 * dilation, every=2 * dilation)
+
+    def running_on():
+        return [name for name, host in frontends.items() if host.run("pgrep qemu-system").succeeded]
+
+    assert wait_for(running_on, bool, 300 * dilation, every=2 * dilation), site.waits()
+    vm = site.running(vm.name)
+    assert guest.next_heartbeat(frontends[vm.node], vm).boot != before.boot
     wait_for(lambda: play("health"), lambda done: done.returncode == 0, 600).must_succeed()
+    assert running_on() == [vm.node]
     assert [unit for machine in frontends.values() for unit in checks.failed_units(machine)] == []
