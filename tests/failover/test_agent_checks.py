@@ -182,3 +182,12 @@ def test_the_hook_restores_uefi_variables_unless_the_nodes_are_newer(vm, tmp_pat
     }
     subprocess.run([HOOK, "one-7", operation, "begin", "-"], env=environment, check=True)
     assert [(found.name, found.read_text()) for found in store.parent.iterdir()] == [(store.name, expected)]
+
+
+def test_tpm_state_is_copied_after_the_clock_was_set_back(vm):
+    copier = firmware.FirmwareCopier()
+    for content, modified in ((b"before", 7200), (b"after", 3600)):
+        vm.state.write_bytes(content)
+        os.utime(vm.state, (modified, modified))
+        copier.update()
+        assert vm.copy.read_bytes() == content

@@ -94,6 +94,11 @@ def test_repeated_crashes_back_off(count: int, delay: int) -> None:
     assert steps(cloud(off(1, CLAIMED, *crashes(count, ago=delay)))) == [(Action.RESUME, "vm1")]
 
 
+@pytest.mark.parametrize(("behind", "expected"), [(2, []), (3600, [(Action.RESUME, "vm1")])])
+def test_backoff_tolerates_skew_and_does_not_wait_for_a_clock_that_was_set_back(behind, expected) -> None:
+    assert steps(cloud(off(1, CLAIMED, *crashes(1, ago=-behind)))) == expected
+
+
 def test_vm_that_keeps_failing_is_tried_on_another_node_and_then_given_up() -> None:
     history = [CLAIMED, *crashes(3)]
     step = only(decide(cloud(off(1, *history)), ACTS))

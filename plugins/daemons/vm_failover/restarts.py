@@ -127,7 +127,8 @@ class _Reconciler:
         elif state.is_revoked(node):
             # The expiry of the lease would be taken as proof that the VM no longer runs.
             self.down.append((guest, f"waits for the watchdog lease of {node.name}"))
-        elif failures and state.clock < max(failures[0].run_began, failures[0].run_ended) + delay:
+        elif failures and abs(state.clock - max(failures[0].run_began, failures[0].run_ended)) < delay:
+            # A failure that lies far in the future dates from before a clock step, and delays nothing.
             self.down.append((guest, f"failed again, and is restarted after {delay} s"))
         else:
             self.ready.append(guest)

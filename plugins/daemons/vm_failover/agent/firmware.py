@@ -39,8 +39,8 @@ class FirmwareCopier:
         copied = {}
         for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *NVRAM_DIRECTORY.glob("one-*_VARS.*")):
             try:
-                modified = source.stat().st_mtime_ns
-                if self._copied.get(source) == modified or _copy(source, modified):
+                modified, previous = source.stat().st_mtime_ns, self._copied.get(source)
+                if previous == modified or _copy(source, modified, previous):
                     copied[source] = modified
             except OSError as error:
                 errors.add(f"Cannot copy {source} to its VM's directory: {error}")
@@ -61,11 +61,12 @@ def _find_target(source: Path) -> Path | None:
     return None
 
 
-def _copy(source: Path, modified: int) -> bool:
+def _copy(source: Path, modified: int, previous: int | None) -> bool:
     """Copy one file. Return False if its VM does not run here."""
     target = _find_target(source)
     # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
-    if target and (not target.exists() or target.stat().st_mtime_ns < modified):
+    # This agent's own copy is always replaced, because the clock may have been set back since.
+    if target and (not target.exists() or (stored := target.stat().st_mtime_ns) < modified or stored == previous):
         target.parent.mkdir(exist_ok=True)
         write_durably(target, source.read_bytes())
         os.utime(target, ns=(modified, modified))
