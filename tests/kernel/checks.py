@@ -29,3 +29,11 @@ def assert_confined(machine, vm):
     assert label.startswith("libvirt-") and label.endswith("(enforce)"), label
     denied = [line for line in machine.check_output("dmesg").splitlines() if 'apparmor="DENIED"' in line]
     assert [line for line in denied if 'profile="libvirt-' in line and "/var/lib/one/datastores" in line] == []
+
+
+def assert_oned_waited_for_the_clock(machine):
+    """Require this order in the current boot: chrony synchronizes, the wait for it ends, oned starts."""
+    journal = machine.check_output("journalctl --boot --output cat -u chrony -u nebula-clock-wait -u opennebula")
+    events = ("Selected source", "Finished nebula-clock-wait.service", "Starting opennebula.service")
+    synchronized, released, started = map(journal.find, events)
+    assert 0 <= synchronized < released < started, journal

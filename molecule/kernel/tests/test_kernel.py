@@ -22,6 +22,11 @@ def test_chrony_replaces_timesyncd_and_knows_the_time_server(node, lab):
     assert str(lab.gateway) in checks.time_sources(node)
 
 
+def test_boot_waits_for_the_clock_before_oned(node):
+    assert node.service("nebula-clock-wait").is_enabled
+    assert "opennebula.service" in node.check_output("systemctl show --property Before --value nebula-clock-wait")
+
+
 def test_the_firewall_is_loaded(node):
     assert "chain" in node.check_output("nft list table inet nebula_ha_firewall")
 

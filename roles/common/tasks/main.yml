@@ -44,10 +44,10 @@
     or common_timezone != ansible_facts['own_timezone'] | default('')
   tags: [configure]
 
-# Raft's timers depend on the clock, so it is only slewed, never stepped, once oned runs.
+# Raft's timers depend on the clock, which chrony may step when it starts. It is therefore only reloaded.
 - name: Configure time synchronisation and the cloud's CA
   nebula.ha.service:
     files: "{{ __common_ca_files | combine(__common_chrony_files if common_time_sync | bool else {}) }}"
-    units: "{{ {'chrony': {'at_once': true, 'reload': ['/etc/chrony/sources.d/nebula-ha.sources']}} if common_time_sync | bool else {} }}"
+    units: "{{ __common_chrony_units if common_time_sync | bool else {} }}"
   when: __common_ca_files | length > 0 or common_time_sync | bool
   tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]

@@ -6,5 +6,9 @@ __common_ca_files: "{{ {'/usr/local/share/ca-certificates/nebula-ha.crt': __comm
 __common_chrony_files:
   /etc/chrony/sources.d/nebula-ha.sources: "{{ lookup('ansible.builtin.template', 'chrony.sources.j2') }}"
   /etc/systemd/system/chrony.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'chrony.unit.conf.j2') }}"
+  /etc/systemd/system/nebula-clock-wait.service: "{{ lookup('ansible.builtin.template', 'nebula-clock-wait.service.j2') }}"
+__common_chrony_units:
+  chrony: {at_once: true, reload: [/etc/chrony/sources.d/nebula-ha.sources]}
+  nebula-clock-wait: {started: false}
 
 __common_other_hosts: "{{ common_hosts | reject('in', [inventory_hostname, common_hostname, 'localhost']) }}"
