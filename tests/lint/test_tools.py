@@ -90,6 +90,15 @@ def test_resume_skips_only_what_passed_on_the_same_tree(tmp_path, monkeypatch, s
     assert len((tmp_path / "output/runs").read_text()) == runs
 
 
+@pytest.mark.parametrize("variable", ["HCI_IDLE_S", "KERNEL_DEPLOYED", "ONE_SOURCE"])
+def test_resume_does_not_count_a_pass_with_other_settings(tmp_path, monkeypatch, variable):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    passed = test.PassedSteps(tmp_path, tmp_path / "passed")
+    key = passed.key(["true"])
+    monkeypatch.setenv(variable, "changed")
+    assert passed.key(["true"]) != key
+
+
 TOGETHER = """
 import pathlib, sys, time
 log, end = pathlib.Path(sys.argv[1]), time.monotonic() + 60
