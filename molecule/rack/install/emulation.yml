@@ -1,5 +1,5 @@
 ---
-# Emulated hosts are ten times slower than real ones. Only timeouts and polling intervals differ from the defaults.
+# Emulated hosts are ten times slower than real ones. Only timeouts differ from the defaults.
 ansible_timeout: 120
 ansible_ssh_args: -o ControlMaster=auto -o ControlPersist=600s -o ServerAliveInterval=30
 health_timeout_s: 60
