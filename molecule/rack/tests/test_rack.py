@@ -46,6 +46,12 @@ def mounted(machine):
     return machine.run(f"findmnt --kernel --types nfs4 --mountpoint {DATASTORES}").succeeded
 
 
+def test_clocks_run_at_the_declared_rate(nas, dilation):
+    began = time.monotonic()
+    nas.check_output("sleep 5")
+    assert 0.9 < (time.monotonic() - began) / (5 * dilation) < 2
+
+
 def test_second_run_changes_nothing(play):
     assert play("site").must_succeed().changes == ()
 
@@ -89,6 +95,7 @@ def test_maintain_migrates_the_vm_and_reboots_its_host(site, play):
     play("maintain", "-e", f"maintain_host={vm.node} maintain_reboot=true").must_succeed()
     assert checks.boot_id(host) != boot
     assert mounted(host)
+    checks.assert_oned_waited_for_the_clock(host)
     target = site.machines[site.running(vm.name).node]
     guest.assert_continues(target, vm, heartbeat)
     checks.assert_confined(target, vm)
@@ -130,11 +137,13 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
         assert not mounted(machine)
         assert machine.run(f"runuser -u oneadmin -- touch {DATASTORES}/lost").failed
     time.sleep(max(0, restored + NAS_DELAY_S * dilation - time.monotonic()))  # the fault itself
+    assert "has not mounted the shared storage" in site.waits()
     power.power_on(lab, lab.host("nas"))
     assert wait_for(lambda: all(map(mounted, frontends.values())), bool, 300 * dilation, every=2 * dilation)
 
     def running_on():
-        return [name for name, host in frontends.items() if host.run("pgrep qemu-system").succeeded]
+        process = f"[g]uest=one-{vm.number},"
+        return [name for name, host in frontends.items() if host.run("pgrep -f %s", process).succeeded]
 
     assert wait_for(running_on, bool, 300 * dilation, every=2 * dilation), site.waits()
     vm = site.running(vm.name)
