@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 # Environment variables that change what a step tests.
-SELECTORS = re.compile(r"(ANSIBLE|DRILL|GUESTS|HCI|KERNEL|KILLED|LAB|NEBULA|ONE|PLANNED|RETURNS|STANDIN)_.*|PYTEST_ADDOPTS")
+SELECTORS = re.compile(
+    r"(ANSIBLE|DRILL|GUESTS|HCI|KERNEL|KILLED|LAB|NEBULA|ONE|PLANNED|RETURNS|STANDIN)_.*|PYTEST_ADDOPTS"
+)
 
 
 def hash_tree(root: Path) -> str:
