@@ -54,6 +54,7 @@ packages:
 import contextlib
 import fcntl
 import os
+import shlex
 import time
 from pathlib import Path
 
@@ -102,7 +103,8 @@ def repair(module: AnsibleModule) -> str:
     """Finish the installation, and return the error output if that fails."""
 
     def attempt(*command: str) -> str:
-        status, _output, errors = module.run_command(list(command), data="\n")
+        # No prompt may wait for input. With `data`, run_command fails if the command exits before that is written.
+        status, _output, errors = module.run_command(f"{shlex.join(command)} </dev/null", use_unsafe_shell=True)
         return str(errors or f"{command[0]} exited with {status}") if status else ""
 
     # A step can fail for a reason that a later one fixes, so only the last decides.

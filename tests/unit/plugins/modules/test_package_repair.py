@@ -99,7 +99,7 @@ def test_a_killed_installation_is_finished_without_starting_services(run, root, 
     assert run("package_repair", check=True)["packages"] == sorted(name[:-1] for name in unpacked)
     assert states() == before
     result = run("package_repair")
-    assert (result["changed"], result["failed"]) == (True, False), result
+    assert not result["failed"] and result["changed"], result
     assert states() == {f"{name}:ii" for name in expected}
     assert {path.read_text() for path in root.glob("policy-of-*")} == {"101\n"}
     assert not (root / POLICY).exists()
@@ -115,6 +115,18 @@ def test_a_killed_upgrade_is_finished(run, root, archives, unpacked, option):
     result = run("package_repair")
     assert states() == {"base2:ii", "lib2:ii", "app2:ii"}, result
     assert not (root / POLICY).exists()
+
+
+def test_commands_may_exit_before_the_module_is_scheduled_again(run, root, archives, monkeypatch):
+    class FinishedProcess(subprocess.Popen):
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.wait(timeout=300)
+
+    kill_unpacking(root, archives, "base2", "lib2")
+    monkeypatch.setattr(subprocess, "Popen", FinishedProcess)
+    result = run("package_repair")
+    assert states() == {"base2:ii", "lib2:ii"}, result
 
 
 def test_a_killed_removal_is_finished(run, root, archives):
