@@ -172,6 +172,7 @@ def slow() -> Iterator[Step]:
     yield variant("kernel", "whole", "KERNEL_WHOLE=1", "NEBULA_SNAPSHOT=converged")
     yield variant("hyperconverged", "debian-13", "LAB_DEBIAN=13")
     yield variant("kernel", "debian-13", "LAB_DEBIAN=13")
+    yield variant("rack", "debian-13", "LAB_DEBIAN=13")
     yield Step("sanity", python("-m", "tools.sanity"))
 
 
