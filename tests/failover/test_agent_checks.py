@@ -184,10 +184,23 @@ def test_the_hook_restores_uefi_variables_unless_the_nodes_are_newer(vm, tmp_pat
     assert [(found.name, found.read_text()) for found in store.parent.iterdir()] == [(store.name, expected)]
 
 
-def test_tpm_state_is_copied_after_the_clock_was_set_back(vm):
-    copier = firmware.FirmwareCopier()
-    for content, modified in ((b"before", 7200), (b"after", 3600)):
-        vm.state.write_bytes(content)
-        os.utime(vm.state, (modified, modified))
+def test_each_copy_is_newer_than_the_last_although_the_clock_was_set_back(vm):
+    copier, last = firmware.FirmwareCopier(), 0
+    for modified in (7200, 3600, 3700, 9000):
+        write(vm.state, f"state {modified}", modified)
         copier.update()
-        assert vm.copy.read_bytes() == content
+        assert vm.copy.read_text() == f"state {modified}"
+        assert vm.copy.stat().st_mtime > last
+        last = vm.copy.stat().st_mtime
+
+
+def test_a_failed_copy_is_retried_after_the_clock_was_set_back(vm, monkeypatch):
+    copier = firmware.FirmwareCopier()
+    write(vm.state, "before", 7200)
+    copier.update()
+    write(vm.state, "after", 3600)
+    with monkeypatch.context() as patch:
+        patch.setattr(firmware, "write_durably", raising(errno.EIO))
+        copier.update()
+    copier.update()
+    assert vm.copy.read_text() == "after"

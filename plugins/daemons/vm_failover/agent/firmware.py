@@ -13,6 +13,7 @@ from __future__ import annotations
 import os
 import re
 from pathlib import Path
+from typing import NamedTuple
 
 from ...journal import WARNING, log
 from .domains import STATUS_DIRECTORY
@@ -21,16 +22,23 @@ from .files import write_durably
 SWTPM_DIRECTORY = Path("/var/lib/libvirt/swtpm")
 NVRAM_DIRECTORY = Path("/var/lib/libvirt/qemu/nvram")
 TPM_FILE = "tpm2-00.permall"
+_SECOND_NS = 10**9
 _UUID = re.compile(r"<uuid>([0-9a-f-]+)</uuid>")
 _DIRECTORY = re.compile(r"<one:system_datastore>(?:<!\[CDATA\[)?(/[^<\]]+)")
+
+
+class _Timestamps(NamedTuple):
+    """The modification times of a file and of its copy, in nanoseconds."""
+
+    source: int
+    copy: int
 
 
 class FirmwareCopier:
     """Keep the copies of TPM state and UEFI variables current."""
 
     def __init__(self) -> None:
-        # The modification time of each source when it was last copied.
-        self._copied: dict[Path, int] = {}
+        self._copied: dict[Path, _Timestamps] = {}
         self._errors: set[str] = set()
 
     def update(self) -> None:
@@ -38,12 +46,13 @@ class FirmwareCopier:
         errors = set()
         copied = {}
         for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *NVRAM_DIRECTORY.glob("one-*_VARS.*")):
+            timestamps = self._copied.get(source)
             try:
-                modified, previous = source.stat().st_mtime_ns, self._copied.get(source)
-                if previous == modified or _copy(source, modified, previous):
-                    copied[source] = modified
+                timestamps = _copy(source, timestamps)
             except OSError as error:
                 errors.add(f"Cannot copy {source} to its VM's directory: {error}")
+            if timestamps:
+                copied[source] = timestamps
         for message in errors - self._errors:
             log(message, WARNING)
         self._copied, self._errors = copied, errors
@@ -61,13 +70,22 @@ def _find_target(source: Path) -> Path | None:
     return None
 
 
-def _copy(source: Path, modified: int, previous: int | None) -> bool:
-    """Copy one file. Return False if its VM does not run here."""
+def _copy(source: Path, previous: _Timestamps | None) -> _Timestamps | None:
+    """Copy a file if it has changed. Return None if its VM does not run here."""
+    modified = source.stat().st_mtime_ns
+    if previous and previous.source == modified:
+        return previous
     target = _find_target(source)
-    # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
-    # This agent's own copy is always replaced, because the clock may have been set back since.
-    if target and (not target.exists() or (stored := target.stat().st_mtime_ns) < modified or stored == previous):
-        target.parent.mkdir(exist_ok=True)
-        write_durably(target, source.read_bytes())
-        os.utime(target, ns=(modified, modified))
-    return target is not None
+    if target is None:
+        return None
+    stamp = modified
+    if target.exists() and (stored := target.stat().st_mtime_ns) >= modified:
+        # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
+        if not previous or previous.copy != stored:
+            return _Timestamps(modified, modified)
+        # The clock was set back. The copy must stay newer than the variable stores left on the VM's former nodes.
+        stamp = stored + _SECOND_NS
+    target.parent.mkdir(exist_ok=True)
+    write_durably(target, source.read_bytes())
+    os.utime(target, ns=(stamp, stamp))
+    return _Timestamps(modified, stamp)
