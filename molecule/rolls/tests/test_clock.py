@@ -46,3 +46,10 @@ def test_time_servers_of_a_run_that_was_killed_are_asked_after_the_next(
     assert asked(host) == {second}
     assert declare(inventory, second).changed[NAME] == 0
     assert host.check_output("systemctl show --property MainPID chrony") == process
+
+
+def test_oned_does_not_wait_for_a_clock_that_the_site_manages(inventory, lab, machines):
+    declare(inventory, str(lab.host(NAME).address + 101))
+    assert machines[NAME].service("nebula-clock-wait").is_enabled
+    run("molecule/rolls/clock.yml", inventory, "--extra-vars", '{"common_time_sync": false}').must_succeed()
+    assert not machines[NAME].service("nebula-clock-wait").is_enabled

@@ -49,5 +49,5 @@
   nebula.ha.service:
     files: "{{ __common_ca_files | combine(__common_chrony_files if common_time_sync | bool else {}) }}"
     units: "{{ __common_chrony_units if common_time_sync | bool else {} }}"
-  when: __common_ca_files | length > 0 or common_time_sync | bool
+    stopped: [nebula-clock-wait]
   tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]

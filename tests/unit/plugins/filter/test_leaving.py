@@ -15,12 +15,12 @@ def test_what_was_started_last_stops_first() -> None:
     units = leaving_units(["frontends", "balancers", "all"])
     assert units[: len(MONITORING) + 2] == [*MONITORING, "nebula-backup.service", "keepalived"]
     assert units.index("opennebula") < units.index("mariadb")
-    assert units[-1] == "nebula-firewall"
+    assert units[-2:] == ["nebula-firewall", "nebula-clock-wait"]
     assert len(units) == len(set(units))
 
 
 def test_a_cache_ends_no_database() -> None:
-    assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall"]
+    assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall", "nebula-clock-wait"]
 
 
 def test_the_units_of_every_role_are_stopped() -> None:

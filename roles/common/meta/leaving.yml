@@ -1,0 +1,2 @@
+---
+- nebula-clock-wait
