@@ -208,7 +208,10 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         except OSError as error:
             raise probes.ProbeError(probes.reason(error), step=step) from None
 
-    _status, headers, _body = ask("connect", "GET", "/")
+    status, headers, _body = ask("connect", "GET", "/")
+    if status >= http.HTTPStatus.INTERNAL_SERVER_ERROR:
+        # An error page does not identify the interface: it may be HAProxy's.
+        raise probes.ProbeError(f"GET / returned HTTP status {status}", step="login")
     # FireEdge redirects from /, while Sunstone serves its page directly.
     interface = FIREEDGE if (headers["Location"] or "").endswith(PAGES[FIREEDGE][0]) else SUNSTONE
     try:
@@ -284,9 +287,11 @@ def logins(view: View) -> Iterator[Problem]:
     """Evaluate the end-to-end logins. Every front-end tries one, and each may reach a different web host."""
     tried = [(host, result) for host in view.of("frontends") if (result := host.get_result("login")) is not None]
     failed = [(host, result) for host, result in tried if result.failure is not None]
+    interfaces = {host.value("web_interface", "name", "") for host in view.of("sunstones")}
+    expected = SUNSTONE if SUNSTONE in interfaces else FIREEDGE
     for number, (host, result) in enumerate(failed):
         step = str(result.values.get("step", "connect"))
-        advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", SUNSTONE)))]
+        advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", expected)))]
         if len(failed) == len(tried) and number == 0:
             message = f"Login at {view.web} fails (tested from {host.name}): {result.failure}."
             yield view.problem(CODES[step], None, "sunstones", message, KINDS[CODES[step]].steps.index(advice))

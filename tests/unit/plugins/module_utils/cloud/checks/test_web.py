@@ -21,7 +21,7 @@ from tests.ports import free_port
 
 from ...zone.servers import self_signed
 from ..asking import HERE, ask, http
-from ..clouds import Fault, all_of, check, check_texts, fails, login, says, server, servers
+from ..clouds import Fault, Scene, all_of, check, check_texts, fails, login, says, server, servers
 
 # What fe3 has in a cloud of 7.4
 FIREEDGE = says("fe3", "web_interface", name="fireedge")
@@ -241,6 +241,21 @@ def test_a_login_to_fireedge_says_where_it_ends(
         "failure": "POST /fireedge/api/auth returned HTTP status 401",
     }
     assert log_in(sunstone(like=FireEdge, lives=False), ca, auth)["step"] == "page"
+
+
+@pytest.mark.parametrize("interface", web.INTERFACES)
+def test_the_load_balancers_error_page_points_to_the_installed_interface(sunstone, certificate, auth, interface):
+    def refuse(handler):
+        handler.answer(503, "No server is available")
+
+    result = log_in(sunstone(do_GET=refuse, do_POST=refuse), certificate.read_text(), auth)
+    scene = Scene()
+    for name in scene.of("frontends"):
+        says(name, "web_interface", name=interface)(scene)
+        scene.looks(name)["login"].update(result)
+    (problem,) = (found for found in scene.verdict().problems if found.code == "web_login_refused")
+    assert f"{interface}.error" in problem.next_step
+    assert "GET / returned HTTP status 503" in problem.sentence
 
 
 def test_an_answer_that_breaks_off_is_no_dead_address(
