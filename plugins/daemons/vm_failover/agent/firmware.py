@@ -10,10 +10,11 @@ restores that.
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
+import time
 from pathlib import Path
-from typing import NamedTuple
 
 from ...journal import WARNING, log
 from .domains import STATUS_DIRECTORY
@@ -22,23 +23,15 @@ from .files import write_durably
 SWTPM_DIRECTORY = Path("/var/lib/libvirt/swtpm")
 NVRAM_DIRECTORY = Path("/var/lib/libvirt/qemu/nvram")
 TPM_FILE = "tpm2-00.permall"
-_SECOND_NS = 10**9
 _UUID = re.compile(r"<uuid>([0-9a-f-]+)</uuid>")
 _DIRECTORY = re.compile(r"<one:system_datastore>(?:<!\[CDATA\[)?(/[^<\]]+)")
-
-
-class _Timestamps(NamedTuple):
-    """The modification times of a file and of its copy, in nanoseconds."""
-
-    source: int
-    copy: int
 
 
 class FirmwareCopier:
     """Keep the copies of TPM state and UEFI variables current."""
 
     def __init__(self) -> None:
-        self._copied: dict[Path, _Timestamps] = {}
+        self._copied: dict[Path, int] = {}
         self._errors: set[str] = set()
 
     def update(self) -> None:
@@ -46,13 +39,13 @@ class FirmwareCopier:
         errors = set()
         copied = {}
         for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *NVRAM_DIRECTORY.glob("one-*_VARS.*")):
-            timestamps = self._copied.get(source)
+            modified = self._copied.get(source)
             try:
-                timestamps = _copy(source, timestamps)
+                modified = _copy(source, modified)
             except OSError as error:
                 errors.add(f"Cannot copy {source} to its VM's directory: {error}")
-            if timestamps:
-                copied[source] = timestamps
+            if modified:
+                copied[source] = modified
         for message in errors - self._errors:
             log(message, WARNING)
         self._copied, self._errors = copied, errors
@@ -70,22 +63,28 @@ def _find_target(source: Path) -> Path | None:
     return None
 
 
-def _copy(source: Path, previous: _Timestamps | None) -> _Timestamps | None:
-    """Copy a file if it has changed. Return None if its VM does not run here."""
+def _is_newer(timestamp: int, other: int) -> bool:
+    """Compare two modification times. A time in the future dates from before the clock was set back."""
+    now = time.time_ns()
+    return (timestamp <= now, timestamp) > (other <= now, other)
+
+
+def _copy(source: Path, previous: int | None) -> int | None:
+    """Copy a file if it has changed. Return its modification time, or None if its VM does not run here."""
     modified = source.stat().st_mtime_ns
-    if previous and previous.source == modified:
-        return previous
+    if modified == previous:
+        return modified
     target = _find_target(source)
     if target is None:
         return None
-    stamp = modified
-    if target.exists() and (stored := target.stat().st_mtime_ns) >= modified:
-        # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
-        if not previous or previous.copy != stored:
-            return _Timestamps(modified, modified)
-        # The clock was set back. The copy must stay newer than the variable stores left on the VM's former nodes.
-        stamp = stored + _SECOND_NS
+    # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
+    if target.exists() and (stored := target.stat().st_mtime_ns) != previous and not _is_newer(modified, stored):
+        return modified
+    content = source.read_bytes()
     target.parent.mkdir(exist_ok=True)
-    write_durably(target, source.read_bytes())
-    os.utime(target, ns=(stamp, stamp))
-    return _Timestamps(modified, stamp)
+    write_durably(target, content)
+    os.utime(target, ns=(modified, modified))
+    if source.name != TPM_FILE:
+        # By this checksum the hook knows whether another node has replaced the copy.
+        write_durably(source.with_name(f".{source.name}.sha256"), hashlib.sha256(content).hexdigest().encode())
+    return modified
