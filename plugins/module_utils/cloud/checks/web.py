@@ -19,6 +19,7 @@ import ssl
 from collections.abc import Iterator, Mapping
 from typing import Callable
 
+from ...opennebula.series import series_of
 from ...zone.client import CredentialsError, read_session
 from ...zone.problems import ADVICE, FATAL, RUN, WARNING, YOU, row
 from .. import probes
@@ -209,11 +210,12 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
             raise probes.ProbeError(probes.reason(error), step=step) from None
 
     status, headers, _body = ask("connect", "GET", "/")
-    if status >= http.HTTPStatus.INTERNAL_SERVER_ERROR:
-        # An error page does not identify the interface: it may be HAProxy's.
-        raise probes.ProbeError(f"GET / returned HTTP status {status}", step="login")
     # FireEdge redirects from /, while Sunstone serves its page directly.
     interface = FIREEDGE if (headers["Location"] or "").endswith(PAGES[FIREEDGE][0]) else SUNSTONE
+    if status >= http.HTTPStatus.INTERNAL_SERVER_ERROR:
+        # An error page may be HAProxy's, so it does not identify the interface. Web hosts run this front-end's release.
+        series = series_of(probes.package("opennebula") or "")
+        interface = series.web if series else FIREEDGE
     try:
         (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(ask, session)
     except probes.ProbeError as error:
@@ -287,11 +289,9 @@ def logins(view: View) -> Iterator[Problem]:
     """Evaluate the end-to-end logins. Every front-end tries one, and each may reach a different web host."""
     tried = [(host, result) for host in view.of("frontends") if (result := host.get_result("login")) is not None]
     failed = [(host, result) for host, result in tried if result.failure is not None]
-    interfaces = {host.value("web_interface", "name", "") for host in view.of("sunstones")}
-    expected = SUNSTONE if SUNSTONE in interfaces else FIREEDGE
     for number, (host, result) in enumerate(failed):
         step = str(result.values.get("step", "connect"))
-        advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", expected)))]
+        advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", SUNSTONE)))]
         if len(failed) == len(tried) and number == 0:
             message = f"Login at {view.web} fails (tested from {host.name}): {result.failure}."
             yield view.problem(CODES[step], None, "sunstones", message, KINDS[CODES[step]].steps.index(advice))

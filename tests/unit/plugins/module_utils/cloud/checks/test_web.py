@@ -243,19 +243,28 @@ def test_a_login_to_fireedge_says_where_it_ends(
     assert log_in(sunstone(like=FireEdge, lives=False), ca, auth)["step"] == "page"
 
 
-@pytest.mark.parametrize("interface", web.INTERFACES)
-def test_the_load_balancers_error_page_points_to_the_installed_interface(sunstone, certificate, auth, interface):
+@pytest.mark.parametrize(("version", "interface"), [("6.10.5-1", "sunstone"), ("7.4.0-1", "fireedge")])
+def test_the_load_balancers_error_page_points_to_the_releases_interface(
+    sunstone, certificate, auth, monkeypatch, version, interface
+):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": version}.get)
+
     def refuse(handler):
         handler.answer(503, "No server is available")
 
     result = log_in(sunstone(do_GET=refuse, do_POST=refuse), certificate.read_text(), auth)
     scene = Scene()
     for name in scene.of("frontends"):
-        says(name, "web_interface", name=interface)(scene)
         scene.looks(name)["login"].update(result)
     (problem,) = (found for found in scene.verdict().problems if found.code == "web_login_refused")
     assert f"{interface}.error" in problem.next_step
-    assert "GET / returned HTTP status 503" in problem.sentence
+    assert "returned HTTP status 503" in problem.sentence
+
+
+def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, certificate, auth, monkeypatch):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
+    port = sunstone(do_GET=lambda handler: handler.answer(500, "Internal Server Error"))
+    assert log_in(port, certificate.read_text(), auth)["step"] == "page"
 
 
 def test_an_answer_that_breaks_off_is_no_dead_address(
