@@ -187,7 +187,7 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
     try:
         session = read_session(auth_file)
     except CredentialsError as error:
-        raise probes.ProbeError(str(error), step="login") from None
+        raise probes.ProbeError(str(error), step="login", interface=_infer_interface()) from None
     # A certificate file may contain non-ASCII comments, and may not include the root CA.
     context = ssl.create_default_context(cadata=ca.encode("ascii", "ignore").decode() or None)
     context.verify_flags |= PARTIAL_CHAIN
@@ -213,14 +213,19 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
     # FireEdge redirects from /, while Sunstone serves its page directly.
     interface = FIREEDGE if (headers["Location"] or "").endswith(PAGES[FIREEDGE][0]) else SUNSTONE
     if status >= http.HTTPStatus.INTERNAL_SERVER_ERROR:
-        # An error page may be HAProxy's, so it does not identify the interface. Web hosts run this front-end's release.
-        series = series_of(probes.package("opennebula") or "")
-        interface = series.web if series else FIREEDGE
+        # An error page may be HAProxy's, so it does not identify the interface.
+        interface = _infer_interface()
     try:
         (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(ask, session)
     except probes.ProbeError as error:
         raise probes.ProbeError(str(error), interface=interface, **error.values) from None
     return {"step": "done"}
+
+
+def _infer_interface() -> str:
+    """Return the web interface of this front-end's release, which the web hosts also run."""
+    series = series_of(probes.package("opennebula") or "")
+    return series.web if series else FIREEDGE
 
 
 def _visit_sunstone(ask: Ask, session: str) -> None:

@@ -261,6 +261,11 @@ def test_the_load_balancers_error_page_points_to_the_releases_interface(
     assert "returned HTTP status 503" in problem.sentence
 
 
+def test_missing_credentials_point_to_the_releases_interface(sunstone, certificate, tmp_path, monkeypatch):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": "7.4.0-1"}.get)
+    assert log_in(sunstone(), certificate.read_text(), str(tmp_path / "missing"))["interface"] == "fireedge"
+
+
 def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, certificate, auth, monkeypatch):
     monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
     port = sunstone(do_GET=lambda handler: handler.answer(500, "Internal Server Error"))
