@@ -258,7 +258,8 @@ def test_the_load_balancers_error_page_points_to_the_releases_interface(
         scene.looks(name)["login"].update(result)
     (problem,) = (found for found in scene.verdict().problems if found.code == "web_login_refused")
     assert f"{interface}.error" in problem.next_step
-    assert "returned HTTP status 503" in problem.sentence
+    path = {"sunstone": "/login", "fireedge": "/fireedge/api/auth"}[interface]
+    assert f"POST {path} returned HTTP status 503" in problem.sentence
 
 
 def test_missing_credentials_point_to_the_releases_interface(sunstone, certificate, tmp_path, monkeypatch):
