@@ -7,7 +7,7 @@ import dataclasses
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 from tests.client import trial
 from tests.client.calls import Call
@@ -32,6 +32,9 @@ class Zone:
     folder: Path
     cloud: Any
     auth_file: Path
+
+    # Seconds between two writes to the virtual IP.
+    write_interval: ClassVar[float] = 0.1
 
     def endpoints(self, names: Sequence[str]) -> list[str]:
         """Where they answer."""
@@ -86,7 +89,12 @@ def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[li
             folder.mkdir()
             if server.startswith("https"):
                 asked = trial.Asked(
-                    server, zone.auth_file, ca=zone.cloud.ca, interval=0.1, read_interval=1.0, timeout=PATIENCE
+                    server,
+                    zone.auth_file,
+                    ca=zone.cloud.ca,
+                    interval=zone.write_interval,
+                    read_interval=1.0,
+                    timeout=PATIENCE,
                 )
             else:
                 asked = trial.Asked(server, zone.auth_file)
