@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
@@ -59,6 +59,17 @@ def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: floa
 def wait_until_whole(endpoints: Sequence[str], session: str, seconds: float) -> list[str]:
     """Give what is still wrong with the zone after at most this long."""
     return wait_for(lambda: problems(servers(endpoints, session)), lambda found: not found, seconds)
+
+
+def wait_for_user(endpoints: Collection[str], login: str, seconds: float = 10) -> None:
+    """Wait until every server accepts a new user. Followers apply the last write only with the next heartbeat."""
+
+    def find_refusals() -> dict[str, str]:
+        answers = {endpoint: call(endpoint, "one.user.info", (login, -1, False), TIMEOUT) for endpoint in endpoints}
+        return {endpoint: answer.reason for endpoint, answer in answers.items() if answer.outcome != "acknowledged"}
+
+    refusals = wait_for(find_refusals, lambda found: not found, seconds)
+    assert not refusals, refusals
 
 
 def states(pool: str) -> dict[str, str]:

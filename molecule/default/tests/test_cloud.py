@@ -226,7 +226,7 @@ class TestSessions:
         return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", told)}
 
     def test_a_login_is_one_item_of_one_cache(
-        self, lab: Lab, frontends: Mapping[str, Host], cloud: Any, session: str, series: Any
+        self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
     ) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
         asker = next(iter(frontends.values()))
@@ -238,10 +238,11 @@ class TestSessions:
         name, password = f"user-{uuid.uuid4().hex}", uuid.uuid4().hex
         created = call(cloud.api, "one.user.allocate", (session, name, password, ""), 10, cloud.ca)
         assert created.outcome == "acknowledged", created
+        ask.wait_for_user(endpoints.values(), f"{name}:{password}")
         browser = open_browser(cloud.web, f"{name}:{password}", cloud.ca, 10)
         before = counts()
-        assert browser.login().outcome == "acknowledged"
-        assert browser.page().outcome == "acknowledged"
+        for answer in (browser.login(), browser.page()):
+            assert answer.outcome == "acknowledged", answer
         after = ask.wait_for(counts, before.__ne__, 5)
         used = [name for name in after if after[name]["cmd_set"] > before[name]["cmd_set"]]
         assert len(used) == 1, f"{before} before, {after} after"

@@ -18,7 +18,7 @@ from tests.guests import qemu
 from tests.guests.cloud import Site
 from tests.guests.hyperconverged import health, spread, whole
 from tests.monitoring.mailbox import Mailbox
-from tests.zone.ask import wait_for
+from tests.zone.ask import wait_for, wait_for_user
 
 IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
 
@@ -61,6 +61,8 @@ def test_the_status_page_needs_an_administrator(site: Site) -> None:
         for (name, password), group in zip(logins.items(), (1, 0), strict=True)
     ]
     try:
+        for name, password in logins.items():
+            wait_for_user(site.endpoints.values(), f"{name}:{password}")
         found = [request(login) for login in ("", "oneadmin:wrong", *map(":".join, logins.items()))]
         assert found == [401, 401, 401, 200]
         assert request("", "/status/../probes") == 401
