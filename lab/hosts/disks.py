@@ -46,6 +46,9 @@ def nspawn_options(host: Host) -> list[str]:
     options = []
     for file in files(host):
         device = run(["losetup", "--find", "--show", file]).strip()
+        # docs/ceph.md asks for SSDs. A loop device inherits this flag from the lab machine's disk, and Ceph selects its
+        # defaults by it.
+        Path("/sys/block", Path(device).name, "queue/rotational").write_text("0\n")
         (links / f"virtio-{file.stem}").symlink_to(device)
         options.append(f"--bind={device}")
     return [*options, f"--bind-ro={links}:{BY_ID}"] if options else []

@@ -27,6 +27,10 @@ def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
     assert {rule["steps"][1]["type"] for rule in ceph(site, "osd crush rule dump")} == {"host"}
 
 
+def test_ceph_detects_ssds(site: Site) -> None:
+    assert ceph(site, "osd crush class ls") == ["ssd"]
+
+
 def test_images_and_disks_are_in_ceph_by_default(site: Site) -> None:
     guests = hyperconverged.spread(site)
     disks = {name.rsplit("-", 2)[1] for name in site.shell("one2", "rbd ls one").split() if name.count("-") == 3}
