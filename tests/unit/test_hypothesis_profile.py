@@ -1,0 +1,10 @@
+"""Property-based tests give the same result in every run, whatever the machine's load."""
+
+from hypothesis import HealthCheck, settings
+
+
+def test_a_tests_own_settings_inherit_the_seed_and_have_no_time_limit() -> None:
+    own = settings(max_examples=10)
+    assert own.derandomize
+    assert own.deadline is None
+    assert HealthCheck.too_slow in own.suppress_health_check
