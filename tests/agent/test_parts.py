@@ -324,7 +324,7 @@ def kernel_table(rows: Sequence[tuple[str, str, str, int]]) -> str:
     return "\n".join(["  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  ...", *lines])
 
 
-@examples(max_examples=200, derandomize=True)
+@examples(max_examples=200)
 @given(ROWS, st.integers(0, 5), st.integers(0, 5))
 def test_calls_under_way_are_counted_whatever_else_there_is(
     others: list[tuple[str, str, str, int]], users: int, asked: int

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import STATE_ATTRIBUTE, Due, State, find_due
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
 from ansible_collections.nebula.ha.plugins.module_utils.backup.schedule import last_start
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .documents import FILE, RBD, backup, vm
@@ -44,8 +44,7 @@ def test_the_last_start_may_be_yesterdays():
     assert last_start(["02:00", "22:30"], START) == START
 
 
-@seed(1)
-@settings(max_examples=100, database=None)
+@settings(max_examples=100)
 @given(st.text(max_size=200), st.integers(0, 2**40))
 def test_the_state_survives_oneds_parser(error, moment):
     state = State(saved=moment, vms_error=error)

@@ -34,7 +34,7 @@ ENDS = {
     "failed start": (None, "failed", Outcome.FAILED),
     "migrated": (f" from pid {LIBVIRT} (/usr/sbin/libvirtd)", "migrated", Outcome.UNKNOWN),
 }
-QUICK = settings(max_examples=100, derandomize=True, deadline=None, database=None)
+QUICK = settings(max_examples=100)
 earlier_runs = st.lists(st.sampled_from(sorted(ENDS)), max_size=3)
 ticks = itertools.count(1)
 

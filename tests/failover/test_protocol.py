@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-QUICK = settings(max_examples=40, derandomize=True, deadline=None, database=None)
+QUICK = settings(max_examples=40)
 KEY = b"key-of-the-test"
 seconds, vms = st.floats(-1e9, 1e9), st.frozensets(st.integers(0, 2**31), max_size=5)
 reports = st.builds(

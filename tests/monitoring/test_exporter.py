@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, 
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
 from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 from selenium.webdriver.common.by import By
 
@@ -99,8 +99,7 @@ def test_the_page_needs_a_login(config, server, path, session):
     assert status(config, path, session) == 401
 
 
-@seed(37)
-@settings(max_examples=100, deadline=None, database=None)
+@settings(max_examples=100)
 @given(st.one_of(st.text(), st.binary().map(lambda raw: f"Basic {base64.b64encode(b':' + raw).decode()}")))
 def test_any_authorization_header_gives_a_printable_session_or_none(header):
     session = parse_authorization(header)

@@ -8,7 +8,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.graphs import GRAPHS
 from ansible_collections.nebula.ha.plugins.module_utils.monitoring import config
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.monitoring.timeline import FILES, ROOT, STEP_S, Timeline, down, vms
@@ -142,8 +142,7 @@ def test_stopped_exporters_and_a_full_disk_are_alerts(expect):
     expect(series, {100: [], 650: ['{alertname="NebulaMonitoringDown"}', '{alertname="NebulaDiskFull",host="node1"}']})
 
 
-@seed(37)
-@settings(max_examples=15, deadline=None, database=None)
+@settings(max_examples=15)
 @given(name=st.text(st.sampled_from('"\\\n\r\0{}<,=ä\u2028a'), min_size=1))
 def test_any_vm_name_gives_valid_metrics(tmp_path_factory, name):
     cloud = Timeline(tmp_path_factory.mktemp("state"))

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.spelling impor
 )
 from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 OPTIONAL = [name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged]
@@ -125,8 +125,7 @@ ODD = st.recursive(
 )
 
 
-@seed(1)
-@settings(max_examples=400, deadline=None, database=None)
+@settings(max_examples=400)
 @given(st.sampled_from(OPTIONAL), ODD)
 def test_whatever_is_typed_is_read_or_refused(variable: str, typed: Any) -> None:
     found = read(variable, typed)
@@ -184,8 +183,7 @@ def test_disks_are_named_one_by_one(variable: str, typed: Any, clean: list[str] 
 DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"]), max_size=6).map("".join)
 
 
-@seed(1)
-@settings(max_examples=150, deadline=None, database=None)
+@settings(max_examples=150)
 @given(DISK_TEXT | st.lists(DISK_TEXT | st.none() | st.integers(), max_size=3))
 def test_whatever_is_typed_names_single_devices_or_is_refused(typed: Any) -> None:
     for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):

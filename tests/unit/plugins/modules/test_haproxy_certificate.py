@@ -90,7 +90,7 @@ def test_the_pair_is_installed_once_and_for_root_only(run, installed):
     assert [file.stat().st_mode & 0o777 for file in installed[0].parent.iterdir()] == [0o600, 0o600]
 
 
-@settings(derandomize=True, deadline=None, max_examples=40)
+@settings(max_examples=40)
 @given(st.integers(28, len(OTHER) - 2))
 def test_a_chain_that_is_cut_anywhere_is_diagnosed(length):
     """HAProxy 2.6 would load it, and silently leave out the issuer."""

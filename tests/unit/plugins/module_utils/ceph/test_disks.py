@@ -111,7 +111,7 @@ KINDS = st.sampled_from(
 )
 
 
-@settings(derandomize=True, deadline=None, max_examples=100)
+@settings(max_examples=100)
 @given(st.lists(st.tuples(KINDS, st.booleans(), st.booleans(), st.booleans()), max_size=4))
 def test_only_named_and_expendable_disks_are_written(drawn: list[tuple[Device, bool, bool, bool]]) -> None:
     devices = [replace(kind, path=f"/dev/d{n}", busy=busy) for n, (kind, busy, *_rest) in enumerate(drawn)]

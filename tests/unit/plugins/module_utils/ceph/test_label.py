@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from .recorded import FSID, LABEL, UUID
 
-QUICK = settings(derandomize=True, deadline=None, max_examples=60)
+QUICK = settings(max_examples=60)
 
 
 def encode(meta: dict[str, str]) -> bytes:

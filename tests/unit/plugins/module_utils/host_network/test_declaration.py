@@ -84,7 +84,7 @@ VALUES = st.recursive(
 KEYS = st.sampled_from(["type", "ports", "mode", "parent", "id", "mtu", "addresses", "networks"])
 
 
-@settings(max_examples=100, derandomize=True, deadline=None, database=None)
+@settings(max_examples=100)
 @given(st.dictionaries(NAMES | st.integers(), VALUES | st.dictionaries(KEYS, VALUES, max_size=3), max_size=4))
 def test_every_entry_is_accepted_or_reported(typed: dict[Any, Any]) -> None:
     interfaces, problems = parse(typed)

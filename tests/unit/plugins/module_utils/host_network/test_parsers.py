@@ -8,7 +8,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.host_network.links impor
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-QUICK = settings(max_examples=100, derandomize=True, deadline=None, database=None)
+QUICK = settings(max_examples=100)
 INTERFACES_LINES = [
     *("iface a inet static", "iface a:1 inet static", "iface b inet manual", "auto a b", "allow-hotplug a b"),
     *("  address 192.0.2.1/24", "\tup true \\", "# iface a inet dhcp", "", "source x/*", "iface"),

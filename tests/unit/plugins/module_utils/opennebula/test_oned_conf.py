@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf imp
     parse,
     render,
 )
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 # Written for this test in the syntax of the real file: repeated sections, comments inside vectors, odd spacing.
@@ -340,7 +340,7 @@ def files(draw: st.DrawFn) -> tuple[str, list[Made]]:
     return draw(GAPS) + "".join(piece.text + draw(GAPS) for piece in made), made
 
 
-QUICK = settings(max_examples=60, derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+QUICK = settings(max_examples=60)
 
 
 @QUICK

@@ -93,7 +93,7 @@ CLOUDS = st.dictionaries(
 )
 
 
-@settings(max_examples=300, derandomize=True, deadline=None)
+@settings(max_examples=300)
 @given(cloud=CLOUDS, wanted=st.sampled_from(["", NEWEST.name, f"{NEWEST.name}.4", f"{NEWEST.name}.0.1"]))
 def test_all_machines_get_one_release_and_never_an_older_one(
     cloud: dict[str, tuple[Release | None, list[Release]]], wanted: str

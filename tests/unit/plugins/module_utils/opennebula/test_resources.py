@@ -19,7 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources imp
     template,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from lab.standin.oned import template as oned
@@ -43,8 +43,7 @@ def document(attributes: Attributes) -> str:
     return f"<VMTEMPLATE_POOL><VMTEMPLATE><ID>3</ID><TEMPLATE>{text}</TEMPLATE></VMTEMPLATE></VMTEMPLATE_POOL>"
 
 
-@seed(23)
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=100)
 @given(ATTRIBUTES)
 def test_what_the_zone_has_as_declared_lacks_nothing(attributes: dict[str, Any]) -> None:
     wanted = declared({"small": attributes})["small"]
@@ -54,8 +53,7 @@ def test_what_the_zone_has_as_declared_lacks_nothing(attributes: dict[str, Any])
     assert declared({"small": wanted})["small"] == wanted
 
 
-@seed(23)
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=100)
 @given(ANYTHING)
 def test_anything_else_is_refused_with_a_sentence(value: Any) -> None:
     said = "nothing"

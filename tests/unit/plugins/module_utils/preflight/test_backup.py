@@ -8,7 +8,7 @@ from ansible_collections.nebula.ha.plugins.filter.backup_access import backup_ac
 from ansible_collections.nebula.ha.plugins.module_utils.backup.location import parse_location
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .inventories import faults, hosts, one
@@ -69,8 +69,7 @@ def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, w
     assert "123456" not in finding.sentence
 
 
-@seed(1)
-@settings(max_examples=300, database=None)
+@settings(max_examples=300)
 @given(
     st.lists(st.sampled_from(["sftp:", "s3:", "//", "/", ":", "me@", "nas", "22", "[::1]", "'", " ", "-", "pm", "~"]))
 )

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory impo
     validate_secret,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ..test_variables import ODD
@@ -150,8 +150,7 @@ def test_a_difference_is_one_of_meaning() -> None:
     assert one(of).sentence.startswith("fe2: one_rpc_connections is '4OO': it is not a positive integer; ")
 
 
-@seed(1)
-@settings(max_examples=150, deadline=None, database=None)
+@settings(max_examples=150)
 @given(st.dictionaries(st.sampled_from(sorted(SETTINGS)), ODD, min_size=1, max_size=6))
 def test_whatever_is_typed_is_judged(typed: dict[str, Any]) -> None:
     groups = whole()

@@ -6,7 +6,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import 
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import PORTS
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .inventories import faults, hosts, one
@@ -59,8 +59,7 @@ def test_a_refusal_names_the_fix_and_no_secret(changed, variable, words):
 
 
 @pytest.mark.parametrize("variable", ["one_alert_email", "one_smtp_from", "one_smtp_server", "one_alert_webhook"])
-@seed(37)
-@settings(max_examples=150, deadline=None, database=None)
+@settings(max_examples=150)
 @given(parts=st.lists(st.sampled_from([*'@<>"[]:/,; .{%ä\n', "a", "b.org", "25", "a@b.org", "https://", "smtps://"])))
 def test_a_value_is_refused_or_stable(variable, parts):
     value = read(variable, "".join(parts))

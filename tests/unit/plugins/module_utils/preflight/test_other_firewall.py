@@ -117,7 +117,7 @@ RULES = some.lists(
 )
 
 
-@settings(max_examples=200, derandomize=True, deadline=None)
+@settings(max_examples=200)
 @given(RULES, some.sampled_from(["accept", "drop"]), some.sampled_from(["192.0.2.12", "192.0.2.13", "198.51.100.1"]))
 def test_the_first_rule_that_fits_decides_however_it_is_told(rules: list[Any], policy: str, source: str) -> None:
     """Networks, negated or not, and ranges of ports: both programs' words mean the same."""

@@ -26,13 +26,13 @@ def test_monitors_from_ceph_conf(typed):
     assert read("one_ceph_monitors", typed) == ["192.0.2.71", "192.0.2.72"]
 
 
-@settings(derandomize=True, deadline=None, max_examples=40)
+@settings(max_examples=40)
 @given(st.ip_addresses(v=4), st.integers(6790, 65535), st.sampled_from(["{}", "{}/0", "[v1:{}/0]", "v2:{}"]))
 def test_a_custom_monitor_port_is_kept(address, port, form):
     assert read("one_ceph_monitors", form.format(f"{address}:{port}")) == [f"{address}:{port}"]
 
 
-@settings(derandomize=True, deadline=None, max_examples=40)
+@settings(max_examples=40)
 @given(st.ip_addresses(v=6), st.sampled_from(["{}", "[{}]", "[{}]:6789", "[v2:[{}]:3300/0]"]))
 def test_ipv6_monitors_are_rejected(address, form):
     assert read("one_ceph_monitors", ["mon1", form.format(address)]).fault.fix == "write the DNS names of the monitors"

@@ -14,7 +14,7 @@ def escape(field):
     return re.sub(r"[ \t\n\\#]", lambda match: f"\\{ord(match[0]):03o}", field)
 
 
-@settings(derandomize=True, deadline=None, max_examples=60)
+@settings(max_examples=60)
 @given(FIELD, FIELD)
 def test_escaped_fields_round_trip(path, source):
     line = f"83 82 0:55 / /{escape(path)} rw shared:7 - nfs4 {escape(source)} rw,hard\n"

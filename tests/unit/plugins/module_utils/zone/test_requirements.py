@@ -19,7 +19,7 @@ from hypothesis import strategies as st
     "<CLUSTER_POOL><CLUSTER><ID>100</ID><TEMPLATE><QOS>gold</QOS><RACK>any</RACK></TEMPLATE></CLUSTER></CLUSTER_POOL>",
     "<MONITORING_DATA><MONITORING><ID>2</ID><CAPACITY><FREE_CPU>180</FREE_CPU></CAPACITY></MONITORING></MONITORING_DATA>",
 )
-SEEDED = settings(derandomize=True, max_examples=150, deadline=None)
+SEEDED = settings(max_examples=150)
 
 
 @pytest.mark.parametrize(

@@ -5,12 +5,11 @@ import xml.etree.ElementTree as ET
 
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client
 from ansible_collections.nebula.ha.plugins.module_utils.zone.xml_names import without_namespaces
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 
-@seed(1)
-@settings(max_examples=200, database=None)
+@settings(max_examples=200)
 @given(st.from_regex(r"[A:_][A:_.1-]{0,5}", fullmatch=True), st.text("<a:/>! ", max_size=12))
 def test_names_become_parsable_and_values_stay(name, value):
     (attribute,) = ET.fromstring(without_namespaces(f"<VM><{name}><![CDATA[{value}]]></{name}></VM>"))
