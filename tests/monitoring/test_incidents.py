@@ -45,6 +45,13 @@ def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_
     assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
 
 
+def test_an_incident_that_begins_without_a_vm_status_uses_the_last_one(cloud):
+    """A front-end that regains its link causes an election, during which no host reports the VMs."""
+    cloud.run(30, down("node1"), vms(MOVED, VmStatus(8, "db", "node1")))
+    (incident,) = cloud.run(10, down("node1"), vms(), fails("fe1", "protection")).series("nebula_host_failed")
+    assert "These VMs ran on it: db (8)." in incident
+
+
 def test_an_incident_names_no_vm_that_arrived_during_the_recovery(cloud):
     cloud.run(60, down("node1")).run(120, fails("node1", "libvirt"))
     cloud.record("node1", "Restarting new (9) on node1", "new (9)")

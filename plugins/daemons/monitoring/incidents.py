@@ -72,6 +72,8 @@ class Tracker:
     # The VMs of each node while it last responded.
     vms: dict[str, list[str]] = field(default_factory=dict)
     down_since: dict[str, float] = field(default_factory=dict)
+    # The last known status of all VMs. A snapshot has none during an election, which a host's failure or return causes.
+    vm_status: list[Mapping[str, Any]] = field(default_factory=list)
 
     def update(self, snapshot: Snapshot) -> None:
         """Take in a snapshot. One without quorum says nothing reliable about other hosts, and changes nothing."""
@@ -84,6 +86,8 @@ class Tracker:
         self.incidents = {name: incident for name, incident in self.incidents.items() if name in hosts}
         known = sorted({*self.events, *snapshot.events})[-events.KEPT :]
         self.events = {event: self.events.get(event, False) for event in known}
+        if protection := snapshot.health["protection"]:
+            self.vm_status = protection["vms"]
         self._open(snapshot, hosts)
         self._remember_vms(snapshot, hosts)
         self._attribute(snapshot)
@@ -97,15 +101,14 @@ class Tracker:
                 failed[event.host] = min(event.time, failed.get(event.host, event.time))
         for name, since in failed.items():
             if name not in self.incidents and now - since >= DELAY_S:
-                self.incidents[name] = Incident(since, self._list_vms(name, since, snapshot), now, now)
+                self.incidents[name] = Incident(since, self._list_vms(name, since), now, now)
 
-    def _list_vms(self, name: str, since: float, snapshot: Snapshot) -> list[str]:
+    def _list_vms(self, name: str, since: float) -> list[str]:
         """Return a failed host's VMs. Some may have arrived or left between the last probe and the failure."""
-        protection = snapshot.health["protection"] or {"vms": []}
-        elsewhere = {_label(vm) for vm in protection["vms"] if vm["node"] != name and vm["state"] != DOWN}
+        elsewhere = {_label(vm) for vm in self.vm_status if vm["node"] != name and vm["state"] != DOWN}
         restarted = {event.vm for event in self.events if event.time >= since - SKEW_S}
         stayed = [vm for vm in self.vms.get(name, []) if vm in restarted or vm not in elsewhere]
-        return list(dict.fromkeys([*stayed, *(_label(vm) for vm in protection["vms"] if vm["node"] == name)]))
+        return list(dict.fromkeys([*stayed, *(_label(vm) for vm in self.vm_status if vm["node"] == name)]))
 
     def _list_new_fencing(self, now: float) -> list[Event]:
         return [
