@@ -88,7 +88,8 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
                     action, message = str(result.get("action", "")), str(result.get("msg", ""))
                     changes.append(Change(host, name, action, message, tuple(_diffs(result))))
                 if result.get("unreachable") or (result.get("failed") and not result.get("ignored")):
-                    failures.append(f"{host}: {name}: {result.get('msg', result)}")
+                    items = [item for item in result.get("results", []) if item.get("failed")]
+                    failures += [f"{host}: {name}: {one.get('msg', one)}" for one in items or [result]]
     stats = document["stats"]
     bad = {host for host, numbers in stats.items() if numbers["failures"] or numbers["unreachable"]}
     # A failure that a rescue took up is in the report and not in the recap.

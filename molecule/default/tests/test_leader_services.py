@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
+from pathlib import Path
 
 import pytest
 from testinfra.host import Host
 
+from tests.drift.play import run
 from tests.zone import ask
 from tests.zone.raft import leader
 
@@ -17,7 +19,7 @@ LEADS = "/run/nebula-health-agent/leads"
 FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a bar
 # One of these units that hangs is ended after 5 s, and holds up oned no longer. Oned's own bound is 15 s.
 STOP_WITHIN = 12.0
-DEAF = "/run/systemd/system/opennebula-flow.service.d"
+DROP_INS = "/run/systemd/system/opennebula-flow.service.d"
 # Every look of the program that starts and stops them has been made after this.
 TWO_LOOKS = 60.0
 
@@ -61,6 +63,12 @@ def a_follower(frontends: Mapping[str, Host], leading: Callable[[], str | None])
     name = leading()
     assert name
     return name, next(other for other in frontends if other != name)
+
+
+def override_oneflow(host: Host, *settings: str) -> None:
+    """Change OneFlow's unit until DROP_INS is removed."""
+    content = "\n".join(["[Service]", *settings])
+    host.check_output(f"mkdir -p {DROP_INS} && echo %s > {DROP_INS}/test.conf && systemctl daemon-reload", content)
 
 
 def test_all_run_on_the_leader_and_none_elsewhere(
@@ -118,6 +126,24 @@ def test_what_ended_on_the_leader_is_started_again(
     assert ask.wait_for(where, lambda found: found == wanted, TWO_LOOKS) == wanted
 
 
+def test_site_reports_a_crash_of_oneflow_with_its_journal(
+    frontends: Mapping[str, Host], inventory: Path, where: Callable[[], Places], leading: Callable[[], str | None]
+) -> None:
+    """The run restarts OneFlow because it corrects the listen address."""
+    name, _ = a_follower(frontends, leading)
+    host = frontends[name]
+    override_oneflow(host, "ExecStart=", "ExecStart=/usr/bin/python3 -m missing_library")
+    host.check_output("sed -i 's/^:host: .*/:host: 127.0.0.1/' /etc/one/oneflow-server.conf")
+    try:
+        failures = " ".join(run("playbooks/site.yml", inventory).failures)
+    finally:
+        host.check_output(f"rm -r {DROP_INS} && systemctl daemon-reload && systemctl reset-failed opennebula-flow")
+    assert "crashes at start" in failures
+    assert "No module named missing_library" in failures
+    run("playbooks/site.yml", inventory).must_succeed()
+    assert where() == on(frontends, name)
+
+
 def test_they_follow_the_leader_and_hold_up_no_oned(
     frontends: Mapping[str, Host],
     endpoints: Mapping[str, str],
@@ -128,8 +154,7 @@ def test_they_follow_the_leader_and_hold_up_no_oned(
 ) -> None:
     """The leader's oned is stopped, and its OneFlow does not hear that it should end: nobody waits long for that."""
     old, _ = a_follower(frontends, leading)
-    frontends[old].check_output(f"mkdir -p {DEAF} && printf '[Service]\\nKillSignal=SIGCONT\\n' > {DEAF}/deaf.conf")
-    frontends[old].check_output("systemctl daemon-reload")
+    override_oneflow(frontends[old], "KillSignal=SIGCONT")
     try:
         begin = time.monotonic()
         frontends[old].check_output("systemctl stop opennebula")
@@ -141,7 +166,7 @@ def test_they_follow_the_leader_and_hold_up_no_oned(
         assert ask.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
         followed = time.monotonic() - elected
     finally:
-        frontends[old].check_output(f"rm -r {DEAF} && systemctl daemon-reload && systemctl start opennebula")
+        frontends[old].check_output(f"rm -r {DROP_INS} && systemctl daemon-reload && systemctl start opennebula")
     figures.append(
         f"the leader's oned stopped within {took:.1f} s beside a OneFlow that hangs (limit {STOP_WITHIN:g} s); "
         f"all services with the next leader after {followed:.1f} s (limit {FOLLOW_WITHIN:g} s)"

@@ -91,6 +91,12 @@ def test_installations_start_no_service_and_keep_the_administrators_policy(site:
     assert [site.shell(name, show) for name in ("one1", "one3")] == ["", "#!/bin/sh\nexit 101\n"]
 
 
+def test_every_host_has_the_update_policy(site: Site) -> None:
+    for host in site.lab.hosts:
+        assert "mariadb" in site.shell(host.name, "apt-config dump Unattended-Upgrade::Package-Blacklist")
+        assert "mariadb" in site.shell(host.name, "cat /etc/needrestart/conf.d/*.conf")
+
+
 def test_other_users_can_read_no_key(site: Site) -> None:
     search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph | sort"
     assert "/etc/ceph/ceph.client.admin.keyring" in site.shell("one1", search)
