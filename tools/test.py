@@ -172,6 +172,7 @@ def slow() -> Iterator[Step]:
     yield variant("kernel", "whole", "KERNEL_WHOLE=1", "NEBULA_SNAPSHOT=converged")
     yield variant("hyperconverged", "debian-13", "LAB_DEBIAN=13")
     yield variant("kernel", "debian-13", "LAB_DEBIAN=13")
+    yield variant("network", "debian-13", "LAB_DEBIAN=13")
     # With Debian 13's slower clocks, the NAS alone would be 50 minutes late.
     yield variant("rack", "debian-13", "LAB_DEBIAN=13", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
     yield Step("sanity", python("-m", "tools.sanity"))
