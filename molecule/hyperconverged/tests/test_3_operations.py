@@ -172,7 +172,7 @@ def test_a_fourth_host_is_added_and_removed(site: Site, inventory: Path) -> None
     addition = inventory.parent / "fourth.yml"
     larger, option = read_lab(inventory, addition), f"--inventory={addition}"
     machines.create(larger, inventory)
-    run("playbooks/site.yml", inventory, option, "--skip-tags=health", seconds=1500)
+    run("playbooks/site.yml", inventory, option, "--skip-tags=health", seconds=1500).must_succeed()
     assert len(osds_by_host(site)["store4"]) == 1
     removal = ("playbooks/remove.yml", inventory, option, "-e", "remove_confirmed=true", "-e", "remove_host=store4")
     site.shell("one3", "systemctl stop 'ceph-osd@*'")
