@@ -2,10 +2,12 @@
 
 import os
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
 from lab.hosts import machines, qemu, snapshots, state
+from lab.hosts.inventory import read_lab
 from lab.hosts.plan import NFS, SHARE, LabError, make_lab
 
 ADDRESSES = {"one1": "10.213.92.11", "node1": "10.213.92.12", "nas": "10.213.92.13"}
@@ -59,6 +61,13 @@ def test_only_emulated_hosts_get_a_slow_clock(tmp_path, monkeypatch, kvm):
 def test_invalid_time_dilation_is_refused(factor, message):
     with pytest.raises(LabError, match=message):
         make_lab("labdev", "10.213.92.0/24", ADDRESSES, time_dilation=factor)
+
+
+@pytest.mark.parametrize(("debian", "given", "factor"), [("", "", 5), ("13", "", 10), ("", "8", 8), ("13", "16", 16)])
+def test_environment_sets_the_racks_time_dilation(monkeypatch, debian, given, factor):
+    monkeypatch.setenv("LAB_DEBIAN", debian)
+    monkeypatch.setenv("LAB_RACK_DILATION", given)
+    assert read_lab(Path(__file__).parents[2] / "molecule/rack/inventory").time_dilation == factor
 
 
 def test_host_keeps_its_kind_until_it_is_destroyed(tmp_path, monkeypatch):

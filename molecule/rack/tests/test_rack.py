@@ -148,6 +148,6 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
     assert wait_for(running_on, bool, 300 * dilation, every=2 * dilation), site.waits()
     vm = site.running(vm.name)
     assert guest.next_heartbeat(frontends[vm.node], vm).boot != before.boot
-    wait_for(lambda: play("health"), lambda done: done.returncode == 0, 600).must_succeed()
+    wait_for(lambda: play("health"), lambda done: done.returncode == 0, 120 * dilation).must_succeed()
     assert running_on() == [vm.node]
     assert [unit for machine in frontends.values() for unit in checks.failed_units(machine)] == []
