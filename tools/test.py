@@ -146,7 +146,9 @@ def every_scenario() -> set[str]:
 
 
 def molecule() -> Iterator[Step]:
-    yield from scenarios(every_scenario() & QUICK)
+    for step in scenarios(every_scenario() & QUICK):
+        # The variants of make test-all run the tests that this skips.
+        yield replace(step, command=["env", "HCI_QUICK=1", *step.command])
 
 
 def variant(scenario: str, suffix: str, *environment: str) -> Step:

@@ -1,6 +1,7 @@
 ---
 # Deploy inventories/hyperconverged with OpenNebula 7.4 and default settings, twice. Then the leader's host loses power under VMs and API
-# writes. HCI_WHOLE=1 (make test-all) adds the other faults and the storage operations.
+# writes. HCI_WHOLE=1 (make test-all) adds the other faults and the storage operations. HCI_QUICK=1 (make test) skips the
+# check mode, the backup, the test alert and the browser.
 scenario:
   test_sequence:
     - dependency

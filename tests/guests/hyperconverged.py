@@ -28,6 +28,7 @@ from tests.zone import database
 from tests.zone.ask import wait_for
 
 whole = pytest.mark.skipif(not os.environ.get("HCI_WHOLE"), reason="runs with HCI_WHOLE=1, in make test-all")
+slow = pytest.mark.skipif(bool(os.environ.get("HCI_QUICK")), reason="runs without HCI_QUICK, in make test-all")
 # Three emulated VMs share two cores with the cloud, so their clients ask less often than in other scenarios.
 INTERVAL_S, HEALING_INTERVAL_S = 0.4, 2.0
 # A request's timeout, by whether the VM's host fails. Abandoned requests keep a slow VM too busy to respond.

@@ -154,6 +154,14 @@ def test_each_test_runs_in_one_step() -> None:
     )
 
 
+def test_only_make_test_skips_the_slow_tests_of_hyperconverged():
+    def quick(*names):
+        return ["HCI_QUICK=1" in step.command for step in test.chosen(list(names)) if "hyperconverged" in step.name]
+
+    assert quick("molecule") == [True]
+    assert quick("molecule-hyperconverged", "slow") == [False, False, False]
+
+
 def test_an_unknown_step_is_refused() -> None:
     with pytest.raises(SystemExit, match="no suite or step named linnt"):
         test.chosen(["linnt"])

@@ -9,8 +9,10 @@ from testinfra.host import Host as Machine
 
 from lab.hosts import disks
 from tests.drift.play import run
+from tests.guests.hyperconverged import slow
 
 
+@slow
 def test_check_mode_shows_the_plan_and_touches_nothing(inventory: Path, machines: Mapping[str, Machine]) -> None:
     done = run("playbooks/site.yml", inventory, "--check").must_succeed()
     for name, host in machines.items():

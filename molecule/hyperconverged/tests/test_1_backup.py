@@ -12,7 +12,7 @@ from tests.backup.server import BackupServer
 from tests.backup.steps import back_up, edited_config
 from tests.drift.play import run
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, spread, whole
+from tests.guests.hyperconverged import health, slow, spread, whole
 from tests.zone.ask import wait_for
 
 SETTINGS = "molecule/hyperconverged/backup.yml"
@@ -23,6 +23,7 @@ def fail_to_back_up(inventory: Path) -> str:
     return failure
 
 
+@slow
 def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
     backup = back_up(inventory)
     assert f"  {backup}  " in site.shell("one3", "nebula-backup list").partition("images: 1")[0]

@@ -16,7 +16,7 @@ from tests.client.browser import Visitor
 from tests.drift.play import ROOT, run
 from tests.guests import qemu
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, spread, whole
+from tests.guests.hyperconverged import health, slow, spread, whole
 from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for, wait_for_user
 
@@ -29,6 +29,7 @@ def terminate(site: Site, name: str) -> None:
     assert wait_for(lambda: name not in site.guests(), bool, 120)
 
 
+@slow
 def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailbox: Mailbox) -> None:
     began = time.monotonic()
     run("playbooks/test_alert.yml", inventory).must_succeed()
@@ -71,6 +72,7 @@ def test_the_status_page_needs_an_administrator(site: Site) -> None:
             site.call("one.user.delete", user)
 
 
+@slow
 def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp_path: Path) -> None:
     """oned refuses HTML in a name, so tests/monitoring has that case."""
     with contextlib.closing(Visitor(tmp_path, str(site.lab.floating), site.ca)) as visitor:
