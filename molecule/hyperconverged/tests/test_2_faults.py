@@ -83,6 +83,22 @@ def drop_copies(mails: list[Mail]) -> list[Mail]:
     return mails[:1] + [new for old, new in pairs if new.subject != old.subject or new.at - old.at > GOSSIP_S]
 
 
+def drop_quorum_reports(mails: list[Mail]) -> list[Mail]:
+    """Drop the mails that a front-end sends after a long isolation. Only the host that failed last may send them."""
+    kept, failed = [], ""
+    for mail in mails:
+        reporter, no_quorum, _rest = mail.subject.partition(" reaches no quorum")
+        if not no_quorum:
+            kept.append(mail)
+        if "Resolved" in mail.subject:
+            continue
+        if no_quorum:
+            assert reporter == failed, mail.subject
+        else:
+            failed = mail.subject.removesuffix(" has failed")
+    return kept
+
+
 def list_unresolved(mailbox: Mailbox) -> list[str]:
     """Return the hosts whose last mail reports a failure."""
     subjects = [mail.subject for mail in mailbox.since(0, " has failed")]
@@ -103,7 +119,7 @@ def test_each_host_may_fail(site: Site, fail_host: Callable[[Host, str], None], 
 @whole
 def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
     assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
-    received = mailbox.since(mailbox.since(0, " has failed")[0].at)
+    received = drop_quorum_reports(mailbox.since(mailbox.since(0, " has failed")[0].at))
     mails = drop_copies(received)
     # A copy is a coincidence of timers. Without gossip, every mail would have copies.
     assert len(received) - len(mails) <= 2
