@@ -179,7 +179,8 @@ def test_a_fourth_host_is_added_and_removed(site: Site, inventory: Path) -> None
     assert "3 replicas need 3 hosts" in " ".join(run(*removal).failures)
     site.shell("one3", "systemctl start ceph-osd.target ceph-osd@$(ls /var/lib/ceph/osd | cut -d- -f2)")
     assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"
-    run(*removal, seconds=1500).must_succeed()
+    # The health check starts three Ceph clients on each host at once, which can take two shared cores over ten seconds.
+    run(*removal, "-e", "health_timeout_s=30", seconds=1500).must_succeed()
     assert set(osds_by_host(site)) == {"one1", "one2", "one3"}
     machines.power_cut(larger.host("store4"))
     hyperconverged.wait_until_healthy(site, inventory)
