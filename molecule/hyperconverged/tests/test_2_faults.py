@@ -88,13 +88,12 @@ def drop_quorum_reports(mails: list[Mail]) -> list[Mail]:
     kept, failed = [], ""
     for mail in mails:
         reporter, no_quorum, _rest = mail.subject.partition(" reaches no quorum")
-        if not no_quorum:
-            kept.append(mail)
-        if "Resolved" in mail.subject:
-            continue
+        resolved = "Resolved" in mail.subject
         if no_quorum:
-            assert reporter == failed, mail.subject
-        else:
+            assert resolved or reporter == failed, mail.subject
+            continue
+        kept.append(mail)
+        if not resolved:
             failed = mail.subject.removesuffix(" has failed")
     return kept
 
