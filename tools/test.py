@@ -123,8 +123,17 @@ UNIT_DIRECTORIES = (
     "simulator",
     "zone",
 )
-# Unit tests with bounds in seconds: behind others they would measure how busy those are.
-CLOCKED = ("tests/client", "tests/unit/plugins/module_utils/zone", "tests/unit/plugins/modules/test_zone_health.py")
+# Unit tests that need a response within a few seconds. They run before the scenarios, because a process at the lowest
+# priority can wait that long for a CPU beside a lab.
+CLOCKED = (
+    "tests/client",
+    "tests/failover/test_liveness.py",
+    "tests/monitoring/test_exporter.py",
+    "tests/unit/plugins/module_utils/cloud/checks/test_bmc.py",
+    "tests/unit/plugins/module_utils/cloud/test_probes.py",
+    "tests/unit/plugins/module_utils/zone",
+    *(f"tests/unit/plugins/modules/test_zone_{name}.py" for name in ("health", "log", "member", "password", "server")),
+)
 # Scenarios without machines.
 BARE = {"preflight"}
 # The scenarios of make test. All others run in make test-all.
