@@ -184,7 +184,7 @@ def slow() -> Iterator[Step]:
     yield variant("hyperconverged", "debian-13", "LAB_DEBIAN=13")
     yield variant("kernel", "debian-13", "LAB_DEBIAN=13")
     yield variant("network", "debian-13", "LAB_DEBIAN=13")
-    # With Debian 13's slower clocks, the NAS alone would be 50 minutes late.
+    # On slow clocks the NAS is 50 minutes late, so that test runs on Debian 12 only.
     yield variant("rack", "debian-13", "LAB_DEBIAN=13", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
     yield Step("sanity", python("-m", "tools.sanity"))
 

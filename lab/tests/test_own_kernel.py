@@ -63,9 +63,8 @@ def test_invalid_time_dilation_is_refused(factor, message):
         make_lab("labdev", "10.213.92.0/24", ADDRESSES, time_dilation=factor)
 
 
-@pytest.mark.parametrize(("debian", "given", "factor"), [("", "", 5), ("13", "", 10), ("", "8", 8), ("13", "16", 16)])
-def test_environment_sets_the_racks_time_dilation(monkeypatch, debian, given, factor):
-    monkeypatch.setenv("LAB_DEBIAN", debian)
+@pytest.mark.parametrize(("given", "factor"), [("", 10), ("16", 16)])
+def test_environment_sets_the_racks_time_dilation(monkeypatch, given, factor):
     monkeypatch.setenv("LAB_RACK_DILATION", given)
     assert read_lab(Path(__file__).parents[2] / "molecule/rack/inventory").time_dilation == factor
 

@@ -27,8 +27,14 @@ def play(inventory):
 
 
 @pytest.fixture(scope="module")
-def site(lab, cloud, session, endpoints, machines):
-    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=guest.TIMEOUT_S)
+def timeout(dilation):
+    """The limit in real seconds for a state change: at least two minutes on the hosts' clocks."""
+    return max(guest.TIMEOUT_S, 120 * dilation)
+
+
+@pytest.fixture(scope="module")
+def site(lab, cloud, session, endpoints, machines, timeout):
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=timeout)
 
 
 @pytest.fixture(scope="module")
@@ -126,7 +132,7 @@ def test_vlan_on_a_bond_carries_traffic_and_survives_the_loss_of_a_nic(site, nas
     assert wait_for(site.guests, lambda left: not left, 120) == {}
 
 
-def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, site, frontends, play, dilation):
+def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, site, frontends, play, dilation, timeout):
     vm = site.instantiate("survivor")
     before = guest.next_heartbeat(frontends[vm.node], vm)
     power.each(power.power_cut, lab.hosts)
@@ -148,6 +154,6 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
     assert wait_for(running_on, bool, 300 * dilation, every=2 * dilation), site.waits()
     vm = site.running(vm.name)
     assert guest.next_heartbeat(frontends[vm.node], vm).boot != before.boot
-    wait_for(lambda: play("health"), lambda done: done.returncode == 0, 120 * dilation).must_succeed()
+    wait_for(lambda: play("health"), lambda done: done.returncode == 0, timeout).must_succeed()
     assert running_on() == [vm.node]
     assert [unit for machine in frontends.values() for unit in checks.failed_units(machine)] == []
