@@ -59,10 +59,10 @@ def remove(folder: Path) -> None:
 
 
 def _made(group: Path) -> bool:
-    """Another host's clear() may remove an empty parent between our making it and our making the group in it."""
+    """Create a cgroup. Return False if another host's clear() removed an empty parent meanwhile."""
     try:
         group.mkdir(parents=True, exist_ok=True)
-    except FileNotFoundError:
+    except (FileNotFoundError, FileExistsError):  # despite exist_ok, if the parent is gone when pathlib checks its type
         return False
     return True
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ipaddress
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -134,6 +135,15 @@ def test_the_zone_goes_down_before_the_share_and_its_first_server_last(monkeypat
 
     machines.shut_down(make_lab("labdev", "10.213.92.0/24", addresses, groups=groups), Halted())
     assert halted == ["n1", "f3", "f2", "f1", "s1"]
+
+
+@pytest.mark.parametrize("error", [FileNotFoundError, FileExistsError])
+def test_cgroup_creation_can_be_retried_after_another_host_removed_the_parent(tmp_path, error):
+    group = tmp_path / "lab/host"
+    with mock.patch("os.mkdir", side_effect=[FileNotFoundError, error, None, error]):
+        assert not cgroups._made(group)
+    assert cgroups._made(group)
+    assert group.is_dir()
 
 
 def test_an_unknown_host_is_named(lab: Lab) -> None:
