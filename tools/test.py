@@ -81,7 +81,8 @@ def lint() -> Iterator[Step]:
 
 def unit() -> Iterator[Step]:
     yield Step("fireedge", pytest("tests/fireedge"), waits=True)
-    yield Step("clients", pytest(*CLOCKED), waits=True)
+    yield Step("clients", pytest("tests/client"), waits=True)
+    yield Step("clocked", pytest(*CLOCKED), waits=True)
     ignored = (f"--ignore={path}" for path in CLOCKED)
     yield behind("unit", pytest(*existing(*(f"tests/{name}" for name in UNIT_DIRECTORIES)), *ignored))
 
@@ -126,7 +127,6 @@ UNIT_DIRECTORIES = (
 # Unit tests that need a response within a few seconds. They run before the scenarios, because a process at the lowest
 # priority can wait that long for a CPU beside a lab.
 CLOCKED = (
-    "tests/client",
     "tests/failover/test_liveness.py",
     "tests/monitoring/test_exporter.py",
     "tests/unit/plugins/module_utils/cloud/checks/test_bmc.py",
