@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
+import hashlib
 import os
+import re
 import secrets
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -15,15 +17,19 @@ import testinfra
 import yaml
 from testinfra.host import Host
 
+from lab.hosts import access
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import USER, Lab
 from plugins.module_utils.network.ports import Port
 from plugins.module_utils.opennebula.series import NEWEST, Series, series_of
+from tests.backup.server import BackupServer
 from tests.client.browser import Visitor
 from tests.client.rpc import must_be_next_door
 from tests.drift.play import ROOT
+from tests.guests.cloud import Site
 from tests.members.by_hand import Frontend
 from tests.members.steps import Zone
+from tests.monitoring.mailbox import Mailbox
 from tests.zone import ask
 
 INVENTORY = ROOT / "molecule" / "inventory"
@@ -191,3 +197,32 @@ def visit(tmp_path_factory: pytest.TempPathFactory, cloud: Any) -> Iterator[Call
 def visitor(visit: Callable[[str | None], Visitor], cloud: Any) -> Visitor:
     """Somebody who trusts the cloud's CA."""
     return visit(cloud.ca)
+
+
+@pytest.fixture(scope="session")
+def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mailbox]:
+    """Run the mail server that the inventory names, and make the front-ends trust its certificate."""
+    password = hashlib.sha256(session.partition(":")[2].encode()).hexdigest()
+    server = Mailbox(str(site.lab.subnet[1]), 2525, "cloud@lab.invalid", password, tmp_path_factory.mktemp("smtp"))
+    for host in site.lab.of("frontends"):
+        access.put(site.lab, host, "usr/local/share/ca-certificates/smtp.crt", server.certificate.read_bytes())
+        site.shell(host.name, "update-ca-certificates --fresh && systemctl restart nebula-alertmanager", site.timeout)
+
+    def all_listen() -> bool:
+        return all(site.shell(host.name, "ss -Hltn sport = :2646") for host in site.lab.of("frontends"))
+
+    assert ask.wait_for(all_listen, bool, site.timeout), "Alertmanager did not start"
+    with server:
+        yield server
+
+
+@pytest.fixture(scope="session")
+def backup_server(site: Site) -> Iterator[BackupServer]:
+    """Run the SFTP server that the inventory names, with the key that the cloud asks its operator to authorize."""
+    with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
+        refusal = site.shell("one1", "nebula-backup check 2>&1 | cat", site.timeout)
+        if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
+            server.authorize(key[1])
+        else:
+            assert "is ready" in refusal
+        yield server

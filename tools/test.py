@@ -184,8 +184,9 @@ def slow() -> Iterator[Step]:
     yield variant("hyperconverged", "debian-13", "LAB_DEBIAN=13")
     yield variant("kernel", "debian-13", "LAB_DEBIAN=13")
     yield variant("network", "debian-13", "LAB_DEBIAN=13")
-    # On slow clocks the NAS is 50 minutes late, so that test runs on Debian 12 only.
-    yield variant("rack", "debian-13", "LAB_DEBIAN=13", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
+    # On slow clocks the NAS is 50 minutes late, so Debian 13 tests monitoring and backups instead.
+    rack_tests = ("LAB_RACK_MONITORING=1", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
+    yield variant("rack", "debian-13", "LAB_DEBIAN=13", *rack_tests)
     yield Step("sanity", python("-m", "tools.sanity"))
 
 

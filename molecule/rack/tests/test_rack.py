@@ -1,9 +1,11 @@
-"""A cloud on hosts with their own kernel: NFS, AppArmor, a VLAN on a bond, reboots and a power outage."""
+"""A cloud on hosts with their own kernel: NFS, AppArmor, a VLAN on a bond, reboots, power loss, alerts, backups."""
 
+import os
 import time
 import xml.etree.ElementTree as ET
 
 import pytest
+import yaml
 
 from lab.hosts import access, qemu
 from lab.hosts import machines as power
@@ -16,8 +18,10 @@ from tests.zone.ask import wait_for
 DATASTORES = "/var/lib/one/datastores"
 NAS_DELAY_S = 300
 
+monitoring = pytest.mark.skipif(not os.environ.get("LAB_RACK_MONITORING"), reason="runs with LAB_RACK_MONITORING=1")
 
-@pytest.fixture(scope="module")
+
+@pytest.fixture(scope="session")
 def play(inventory):
     def play(name, *options):
         vault = {"ANSIBLE_VAULT_PASSWORD_FILE": str(inventory / ".vault-password")}
@@ -26,26 +30,43 @@ def play(inventory):
     return play
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def timeout(dilation):
     """The limit in real seconds for a state change: at least two minutes on the hosts' clocks."""
     return max(guest.TIMEOUT_S, 120 * dilation)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def site(lab, cloud, session, endpoints, machines, timeout):
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=timeout)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def dilation(lab):
     """The real duration of one second on the hosts."""
     return qemu.time_dilation(lab)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def nas(machines):
     return machines["nas"]
+
+
+@pytest.fixture(scope="session")
+def alerts_and_backups(lab, inventory, play):
+    """Add alerts and backups to the running cloud, as docs/monitoring.md and docs/backup.md describe."""
+    settings = {
+        "one_alert_email": "ops@lab.invalid",
+        "one_smtp_server": f"{lab.gateway}:2525",
+        "one_smtp_user": "cloud@lab.invalid",
+        "one_smtp_password": "{{ one_oneadmin_password | hash('sha256') }}",
+        "one_backup_repository": f"sftp://backup@{lab.gateway}:2222//srv/backups",
+        # The test double has no backup jobs.
+        "one_backup_vms": False,
+    }
+    (inventory / "group_vars/all/operations.yml").write_text(yaml.safe_dump(settings))
+    play("secrets").must_succeed()
+    play("site").must_succeed()
 
 
 def mounted(machine):
@@ -156,4 +177,22 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
     assert guest.next_heartbeat(frontends[vm.node], vm).boot != before.boot
     wait_for(lambda: play("health"), lambda done: done.returncode == 0, timeout).must_succeed()
     assert running_on() == [vm.node]
+    assert [unit for machine in frontends.values() for unit in checks.failed_units(machine)] == []
+
+
+@monitoring
+@pytest.mark.usefixtures("alerts_and_backups")
+def test_backup_reads_the_image_from_nfs_with_root_squash(play, backup_server):
+    listing = play("backup").must_succeed().said
+    assert listing[-1].endswith("images: 1"), listing
+    assert backup_server.checksums()
+
+
+@monitoring
+@pytest.mark.usefixtures("alerts_and_backups")
+def test_every_frontend_delivers_a_test_alert(frontends, play, mailbox):
+    """The power outage of an earlier test may cause other mail."""
+    play("test_alert").must_succeed()
+    subjects = sorted(mail.subject for mail in mailbox.mails if "Test alert" in mail.subject)
+    assert subjects == [f"[OpenNebula] Test alert from {name}" for name in frontends]
     assert [unit for machine in frontends.values() for unit in checks.failed_units(machine)] == []
