@@ -80,9 +80,11 @@ class Database:
     def dump(self) -> Command:
         """Return the command that prints a consistent dump without locking a table."""
         ignored = (f"--ignore-table-data={self.name}.{table}" for table in MONITORING)
-        return Command(
-            ["mariadb-dump", f"--socket={self.socket}", "--single-transaction", "--quick", *ignored, self.name]
-        )
+        return self._client("mariadb-dump", "--single-transaction", "--quick", *ignored)
+
+    def _client(self, program: str, *options: str) -> Command:
+        # MariaDB 11.8 makes its certificate at start, and its clients reject it if the clock is then stepped back.
+        return Command([program, f"--socket={self.socket}", "--skip-ssl", *options, self.name])
 
     def load(self, *producer: Command, like: Database | None = None) -> None:
         """Replace the database with a dump. oned connects in its character set, so that stays, or is `like`'s."""
@@ -92,7 +94,7 @@ class Database:
         )
         collation = text(rows[0]["name"]) if rows else "utf8mb4_general_ci"
         self.query(f"CREATE OR REPLACE DATABASE {{db}} COLLATE {collation}")
-        run(*producer, Command(["mariadb", f"--socket={self.socket}", self.name]), timeout=BULK_S)
+        run(*producer, self._client("mariadb"), timeout=BULK_S)
 
     @contextlib.contextmanager
     def scratch_copy(self, name: str, producer: Command, size_mb: int) -> Iterator[Database]:

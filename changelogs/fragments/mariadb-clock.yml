@@ -1,0 +1,3 @@
+---
+bugfixes:
+  - backup, frontend - on Debian 13, backups and database copies no longer fail after the clock was stepped back at boot.
