@@ -1,3 +1,5 @@
 ---
 bugfixes:
-  - backup, frontend - on Debian 13, backups and database copies no longer fail after the clock was stepped back at boot.
+  - >-
+    backup, database, frontend, health_agent, preflight - on Debian 13, MariaDB's client programs no longer fail after the clock was
+    stepped back at boot.

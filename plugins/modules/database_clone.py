@@ -87,6 +87,7 @@ import time
 from typing import Any, Dict, List, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
 from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
     PeerError,
     database_name,
@@ -229,15 +230,14 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
     start = time.monotonic()
     for leftover in glob.glob(os.path.join(glob.escape(params["scratch"]), f"{SCRATCH_PREFIX}*.sql")):
         os.unlink(leftover)
-    # MariaDB 11.8 makes its certificate at start, and its clients reject it if the clock is then stepped back.
-    client = [find_program("mariadb"), f"--socket={params['socket']}", "--skip-ssl"]
+    client = [find_program("mariadb"), f"--socket={params['socket']}", NO_TLS]
     if not params["force"]:
         query = "SELECT log_index, term FROM logdb WHERE log_index > 0"
-        log = f"mariadb --skip-ssl --batch --skip-column-names --execute '{query}' {shlex.quote(database)}"
+        log = f"mariadb --batch --skip-column-names --execute '{query}' {shlex.quote(database)}"
         require_log_not_ahead(module, client, ssh_command(params, log, find_program), defaults, database)
     remote = ssh_command(
         params,
-        f"mariadb-dump --skip-ssl --single-transaction --quick --add-drop-database --databases {shlex.quote(database)}",
+        f"mariadb-dump --single-transaction --quick --add-drop-database --databases {shlex.quote(database)}",
         find_program,
     )
     # mkstemp uses mode 0600, which matters because the dump contains the zone's credentials.

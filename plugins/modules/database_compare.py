@@ -73,6 +73,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.database.divergence impo
     rows_query,
     unescape,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
 from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
     PeerError,
     database_name,
@@ -110,8 +111,8 @@ def compare(module: AnsibleModule) -> Dict[str, Any]:
         return str(module.get_bin_path(name, required=True))
 
     def query_local(query: str) -> Iterator[bytes]:
-        client = [find_program("mariadb"), f"--socket={params['socket']}", *BATCH_OPTIONS, "--execute", query, database]
-        return stream_lines(client, "", params["timeout"], "this host")
+        client = [find_program("mariadb"), f"--socket={params['socket']}", NO_TLS, *BATCH_OPTIONS]
+        return stream_lines([*client, "--execute", query, database], "", params["timeout"], "this host")
 
     tables = pools(line.decode("utf-8").strip() for line in query_local("SHOW TABLES"))
     program = f"mariadb {' '.join(BATCH_OPTIONS)} --execute {shlex.quote(rows_query(tables))} {shlex.quote(database)}"

@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 import pymysql
 
-from ...module_utils.database.mariadb import text
+from ...module_utils.database.mariadb import NO_TLS, text
 from ...module_utils.zone.xml_names import without_namespaces
 from .system import BULK_S, MIB, BackupError, Command, require_space, run
 
@@ -83,8 +83,7 @@ class Database:
         return self._client("mariadb-dump", "--single-transaction", "--quick", *ignored)
 
     def _client(self, program: str, *options: str) -> Command:
-        # MariaDB 11.8 makes its certificate at start, and its clients reject it if the clock is then stepped back.
-        return Command([program, f"--socket={self.socket}", "--skip-ssl", *options, self.name])
+        return Command([program, f"--socket={self.socket}", NO_TLS, *options, self.name])
 
     def load(self, *producer: Command, like: Database | None = None) -> None:
         """Replace the database with a dump. oned connects in its character set, so that stays, or is `like`'s."""

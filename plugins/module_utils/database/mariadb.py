@@ -18,6 +18,9 @@ OPTIONS: Dict[str, Dict[str, Any]] = {
     "database": {"type": "str", "default": "opennebula"},
     "socket": {"type": "path", "default": "/run/mysqld/mysqld.sock"},
 }
+# Option for MariaDB's client programs, which only connect to their own host. MariaDB 11.8 generates a certificate when
+# it starts. If chrony then steps the clock back, they reject that certificate as not yet valid, even on the socket.
+NO_TLS = "--skip-ssl"
 
 
 def validate_name(name: str) -> str:

@@ -18,5 +18,7 @@
     state: dump
     target: "{{ database_kept }}"
     single_transaction: true
+    # With TLS, the client rejects MariaDB's generated certificate after the clock was stepped back.
+    dump_extra_args: --skip-ssl
     login_user: root
     login_unix_socket: "{{ database_socket }}"
