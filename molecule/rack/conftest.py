@@ -5,11 +5,15 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.inventory import read_lab
+from tests.client.rpc import must_be_next_door
 
 
 @pytest.fixture(scope="session")
 def lab():
-    return read_lab(Path(__file__).with_name("inventory"))
+    lab = read_lab(Path(__file__).with_name("inventory"))
+    # With --destroy=never, molecule skips `create` if its state lists hosts that were destroyed by hand.
+    must_be_next_door(str(lab.hosts[0].address))
+    return lab
 
 
 @pytest.fixture(scope="session")
