@@ -1,5 +1,5 @@
 ---
 bugfixes:
   - >-
-    backup, database, frontend, health_agent, preflight - on Debian 13, MariaDB's client programs no longer fail after the clock was
-    stepped back at boot.
+    backup, database, frontend, health_agent, preflight, restore - on Debian 13, MariaDB's client programs no longer fail after the
+    clock was stepped back at boot.

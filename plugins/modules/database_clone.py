@@ -230,7 +230,7 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
     start = time.monotonic()
     for leftover in glob.glob(os.path.join(glob.escape(params["scratch"]), f"{SCRATCH_PREFIX}*.sql")):
         os.unlink(leftover)
-    client = [find_program("mariadb"), f"--socket={params['socket']}", NO_TLS]
+    client = [find_program("mariadb"), f"--socket={params['socket']}", *NO_TLS]
     if not params["force"]:
         query = "SELECT log_index, term FROM logdb WHERE log_index > 0"
         log = f"mariadb --batch --skip-column-names --execute '{query}' {shlex.quote(database)}"

@@ -111,7 +111,7 @@ def compare(module: AnsibleModule) -> Dict[str, Any]:
         return str(module.get_bin_path(name, required=True))
 
     def query_local(query: str) -> Iterator[bytes]:
-        client = [find_program("mariadb"), f"--socket={params['socket']}", NO_TLS, *BATCH_OPTIONS]
+        client = [find_program("mariadb"), f"--socket={params['socket']}", *NO_TLS, *BATCH_OPTIONS]
         return stream_lines([*client, "--execute", query, database], "", params["timeout"], "this host")
 
     tables = pools(line.decode("utf-8").strip() for line in query_local("SHOW TABLES"))

@@ -421,7 +421,7 @@ def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
     if program is None:
         return None
     query = ["--batch", "--raw", "--skip-column-names", "--execute", "SELECT body FROM zone_pool WHERE oid = 0"]
-    code, out, _err = module.run_command([program, NO_TLS, *query, module.params["database"]])
+    code, out, _err = module.run_command([program, *NO_TLS, *query, module.params["database"]])
     try:
         return (
             [{"name": item.name, "endpoint": item.endpoint} for item in parse_zone(out).servers] if code == 0 else None

@@ -1,6 +1,7 @@
 """Databases go through the real restic and MariaDB, and are brought up to date with the VMs that exist."""
 
 import base64
+import os
 import xml.etree.ElementTree as ET
 
 import pytest
@@ -14,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import M
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, Command, run
 
-from tests.unit.plugins.modules.mariadb import Server, needs_mariadb
+from tests.unit.plugins.modules.mariadb import Server, needs_mariadb, reject_tls
 
 from .documents import vm
 
@@ -119,6 +120,20 @@ def test_a_backup_counts_only_if_it_can_be_read_back(saved, repository):
         assert [user.findtext("NAME") for user in copy.documents("user_pool").values()] == ["first", "Jörg 😀"]
         assert copy.identify() == saved.identify()
     assert not copy.tables()
+
+
+def test_a_database_is_copied_after_the_clock_was_stepped_back(saved, tmp_path, monkeypatch):
+    reject_tls(tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    with saved.scratch_copy("copy", saved.dump(), 1) as copy:
+        assert copy.identify() == saved.identify()
+
+
+def test_a_database_is_copied_although_an_option_file_requires_tls(saved, tmp_path, monkeypatch):
+    (tmp_path / "my.cnf").write_text("[client]\nssl-verify-server-cert = on\n")
+    monkeypatch.setenv("MARIADB_HOME", str(tmp_path))
+    with saved.scratch_copy("copy", saved.dump(), 1) as copy:
+        assert copy.identify() == saved.identify()
 
 
 def test_a_scratch_database_does_not_fill_the_disk(saved):

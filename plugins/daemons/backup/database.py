@@ -83,7 +83,7 @@ class Database:
         return self._client("mariadb-dump", "--single-transaction", "--quick", *ignored)
 
     def _client(self, program: str, *options: str) -> Command:
-        return Command([program, f"--socket={self.socket}", NO_TLS, *options, self.name])
+        return Command([program, f"--socket={self.socket}", *NO_TLS, *options, self.name])
 
     def load(self, *producer: Command, like: Database | None = None) -> None:
         """Replace the database with a dump. oned connects in its character set, so that stays, or is `like`'s."""

@@ -18,9 +18,10 @@ OPTIONS: Dict[str, Dict[str, Any]] = {
     "database": {"type": "str", "default": "opennebula"},
     "socket": {"type": "path", "default": "/run/mysqld/mysqld.sock"},
 }
-# Option for MariaDB's client programs, which only connect to their own host. MariaDB 11.8 generates a certificate when
+# Options for MariaDB's client programs, which connect to their own host. MariaDB 11.8 generates a certificate when
 # it starts. If chrony then steps the clock back, they reject that certificate as not yet valid, even on the socket.
-NO_TLS = "--skip-ssl"
+# 10.11 needs the second option if an option file enables verification.
+NO_TLS = ("--skip-ssl", "--skip-ssl-verify-server-cert")
 
 
 def validate_name(name: str) -> str:

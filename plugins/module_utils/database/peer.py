@@ -86,7 +86,7 @@ def ssh_command(params: Mapping[str, Any], program: str, find: Any) -> List[str]
     which cannot be opened by name.
     """
     name, arguments = program.split(" ", 1)
-    command = f"cat | {name} --defaults-extra-file=/dev/stdin {NO_TLS} {arguments}"
+    command = f"cat | {name} --defaults-extra-file=/dev/stdin {' '.join(NO_TLS)} {arguments}"
     ssh = [find("ssh"), "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10"]
     ssh += ["-o", "ServerAliveInterval=5", "-l", params["user"], "--", params["source"], command]
     return [find("runuser"), "-u", params["user"], "--", *ssh] if os.geteuid() == 0 else ssh

@@ -19,6 +19,6 @@
     target: "{{ database_kept }}"
     single_transaction: true
     # With TLS, the client rejects MariaDB's generated certificate after the clock was stepped back.
-    dump_extra_args: --skip-ssl
+    dump_extra_args: --skip-ssl --skip-ssl-verify-server-cert
     login_user: root
     login_unix_socket: "{{ database_socket }}"

@@ -7,6 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
+from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
 
 from tests.unit.plugins.module_utils.frontends.test_planner import healthy
 from tests.unit.roles.pretended import ROOT, played
@@ -20,6 +22,7 @@ PLAY = """
     - role: nebula.ha.database
     - role: nebula.ha.frontend
 """
+DUMP = "ansible.mariadb.mariadb_db"
 STATE = {
     "bind_address": "127.0.0.1",
     "isolation": "READ-COMMITTED",
@@ -60,3 +63,16 @@ def test_a_mariadb_that_was_made_anew_gets_the_agents_rights() -> None:
     """The unit that gives them stays active otherwise, and the agent reports a database that takes no writes."""
     unit = (ROOT / "roles/health_agent/templates/nebula-agent-database.service.j2").read_text(encoding="utf-8")
     assert {"PartOf=mariadb.service", "WantedBy=mariadb.service"} <= set(unit.splitlines())
+
+
+def test_roles_run_the_client_programs_without_tls() -> None:
+    """MariaDB 11.8's clients reject the server's generated certificate after the clock was stepped back."""
+    commands = [
+        line
+        for path in ROOT.glob("roles/*/templates/*.service.j2")
+        for line in path.read_text(encoding="utf-8").splitlines()
+        if "/usr/bin/mariadb" in line
+    ]
+    assert commands and all("--skip-ssl" in command.split() for command in commands)
+    tasks = yaml.safe_load((ROOT / "roles/database/tasks/keep.yml").read_text(encoding="utf-8"))
+    assert [task[DUMP].get("dump_extra_args") for task in tasks if DUMP in task] == [" ".join(NO_TLS)]

@@ -19,6 +19,16 @@ needs_mariadb = pytest.mark.skipif(
 )
 
 
+def reject_tls(directory: Path) -> None:
+    """Wrap the client programs, so that they fail like those of MariaDB 11.8.9 after the clock was stepped back."""
+    for name in ("mariadb", "mariadb-dump"):
+        (directory / name).write_text(
+            f'#!/bin/sh\ncase " $* " in *" --skip-ssl "*) exec {shutil.which(name)} "$@";; esac\n'
+            "echo 'ERROR 2026 (HY000): TLS/SSL error: certificate is not yet valid' >&2; exit 1\n"
+        )
+        (directory / name).chmod(0o755)
+
+
 class Server:
     """A MariaDB of its own in a folder."""
 
@@ -49,7 +59,7 @@ class Server:
 
     @property
     def client(self) -> list[str]:
-        return ["mariadb", "--no-defaults", f"--socket={self.socket}"]
+        return ["mariadb", "--no-defaults", "--skip-ssl", f"--socket={self.socket}"]
 
     def sql(self, text: str) -> str:
         done = subprocess.run(
@@ -97,6 +107,7 @@ class Machine:
             f'DB = [ BACKEND = "mysql", SERVER = "127.0.0.1", PORT = {port}, USER = "oneadmin",\n'
             f'  PASSWD = "{PASSWORD}", DB_NAME = "opennebula" ]\n'
         )
+        reject_tls(self.bin)
         self.program("systemctl", "echo inactive")
         self.program("runuser", 'shift 3; exec "$@"')
         # The last argument is the command; its input goes through a socket, as sshd hands it over.

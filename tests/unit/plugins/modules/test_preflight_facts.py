@@ -74,7 +74,7 @@ def test_a_zone_that_somebody_else_made(run: Run, root: Path, monkeypatch: pytes
         "<ZONE><ID>0</ID><NAME>z</NAME><STATE>0</STATE><SERVER_POOL><SERVER><ENDPOINT>http://x/RPC2</ENDPOINT><ID>0</ID>"
         "<NAME>frontend1</NAME></SERVER></SERVER_POOL></ZONE>"
     )
-    put(root, "bin/mariadb", f"#!/bin/sh\ncat <<'END'\n{body}\nEND\n")
+    put(root, "bin/mariadb", f"#!/bin/sh\n[ $1 = --skip-ssl ] && cat <<'END'\n{body}\nEND\n")
     (root / "bin/mariadb").chmod(0o755)
     monkeypatch.setenv("PATH", f"{root}/bin:{os.environ['PATH']}")
     nebula = go(run, root)["opennebula"]
