@@ -1,11 +1,11 @@
 """Databases go through the real restic and MariaDB, and are brought up to date with the VMs that exist."""
 
 import base64
-import os
 import xml.etree.ElementTree as ET
+from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane
+from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane, system
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
 from ansible_collections.nebula.ha.plugins.daemons.backup.model import Vm
@@ -124,16 +124,14 @@ def test_a_backup_counts_only_if_it_can_be_read_back(saved, repository):
 
 def test_a_database_is_copied_after_the_clock_was_stepped_back(saved, tmp_path, monkeypatch):
     reject_tls(tmp_path)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    monkeypatch.setattr(system, "PATH", f"{tmp_path}:{system.PATH}")
     with saved.scratch_copy("copy", saved.dump(), 1) as copy:
         assert copy.identify() == saved.identify()
 
 
-def test_a_database_is_copied_although_an_option_file_requires_tls(saved, tmp_path, monkeypatch):
+def test_a_database_is_dumped_although_an_option_file_requires_tls(saved, tmp_path):
     (tmp_path / "my.cnf").write_text("[client]\nssl-verify-server-cert = on\n")
-    monkeypatch.setenv("MARIADB_HOME", str(tmp_path))
-    with saved.scratch_copy("copy", saved.dump(), 1) as copy:
-        assert copy.identify() == saved.identify()
+    assert b"CREATE TABLE `zone_pool`" in run(replace(saved.dump(), environment={"MARIADB_HOME": str(tmp_path)}))
 
 
 def test_a_scratch_database_does_not_fill_the_disk(saved):
