@@ -7,6 +7,7 @@ import hashlib
 import os
 import re
 import secrets
+import shlex
 import time
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -73,7 +74,7 @@ def lab(inventory: Path) -> Lab:
 def machines(lab: Lab) -> dict[str, Host]:
     """All machines by name, reached as their user, with sudo."""
     must_be_next_door(str(lab.hosts[0].address))
-    options = f"-F none -o UserKnownHostsFile={lab.known_hosts} -o StrictHostKeyChecking=yes -o IdentitiesOnly=yes"
+    options = shlex.join(["-F", "none", *access.ssh_options(lab)])
     options += f" -o ControlMaster=auto -o ControlPersist=60 -o ControlPath={lab.masters}/%C"
     return {
         host.name: testinfra.get_host(

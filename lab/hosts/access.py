@@ -51,6 +51,17 @@ def keep_public(host: Host) -> None:
     shutil.copyfile(host.root / "etc/ssh/ssh_host_ed25519_key.pub", host.folder / "ssh_host_ed25519_key.pub")
 
 
+def ssh_options(lab: Lab) -> list[str]:
+    """Return the options of every SSH connection to a lab host."""
+    return [
+        # A destroyed lab has no gateway address, so ssh fails instead of taking this machine's default route.
+        *("-o", f"BindAddress={lab.gateway}"),
+        *("-o", f"UserKnownHostsFile={lab.known_hosts}"),
+        *("-o", "StrictHostKeyChecking=yes"),
+        *("-o", "IdentitiesOnly=yes"),
+    ]
+
+
 def ssh(lab: Lab, host: Host, *command: str) -> list[str]:
     return [
         "ssh",
@@ -58,9 +69,7 @@ def ssh(lab: Lab, host: Host, *command: str) -> list[str]:
         "none",
         "-i",
         str(lab.key),
-        *("-o", "IdentitiesOnly=yes"),
-        *("-o", f"UserKnownHostsFile={lab.known_hosts}"),
-        *("-o", "StrictHostKeyChecking=yes"),
+        *ssh_options(lab),
         *("-o", "BatchMode=yes"),
         *("-o", f"ConnectTimeout={5 * host.slowness}"),
         f"{USER}@{host.address}",

@@ -2,11 +2,13 @@
 
 import os
 import re
+import shlex
 import subprocess
 from pathlib import Path
 
 import yaml
 
+from lab.hosts.access import ssh_options
 from lab.hosts.installer import EXPORT
 from lab.hosts.plan import USER
 from lab.source import stored
@@ -38,7 +40,7 @@ def edited_cloud(lab):
         **declared,
         "ansible_user": USER,
         "ansible_ssh_private_key_file": str(lab.key),
-        "ansible_ssh_common_args": f"-o UserKnownHostsFile={lab.known_hosts}",
+        "ansible_ssh_common_args": shlex.join(ssh_options(lab)),
         "ansible_control_path_dir": str(lab.masters),
         "one_subnet": str(lab.subnet),
         "one_floating_address": str(lab.floating),

@@ -1,0 +1,35 @@
+"""SSH to the hosts of a destroyed lab fails before it sends a packet."""
+
+import subprocess
+from pathlib import Path
+
+from lab.hosts.access import ssh
+from lab.hosts.inventory import read_lab
+
+ROOT = Path(__file__).parents[2]
+INVENTORY = ROOT / "inventories/lab"
+
+
+def run_without_lab(*command):
+    """Run a command in an empty network namespace, from which nothing can leave even if the test fails."""
+    # With its loopback down, a namespace lets a socket bind to any address.
+    isolated = ["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "-", *command]
+    result = subprocess.run(isolated, cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    assert result.returncode
+    return result.stdout + result.stderr
+
+
+def test_ssh_needs_the_gateway_address():
+    lab = read_lab(INVENTORY)
+    assert f"bind {lab.gateway}: Cannot assign requested address" in run_without_lab(*ssh(lab, lab.hosts[0], "true"))
+
+
+def test_ansible_needs_the_gateway_address(tmp_path):
+    lab = read_lab(INVENTORY)
+    (tmp_path / "hosts.yml").write_text(
+        f"all: {{hosts: {{host: {{ansible_host: {lab.hosts[0].address}, ansible_control_path_dir: {tmp_path}}}}}}}"
+    )
+    (tmp_path / "group_vars").mkdir()
+    (tmp_path / "group_vars/all.yml").symlink_to(INVENTORY / "group_vars/all/lab.yml")
+    output = run_without_lab("ansible", "host", f"--inventory={tmp_path}", "--module-name=ansible.builtin.ping")
+    assert f"bind {lab.gateway}: Cannot assign requested address" in output
