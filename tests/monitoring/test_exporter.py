@@ -3,6 +3,8 @@
 import base64
 import contextlib
 import json
+import os
+import signal
 import threading
 import time
 from dataclasses import replace
@@ -61,6 +63,28 @@ def test_probe_results_and_events_reach_the_collector(config, server):
     found = collector.fetch(HERE, config.port)
     assert found["looks"]["cache"] == {"failure": "connection refused"}
     assert [event["message"] for event in found["events"]] == ["fenced"]
+
+
+def test_a_blocked_probe_is_not_repeated_until_it_exits(config, monkeypatch):
+    """On hung FUSE storage, a process outlives SIGKILL."""
+    signal_group, killed = os.killpg, []
+    monkeypatch.setattr(os, "killpg", lambda pid, number: killed.append(pid) if number else signal_group(pid, 0))
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {"share": (lambda: time.sleep(60), 0.1)})
+    probing = prober.Prober(replace(config, probes=complete_probes({})))
+    try:
+        for _round in range(3):
+            probing.run_once()
+            assert json.loads(config.results.read_text())["looks"] == {"share": {"failure": "no response within 0.1 s"}}
+        assert len(killed) == 1
+        signal_group(killed[0], signal.SIGKILL)
+        os.waitid(os.P_PID, killed[0], os.WEXITED | os.WNOWAIT)
+        probing.run_once()
+        assert len(killed) == 2
+    finally:
+        for pid in killed:
+            with contextlib.suppress(ProcessLookupError, ChildProcessError):
+                signal_group(pid, signal.SIGKILL)
+                os.waitpid(pid, 0)
 
 
 def test_outdated_results_are_not_served(config, server):

@@ -98,6 +98,7 @@ class Prober:
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
         self._results: dict[str, ProbeValues] = {}
         self._ran = dict.fromkeys(self._probes, float("-inf"))
+        self._abandoned: dict[str, int] = {}
         self._session = ""
 
     def run_once(self) -> None:
@@ -109,7 +110,8 @@ class Prober:
             if is_due(name, now - self._ran[name], self._results.get(name))
         }
         self._ran.update(dict.fromkeys(due, now))
-        self._results = {**{name: one for name, one in self._results.items() if name not in due}, **run_probes(due)}
+        kept = {name: one for name, one in self._results.items() if name not in due}
+        self._results = {**kept, **run_probes(due, self._abandoned)}
         write_json(self._config.results, {"probed": time.monotonic(), "looks": self._results})
         if self._config.probes["frontend"]:
             self._publish_login()
@@ -129,8 +131,4 @@ def main(arguments: Sequence[str]) -> int:
     while True:
         began = time.monotonic()
         prober.run_once()
-        # Collect the probes that were abandoned after their timeout.
-        with contextlib.suppress(ChildProcessError):
-            while os.waitpid(-1, os.WNOHANG)[0]:
-                pass
         time.sleep(max(began + INTERVAL_S - time.monotonic(), 1.0))

@@ -56,11 +56,18 @@ class ProbeError(Exception):
         self.values = values
 
 
-def run_probes(probes: Probes) -> dict[str, ProbeValues]:
-    """Run all probes in parallel and return each one's values, or its `failure`."""
+def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[str, ProbeValues]:
+    """Run all probes in parallel and return each one's values, or its `failure`.
+
+    A caller that repeats probes passes the same `abandoned` each time. It holds the process group of each probe that
+    timed out. Such a probe fails without a new process until that group has exited, or blocked ones would pile up.
+    """
     start = time.monotonic()
-    children = {name: _fork_probe(probe) for name, (probe, _seconds) in probes.items()}
-    results = {}
+    abandoned = {} if abandoned is None else abandoned
+    for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:
+        del abandoned[name]
+    children = {name: _fork_probe(probe) for name, (probe, _seconds) in probes.items() if name not in abandoned}
+    results = {name: _describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
     for name, (pid, pipe) in children.items():
         seconds = probes[name][1]
         text = _read(pipe, start + seconds)
@@ -68,13 +75,29 @@ def run_probes(probes: Probes) -> dict[str, ProbeValues]:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(pid, signal.SIGKILL)
             os.waitpid(pid, os.WNOHANG)
-            results[name] = {"failure": f"no response within {seconds:.3g} s"}
+            abandoned[name] = pid
+            results[name] = _describe_timeout(seconds)
             continue
         os.waitpid(pid, 0)
         answer = json.loads(text) if text else {"failure": "the probe exited without a result"}
         if answer is not None:
             results[name] = answer
     return results
+
+
+def _describe_timeout(seconds: float) -> ProbeValues:
+    return {"failure": f"no response within {seconds:.3g} s"}
+
+
+def _has_exited(pid: int) -> bool:
+    """Collect an abandoned child, and return whether its whole process group is gone."""
+    with contextlib.suppress(ChildProcessError):
+        os.waitpid(pid, os.WNOHANG)
+    try:
+        os.killpg(pid, 0)
+    except ProcessLookupError:
+        return True
+    return False
 
 
 def _fork_probe(probe: Callable[[], ProbeValues | None]) -> tuple[int, int]:
