@@ -178,6 +178,17 @@ def is_up(unit: str) -> bool:
     return any(osd["up"] for osd in query("osd", "dump")["osds"] if unit == f"ceph-osd@{osd['osd']}.service")
 
 
+def stop_lost(module: AnsibleModule, keep: Sequence[Device]) -> bool:
+    """Stop the OSDs whose disks are gone, which systemd would restart for ever."""
+    kept = {f"ceph-osd@{device.label.osd}.service" for device in keep if device.label}
+    changed = False
+    for name in expand_patterns(module, ["ceph-osd@*.service"]):
+        if name not in kept and not is_up(name):
+            for unit in (name, name.replace("ceph-osd@", "nebula-ceph-activate@")):
+                changed |= stop_unit(module, unit, unit_states(module, [unit])[unit])
+    return changed
+
+
 def describe_down(numbers: set[int]) -> str:
     """Name the OSDs that are not up."""
     down = [f"osd.{osd['osd']}" for osd in query("osd", "dump")["osds"] if osd["osd"] in numbers and not osd["up"]]
@@ -194,7 +205,8 @@ def reconcile(module: AnsibleModule) -> None:
     for warning in plan.warnings:
         module.warn(warning)
     actions, keep = list(describe(plan, named)), plan.keep
-    changed = bool(actions)
+    # Before any disk is written: a lost OSD may open the disk that has taken over its device name or its ID.
+    changed = stop_lost(module, keep) or bool(actions)
     if not module.check_mode:
         # The disk goes first: once its ID is purged, nothing shows that its label is a leftover.
         for name in plan.wipe:
@@ -202,10 +214,6 @@ def reconcile(module: AnsibleModule) -> None:
         changed |= remove_leftovers(cluster.fsid, keep, bool(plan.create))
         keep += tuple(create(name, named[name].path) for name in plan.create)
     osds = {one.label.osd: one.label.uuid for one in keep if one.label and one.label.osd is not None}
-    for name in expand_patterns(module, ["ceph-osd@*.service"]):
-        # systemd would restart the OSD of a disk that is gone for ever.
-        if name not in {f"ceph-osd@{number}.service" for number in osds} and not is_up(name):
-            changed |= stop_unit(module, name, unit_states(module, [name])[name])
     for number, uuid in osds.items():
         changed |= start(module, number, uuid)
     lost = []

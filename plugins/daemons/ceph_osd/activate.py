@@ -9,6 +9,7 @@ gone, and ignores logical volumes.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils.ceph import devices
@@ -17,9 +18,25 @@ from ..journal import ERROR, log
 
 
 def find_device(uuid: str) -> str:
-    """Return the free device with an OSD's label. The paths of a multipath device have the label too, but are busy."""
-    paths = [device.path for device in devices.find_labelled() if device.label and device.label.uuid == uuid]
+    """Return the free device with an OSD's data.
+
+    The paths of a multipath device have its label too, but are busy. A DB or WAL device has the UUID, but no ID.
+    """
+    labels = {device.path: device.label for device in devices.find_labelled()}
+    paths = [path for path, label in labels.items() if label and label.uuid == uuid and label.osd is not None]
     return next((path for path in paths if not devices.is_busy(path)), "")
+
+
+def remove_stale_link(link: Path, uuid: str) -> None:
+    """Remove an OSD's link to a device name that now belongs to another disk.
+
+    systemd keeps restarting the OSD, which opens that disk exclusively and so blocks ceph-volume or another OSD.
+    """
+    with suppress(OSError):
+        label = devices.read_label(str(link))
+        if link.is_symlink() and (label is None or label.uuid != uuid):
+            log(f"Removing {link}, because {link.readlink()} does not have the OSD's label.", ERROR)
+            link.unlink()
 
 
 def main(arguments: list[str]) -> int:
@@ -29,6 +46,9 @@ def main(arguments: list[str]) -> int:
         uuid = (directory / "fsid").read_text(encoding="utf-8").strip()
         device = find_device(uuid)
         if not device:
+            # The file fsid is empty while ceph-volume creates the OSD.
+            if uuid:
+                remove_stale_link(directory / "block", uuid)
             log(f"No free disk holds the OSD {uuid}. If the disk has failed, replace it and run site.yml.", ERROR)
             return 1
         (directory / "block").unlink(missing_ok=True)

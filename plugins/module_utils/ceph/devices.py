@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from .disks import Device
-from .label import parse_label
+from .label import Label, parse_label
 
 BLOCK_DEVICES = Path("/sys/class/block")
 LABEL_SIZE = 4096
@@ -43,14 +43,20 @@ def inspect(name: str) -> Device:
         return Device(path, error=f"it cannot be read ({getattr(error, 'strerror', None) or error})")
 
 
+def read_label(path: str) -> Label | None:
+    """Return a device's OSD label, if it has one. Raise OSError if the device cannot be read."""
+    with open(path, "rb", buffering=0) as device:
+        return parse_label(device.read(LABEL_SIZE))
+
+
 def find_labelled() -> list[Device]:
     """Return the devices that hold an OSD of any cluster."""
     found = []
     for entry in sorted(BLOCK_DEVICES.iterdir()):
         if not entry.name.startswith(SKIPPED):
             path = f"/dev/{entry.name.replace('!', '/')}"
-            with suppress(OSError), open(path, "rb", buffering=0) as device:
-                if label := parse_label(device.read(LABEL_SIZE)):
+            with suppress(OSError):
+                if label := read_label(path):
                     found.append(Device(path, label=label))
     return found
 

@@ -206,7 +206,7 @@ def test_an_interrupted_monitor_is_created_again(ceph: FakeCeph, mon: socket.soc
 
 @dataclass
 class Host:
-    """The one disk of one1, and its ceph-volume."""
+    """The one disk of one1, and its ceph-volume, which fails while osd.1 has the disk open."""
 
     ceph: FakeCeph
     disk: Device = BLANK
@@ -218,6 +218,8 @@ class Host:
             return REAL_RUN(command, **options)
         if (ceph_osds.DATA / "ceph-3").exists():
             raise CephError("ln: failed to create symbolic link: File exists")
+        if "ceph-osd@1" in running(self.ceph):
+            raise CephError("ObjectStore::mkfs failed with error (16) Device or resource busy")
         if not self.skips:
             self.writes.append(f"prepare {command[-1]}")
             self.disk = replace(OSD, label=Label("created", FSID, 3))
@@ -266,7 +268,9 @@ def test_a_replaced_disk_gets_an_osd_and_the_old_one_is_reported(run: Run, ceph:
     ceph.set_osd(1, up=0)
     old = host.leave_directory(1, fsid=UUID)
     (ceph.directory / "ceph-osd@1.service").touch()
+    (ceph.directory / "nebula-ceph-activate@1.service").touch()
     result = deploy(run)
+    assert not (ceph.directory / "nebula-ceph-activate@1.service").exists()
     assert (result["changed"], result["lost"], host.writes) == (True, [1], ["prepare /disks/b"])
     assert (running(ceph), old.exists(), ceph.changes) == (["ceph-osd@3"], True, [])
     assert (deploy(run)["changed"], len(host.writes)) == (False, 1)
