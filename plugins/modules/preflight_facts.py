@@ -330,13 +330,22 @@ def share_facts(path: str) -> Optional[Dict[str, Any]]:
 
 def writable(path: str) -> Optional[bool]:
     """Return whether oneadmin can write to a directory, or None if the check times out."""
+    check = subprocess.Popen(
+        ["test", "-w", path],
+        user=ONEADMIN,
+        group=ONEADMIN,
+        extra_groups=[],
+        # Ansible waits for every process that holds the module's descriptors.
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
     try:
-        done = subprocess.run(
-            ["test", "-w", path], user=ONEADMIN, group=ONEADMIN, extra_groups=[], timeout=SHARE_SECONDS, check=False
-        )
+        return check.wait(SHARE_SECONDS) == 0
     except subprocess.TimeoutExpired:
+        # A process that waits for a FUSE daemon outlives SIGKILL, so it is not awaited.
+        check.kill()
         return None
-    return done.returncode == 0
 
 
 def package_rows(module: AnsibleModule) -> List[List[str]]:

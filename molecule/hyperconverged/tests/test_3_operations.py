@@ -90,6 +90,17 @@ def test_maintenance_is_refused_while_another_osd_is_down(site: Site, inventory:
     hyperconverged.wait_until_healthy(site, inventory)
 
 
+def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> None:
+    """With one replica Ceph serves no I/O, and a process that waits for ceph-fuse cannot be killed."""
+    for host in ("one2", "one3"):
+        site.shell(host, "systemctl stop 'ceph-osd@*'")
+    hangs = "{ stat /var/lib/one/datastores </dev/null >/dev/null 2>&1 & sleep 6; kill -0 $! 2>/dev/null; }"
+    hung = wait_for(lambda: succeeds(site, "one1", hangs), bool, 120)
+    repaired = run(CEPH, inventory, seconds=600).must_succeed()
+    hyperconverged.wait_until_healthy(site, inventory)
+    assert hung and "CephFS is unresponsive" in " ".join(repaired.said)
+
+
 def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
     """Ceph applies a ratio only if those before it are no higher."""
     defaults = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
@@ -132,6 +143,7 @@ def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inve
     # The host is back before it is fenced, so only Ceph can end its old CephFS session, which holds this file.
     stat = "timeout 5 stat /var/lib/one/datastores/.nebula-ha/one2.alive"
     assert wait_for(lambda: succeeds(site, "one2", stat), bool, 150), "Ceph kept the old CephFS session of one2"
+    assert site.shell("one2", "find /var/lib/ceph/osd -name block") == "", "an old OSD can open a new disk"
     command = ["ansible-playbook", f"--inventory={inventory}", CEPH]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
         # The module dies with ceph-volume while the disk has a label, but no complete OSD.

@@ -9,6 +9,7 @@ import re
 from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
+from ..ceph.layout import CEPHFS_SOURCE
 from ..monitoring import settings as monitoring
 from ..network.ports import PACKAGED
 from ..opennebula.releases import Release, packaged, parse
@@ -204,6 +205,7 @@ def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Sett
         + _warn_about_mixed_frontends(found, settings)
         + _warn_about_mixed_nodes(found, settings)
         + _warn_about_moved_frontends(found, settings)
+        + _warn_about_hung_cephfs(found, settings)
     )
 
 
@@ -419,10 +421,23 @@ def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) 
     return findings
 
 
+def _has_hung_cephfs(facts: Mapping[str, Any], settings: Settings) -> bool:
+    """Return whether the cloud's own CephFS is unresponsive. That blocks no run, because site.yml repairs Ceph."""
+    share = facts.get("share") or {}
+    return settings.share == CEPHFS_SOURCE and bool(share.get("mounted")) and share.get("writable") is None
+
+
+def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    names = ", ".join(name for name, facts in found.items() if _has_hung_cephfs(facts, settings))
+    if not names:
+        return []
+    return [f"{names}: CephFS is unresponsive. If site.yml cannot repair Ceph, run `ceph status` on a monitor."]
+
+
 def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
     """Check shared storage that is already mounted. Otherwise the datastore role checks it after mounting."""
     share = facts.get("share") or {}
-    if not settings.share or not share.get("mounted") or share.get("writable"):
+    if not settings.share or not share.get("mounted") or share.get("writable") or _has_hung_cephfs(facts, settings):
         return []
     problem = describe_storage_error(share.get("writable"))
     return [Finding("one_datastore_source", format_value("", settings.share), name, *problem)]

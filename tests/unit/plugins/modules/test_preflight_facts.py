@@ -13,6 +13,7 @@ from ansible_collections.nebula.ha.plugins.modules import preflight_facts
 
 from .conftest import Run
 
+REAL_POPEN = subprocess.Popen
 PASSWORDS = {"oneadmin_password": "password-of-oneadmin", "db_password": "password-of-the-db"}
 
 
@@ -288,28 +289,41 @@ def test_a_mount_is_seen_without_touching_it() -> None:
     assert not preflight_facts.is_mounted("/var/lib/one/datastores", "")
 
 
-def test_a_share(run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.fixture
+def checks(monkeypatch):
+    """Run the storage check as the current user. Yield the requested identities and the processes."""
+    started, real = [], subprocess.Popen
+
+    def start(command, **options):
+        if "user" not in options:
+            return real(command, **options)
+        identity = [options.pop(key) for key in ("user", "group", "extra_groups")]
+        started.append((identity, real(command, **options)))
+        return started[-1][1]
+
+    monkeypatch.setattr(subprocess, "Popen", start)
+    yield started
+    for _identity, process in started:
+        process.terminate()
+        process.wait()
+
+
+def test_a_share(run, root, tmp_path, monkeypatch, checks):
     assert go(run, root)["share"] is None
     assert go(run, root, share=str(tmp_path))["share"] == {"mounted": False, "writable": None}
     monkeypatch.setattr(preflight_facts, "is_mounted", lambda path, _mounts: path == str(tmp_path))
-    asked: list[dict[str, Any]] = []
-
-    def ask(command: list[str], **how: Any) -> subprocess.CompletedProcess[str]:
-        asked.append(how)
-        return real(
-            command, **{key: value for key, value in how.items() if key not in {"user", "group", "extra_groups"}}
-        )
-
-    real = subprocess.run
-    monkeypatch.setattr(preflight_facts.subprocess, "run", ask)
     assert go(run, root, share=str(tmp_path))["share"] == {"mounted": True, "writable": True}
-    assert (asked[0]["user"], asked[0]["group"], asked[0]["extra_groups"]) == (9869, 9869, [])
+    assert checks[0][0] == [9869, 9869, []]
     assert preflight_facts.writable(str(tmp_path / "nowhere")) is False
 
 
-def test_a_share_that_hangs(monkeypatch: pytest.MonkeyPatch) -> None:
-    def hang(command: list[str], **how: Any) -> subprocess.CompletedProcess[str]:
-        raise subprocess.TimeoutExpired(command, how["timeout"])
-
-    monkeypatch.setattr(preflight_facts.subprocess, "run", hang)
+def test_a_check_that_cannot_be_killed_is_abandoned(tmp_path, monkeypatch, checks):
+    (tmp_path / "test").write_text("#!/bin/sh\nexec sleep 30\n")
+    (tmp_path / "test").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    monkeypatch.setattr(preflight_facts, "SHARE_SECONDS", 0.1)
+    monkeypatch.setattr(REAL_POPEN, "kill", lambda _process: None)
     assert preflight_facts.writable("/var/lib/one/datastores") is None
+    process = checks[0][1]
+    assert process.poll() is None
+    assert {str(Path(f"/proc/{process.pid}/fd/{number}").readlink()) for number in range(3)} == {os.devnull}

@@ -400,6 +400,14 @@ def test_a_share_that_is_mounted(share: Any, words: str) -> None:
     assert cloud(replace(CLOUD, share="", images_without_share=True), node1={"share": share}) == []
 
 
+@pytest.mark.parametrize(("writable", "errors", "warnings"), [(None, 0, 1), (False, 1, 0), (True, 0, 0)])
+def test_unresponsive_cephfs_does_not_block_the_repair_of_ceph(writable, errors, warnings):
+    settings, facts = replace(CLOUD, share="CephFS"), {"share": {"mounted": True, "writable": writable}}
+    assert len(cloud(settings, node1=facts)) == errors
+    found = collect_host_warnings({"node1": machine(4, **facts)}, settings)
+    assert sum(text.startswith("node1: CephFS is unresponsive") for text in found) == warnings
+
+
 @pytest.mark.parametrize(
     ("options", "refused"), [("vers=3", True), ("rw,nfsvers=3,hard", True), ("vers=4.2", False), ("vers=3.0x", False)]
 )
