@@ -25,6 +25,12 @@
       vars:
         preflight_of: machines
         preflight_ask_repository: false
+    - name: Run the role preflight (storage)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
+      vars:
+        preflight_of: storage
     - name: Run the role remove (ceph_check)
       ansible.builtin.import_role:
         name: nebula.ha.remove

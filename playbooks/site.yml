@@ -54,6 +54,12 @@
       ansible.builtin.import_role:
         name: nebula.ha.ceph_cluster
         rolespec_validate: false
+    - name: Run the role preflight (storage)
+      ansible.builtin.import_role:
+        name: nebula.ha.preflight
+        rolespec_validate: false
+      vars:
+        preflight_of: storage
 
 - name: Install OpenNebula and dependencies
   hosts: frontends:sunstones:nodes

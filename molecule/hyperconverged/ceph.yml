@@ -10,3 +10,5 @@
   any_errors_fatal: true
   roles:
     - role: nebula.ha.ceph_cluster
+    - role: nebula.ha.preflight
+      preflight_of: storage

@@ -96,9 +96,11 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
         site.shell(host, "systemctl stop 'ceph-osd@*'")
     hangs = "{ stat /var/lib/one/datastores </dev/null >/dev/null 2>&1 & sleep 6; kill -0 $! 2>/dev/null; }"
     hung = wait_for(lambda: succeeds(site, "one1", hangs), bool, 120)
+    unrepaired = run("playbooks/site.yml", inventory, "--tags=always", seconds=300)
     repaired = run(CEPH, inventory, seconds=600).must_succeed()
     hyperconverged.wait_until_healthy(site, inventory)
     assert hung and "CephFS is unresponsive" in " ".join(repaired.said)
+    assert "CephFS is unresponsive. Run site.yml" in " ".join(unrepaired.failures)
 
 
 def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:

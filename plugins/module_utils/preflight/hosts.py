@@ -422,7 +422,7 @@ def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) 
 
 
 def _has_hung_cephfs(facts: Mapping[str, Any], settings: Settings) -> bool:
-    """Return whether the cloud's own CephFS is unresponsive. That blocks no run, because site.yml repairs Ceph."""
+    """Return whether the cloud's own CephFS is unresponsive. The stage `storage` rechecks it after Ceph's repair."""
     share = facts.get("share") or {}
     return settings.share == CEPHFS_SOURCE and bool(share.get("mounted")) and share.get("writable") is None
 
@@ -431,7 +431,7 @@ def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Se
     names = ", ".join(name for name, facts in found.items() if _has_hung_cephfs(facts, settings))
     if not names:
         return []
-    return [f"{names}: CephFS is unresponsive. If site.yml cannot repair Ceph, run `ceph status` on a monitor."]
+    return [f"{names}: CephFS is unresponsive. site.yml tries to repair Ceph, and stops if that does not help."]
 
 
 def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:

@@ -7,13 +7,14 @@ argument_specs:
     options:
       preflight_of:
         description: >-
-          The stage to run. C(inventory) validates the inventory on the controller, C(machines) checks the hosts, and C(release) only reads
-          the installed OpenNebula release.
+          The stage to run. C(inventory) validates the inventory on the controller, C(machines) checks the hosts, C(storage) fails if a
+          CephFS that was unresponsive in that check still is, and C(release) only reads the installed OpenNebula release.
         type: str
         default: machines
         choices:
           - inventory
           - machines
+          - storage
           - release
       preflight_ask_repository:
         description: Whether hosts that may need packages query the package repository.

@@ -12,3 +12,6 @@ __preflight_releases: >-
 # The unreachable front-ends outside this run.
 __preflight_unreachable: >-
   {{ __preflight_excluded_frontends.results | default([]) | selectattr('unreachable', 'defined') | map(attribute='item') }}
+
+# Whether the shared storage was mounted and did not respond when the host was checked.
+__preflight_storage_hung: "{{ __preflight_facts.facts.share | default(none) == {'mounted': true, 'writable': none} }}"

@@ -1,0 +1,20 @@
+---
+# machines.yml accepts an unresponsive CephFS, so that Ceph can be repaired. Nothing else may run without the storage.
+- name: Wait until the unresponsive CephFS is writable
+  nebula.ha.preflight_facts:
+    share: "{{ preflight_share }}"
+  register: __preflight_storage
+  # The last attempt passes, so that the next task reports the error with its fix.
+  until: __preflight_storage.facts.share.writable | default(false) is true or __preflight_storage.attempts >= 8
+  retries: 8
+  delay: 3
+  when: __preflight_storage_hung
+
+- name: Require a writable CephFS
+  ansible.builtin.assert:
+    that: __preflight_storage.facts.share.writable | default(false) is true
+    fail_msg: >-
+      CephFS is unresponsive. Run site.yml to repair Ceph. If `ceph status` shows no problem, run `systemctl restart nebula-cephfs` on this
+      host.
+    quiet: true
+  when: __preflight_storage_hung
