@@ -191,7 +191,6 @@ import os
 import select
 import socket
 import struct
-import subprocess
 import time
 from typing import Any, Dict, List, Optional
 
@@ -203,7 +202,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases impo
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import foreign_filters
 from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed, is_unfinished, was_interrupted
-from ansible_collections.nebula.ha.plugins.module_utils.system.facts import collect_facts, read
+from ansible_collections.nebula.ha.plugins.module_utils.system.facts import can_write, collect_facts, read
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -330,22 +329,7 @@ def share_facts(path: str) -> Optional[Dict[str, Any]]:
 
 def writable(path: str) -> Optional[bool]:
     """Return whether oneadmin can write to a directory, or None if the check times out."""
-    check = subprocess.Popen(
-        ["test", "-w", path],
-        user=ONEADMIN,
-        group=ONEADMIN,
-        extra_groups=[],
-        # Ansible waits for every process that holds the module's descriptors.
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.DEVNULL,
-    )
-    try:
-        return check.wait(SHARE_SECONDS) == 0
-    except subprocess.TimeoutExpired:
-        # A process that waits for a FUSE daemon outlives SIGKILL, so it is not awaited.
-        check.kill()
-        return None
+    return can_write(path, ONEADMIN, SHARE_SECONDS)
 
 
 def package_rows(module: AnsibleModule) -> List[List[str]]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import subprocess
-from typing import Any, Dict
+from typing import Any, Dict, Optional
 
 KEY_KINDS = ("rsa", "ecdsa", "ed25519")
 # The container types that the roles recognize. systemd distinguishes more.
@@ -62,6 +62,26 @@ def ssh_port(processes: str = "/proc") -> int:
             break
         pid = parents[0]
     return 0
+
+
+def can_write(path: str, uid: int, timeout: float) -> Optional[bool]:
+    """Return whether a user can write to a directory, or None if the check times out."""
+    check = subprocess.Popen(
+        ["test", "-w", path],
+        user=uid,
+        group=uid,
+        extra_groups=[],
+        # Ansible waits for every process that holds the module's descriptors.
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
+    try:
+        return check.wait(timeout) == 0
+    except subprocess.TimeoutExpired:
+        # A process that waits for a FUSE daemon outlives SIGKILL, so it is not awaited.
+        check.kill()
+        return None
 
 
 def collect_facts(root: str) -> Dict[str, Any]:
