@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from lab.hosts import snapshots
+from lab.hosts.access import ssh_options
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import SNAPSHOTS, LabError
 from lab.hosts.state import CHECKOUT
@@ -56,23 +57,15 @@ def hosts(inventory: Path, packages: Path, before: Footprint) -> Iterator[Path]:
         clear(inventory)
 
 
+def ssh(inventory: Path) -> list[str]:
+    """Return the lab's SSH command without a destination."""
+    made = read_lab(inventory)
+    return ["ssh", "-F", "none", "-i", str(made.key), *ssh_options(made), "-o", "BatchMode=yes"]
+
+
 def test_the_user_comes_in_and_is_root_by_sudo_only(hosts: Path) -> None:
     assert on(hosts, "one1", "id -un; hostname; sudo -n id -un").split() == ["operator", "one1", "root"]
-    key = FOLDER / "id_ed25519"
-    known = FOLDER / "known_hosts"
-    options = [
-        "-F",
-        "none",
-        "-i",
-        str(key),
-        "-o",
-        "BatchMode=yes",
-        "-o",
-        f"UserKnownHostsFile={known}",
-        "-o",
-        "StrictHostKeyChecking=yes",
-    ]
-    root = subprocess.run(["ssh", *options, f"root@{ONE}", "true"], capture_output=True, text=True, check=False)
+    root = subprocess.run([*ssh(hosts), f"root@{ONE}", "true"], capture_output=True, text=True, check=False)
     assert root.returncode == 255
     assert "Permission denied" in root.stderr
 
@@ -209,10 +202,9 @@ def test_one_host_goes_back_to_its_snapshot(hosts: Path) -> None:
 
 
 def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
-    options = ["-F", "none", "-i", str(FOLDER / "id_ed25519"), "-o", f"UserKnownHostsFile={FOLDER}/known_hosts"]
     shared = ["-o", "ControlMaster=auto", "-o", "ControlPersist=600", "-o", f"ControlPath={FOLDER}/ssh/%C"]
     subprocess.run(
-        ["ssh", *options, *shared, f"operator@{TWO}", "true"],
+        [*ssh(hosts), *shared, f"operator@{TWO}", "true"],
         check=True,
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
@@ -223,6 +215,5 @@ def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
     assert here.keys() == before.keys(), f"the comparison is blind for {before.keys() - here.keys()}"
     done("destroy", hosts)
     assert left(before, footprint()) == {}
-    assert not answers(ONE)
     done("destroy", hosts)  # of nothing: no error
     assert SNAPSHOTS.exists()

@@ -20,6 +20,7 @@ from lab.hosts.state import CHECKOUT
 NAME = "labtest"
 SUBNET = os.environ.get("LAB_SELFTEST_SUBNET", "10.213.92.0/24")
 PREFIX = SUBNET.rsplit(".", 1)[0]
+GATEWAY = f"{PREFIX}.1"
 FOLDER = STATE / NAME
 
 MARKS = [
@@ -56,8 +57,11 @@ def on(inventory: Path, host: str, command: str) -> str:
 
 
 def answers(address: str) -> bool:
-    """Traffic, not a flag: sshd says its first line within a second."""
-    with contextlib.suppress(OSError), socket.create_connection((address, 22), timeout=1) as connection:
+    """Return whether sshd sends its banner within a second.
+
+    The socket binds to the lab's gateway, so that no packet takes this machine's default route once the lab is gone.
+    """
+    with contextlib.suppress(OSError), socket.create_connection((address, 22), 1, (GATEWAY, 0)) as connection:
         return connection.recv(4) == b"SSH-"
     return False
 
