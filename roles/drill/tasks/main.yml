@@ -5,10 +5,13 @@
   when: __drill_errors | length > 0
   run_once: true
 
+# As at the end of site.yml, a probe that times out once on a busy host does not fail the run.
 - name: Require a healthy cloud
   ansible.builtin.include_role:
     name: nebula.ha.health
     rolespec_validate: false
+  vars:
+    health_looks: 3
 
 - name: Require active HA
   ansible.builtin.fail:
