@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Servers for the tests, each on a free port of the loopback: one that answers like oned, and ones that do not."""
+"""Fake servers on free loopback ports: one that responds like oned, and several that fail in different ways."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Handler = Callable[[str], "tuple[int, str]"]
 
 
 class Quiet(ThreadingHTTPServer):
-    """A client that gave up is what some tests are about."""
+    """An HTTP server that does not log connection errors, because some tests make the client disconnect."""
 
     daemon_threads = True
 
@@ -27,7 +27,7 @@ class Quiet(ThreadingHTTPServer):
 
 
 class Fake:
-    """A web server that keeps what it was asked and answers what it is told to."""
+    """An HTTP server that records the requests and returns the handler's responses."""
 
     def __init__(self, handler: Handler, host: str = "127.0.0.1", port: int = 0) -> None:
         self.host = host
@@ -44,7 +44,7 @@ class Fake:
             def answer(self, body: str) -> None:
                 outer.bodies.append(body)
                 status, text = handler(body)
-                if status == 0:  # hang up without a word
+                if status == 0:  # close the connection without a response
                     return
                 data = text.encode()
                 self.send_response(status)
@@ -78,7 +78,7 @@ class Fake:
 
 
 def success(value: object) -> str:
-    """What oned answers when it did as it was asked."""
+    """Build oned's XML-RPC response to a successful call."""
     if isinstance(value, int):
         inner = f"<i4>{value}</i4>"
     else:
@@ -92,7 +92,7 @@ def success(value: object) -> str:
 
 
 def failure(message: str, number: int) -> str:
-    """What oned answers when it refuses."""
+    """Build oned's XML-RPC response to a rejected call."""
     return (
         '<?xml version="1.0"?><methodResponse><params><param><value><array><data>'
         f"<value><boolean>0</boolean></value><value><string>{message}</string></value>"
@@ -103,7 +103,7 @@ def failure(message: str, number: int) -> str:
 
 @contextlib.contextmanager
 def black_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[str]:
-    """An endpoint whose machine takes the connection and never says a word, as a frozen oned does."""
+    """Yield an endpoint that accepts connections and never responds, like a frozen oned."""
     with socket.socket() as listener:
         listener.bind((host, port))
         listener.listen(50)
@@ -112,7 +112,7 @@ def black_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[str]:
 
 @contextlib.contextmanager
 def deaf(port: int = 0) -> Iterator[str]:
-    """An endpoint whose kernel does not answer: its queue is full."""
+    """Yield an endpoint on which connection attempts time out, because its listen queue is full."""
     with socket.socket() as listener, contextlib.ExitStack() as stack:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         listener.bind(("127.0.0.1", port))
@@ -126,7 +126,7 @@ def deaf(port: int = 0) -> Iterator[str]:
 
 @contextlib.contextmanager
 def counting_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[tuple[str, Callable[[], int]]]:
-    """A black hole that tells how often it was asked."""
+    """Yield an endpoint that never responds, and a function that counts the connections to it."""
     taken: list[socket.socket] = []
     with socket.socket() as listener, contextlib.ExitStack() as stack:
         listener.bind((host, port))
@@ -144,7 +144,7 @@ def counting_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[tuple[str,
 
 @contextlib.contextmanager
 def resets() -> Iterator[tuple[str, list[int]]]:
-    """An endpoint that resets every connection once the request has come; the list counts them."""
+    """Yield an endpoint that resets each connection after the request, and a list with one item per request."""
     seen: list[int] = []
     with socket.socket() as listener:
         listener.bind(("127.0.0.1", 0))
@@ -168,7 +168,7 @@ def resets() -> Iterator[tuple[str, list[int]]]:
 
 
 def self_signed(folder: Path) -> tuple[Path, Path]:
-    """A certificate for the loopback that nobody but itself vouches for, and its key."""
+    """Create a self-signed certificate for 127.0.0.1 and its key."""
     certificate, key = folder / "crt", folder / "key"
     command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=x"
     files = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate)]

@@ -75,7 +75,7 @@ def fail(url: str, timeout: float = 10.0, method: str = "one.zone.raftstatus") -
     return caught.value
 
 
-def test_a_kernel_that_says_nothing_is_given_less_time_than_oned() -> None:
+def test_connect_timeout_is_separate_from_response_timeout() -> None:
     start = time.monotonic()
     with deaf() as url, pytest.raises(CallError, match=r"no response within 0\.2 s"):
         Client(url, SESSION, 60, connect=0.2).raft_status()
@@ -84,7 +84,7 @@ def test_a_kernel_that_says_nothing_is_given_less_time_than_oned() -> None:
         assert Client(server.url, SESSION, 60, connect=0.2).raft_status().state is ServerState.LEADER
 
 
-def test_a_result_and_what_was_sent() -> None:
+def test_call_sends_session_and_arguments_and_returns_result() -> None:
     with Fake(lambda _body: (200, success("<RAFT/>"))) as server:
         assert Client(server.url, SESSION, 10).call("one.zone.info", 0, False) == "<RAFT/>"
     (body,) = server.bodies
@@ -102,7 +102,9 @@ def test_a_result_and_what_was_sent() -> None:
         ("err.zone.delserver.unknown", FailureKind.ERROR, 2048, "SERVER not found"),
     ],
 )
-def test_recorded_refusals(fixtures: Path, recording: str, kind: FailureKind, number: int | None, words: str) -> None:
+def test_recorded_error_responses_are_classified(
+    fixtures: Path, recording: str, kind: FailureKind, number: int | None, words: str
+) -> None:
     text = (fixtures / "responses" / f"{recording}.response.xml").read_text()
     with Fake(lambda _body: (200, text)) as server:
         error = fail(server.url)
@@ -110,7 +112,7 @@ def test_recorded_refusals(fixtures: Path, recording: str, kind: FailureKind, nu
     assert words in error.failure.detail
 
 
-def test_recorded_documents_come_through(fixtures: Path) -> None:
+def test_recorded_version_and_raft_status_are_parsed(fixtures: Path) -> None:
     def handler(body: str) -> tuple[int, str]:
         name = "solo.system.version" if "one.system.version" in body else "ha3.zone.raftstatus.leader-ob1"
         return 200, (fixtures / "responses" / f"{name}.response.xml").read_text()
@@ -121,12 +123,12 @@ def test_recorded_documents_come_through(fixtures: Path) -> None:
         assert client.raft_status().state is ServerState.LEADER
 
 
-def test_refused() -> None:
+def test_refused_connection_is_a_definite_failure() -> None:
     error = fail(f"http://127.0.0.1:{free_port()}/RPC2")
     assert (error.failure.kind, error.unknown) == (FailureKind.REFUSED, False)
 
 
-def test_timeout_is_an_unknown_result() -> None:
+def test_timeout_leaves_outcome_unknown() -> None:
     with black_hole() as url:
         start = time.monotonic()
         error = fail(url, 0.3)
@@ -134,7 +136,7 @@ def test_timeout_is_an_unknown_result() -> None:
     assert (error.failure.kind, error.unknown) == (FailureKind.TIMEOUT, True)
 
 
-def test_a_reset_is_unknown_and_the_request_is_not_sent_again() -> None:
+def test_connection_reset_leaves_outcome_unknown_and_is_not_retried() -> None:
     with resets() as (url, seen):
         error = fail(url)
         assert (error.failure.kind, error.unknown) == (FailureKind.DROPPED, True)
@@ -142,14 +144,14 @@ def test_a_reset_is_unknown_and_the_request_is_not_sent_again() -> None:
         assert len(seen) == 1
 
 
-def test_a_server_that_hangs_up_is_asked_once() -> None:
+def test_closed_connection_is_not_retried() -> None:
     with Fake(lambda _body: (0, "")) as server:
         error = fail(server.url)
     assert (error.failure.kind, error.unknown) == (FailureKind.DROPPED, True)
     assert len(server.bodies) == 1
 
 
-def test_http_status() -> None:
+def test_http_error_status_is_reported() -> None:
     with Fake(lambda _body: (503, "")) as server:
         error = fail(server.url)
     assert error.failure.kind is FailureKind.HTTP
@@ -159,18 +161,18 @@ def test_http_status() -> None:
 @pytest.mark.parametrize(
     "text", ["", "hello", "<html/>", "<methodResponse><params/></methodResponse>", success(3)[:80]]
 )
-def test_no_xml_rpc(text: str) -> None:
+def test_malformed_response_is_a_protocol_error(text: str) -> None:
     with Fake(lambda _body: (200, text)) as server:
         assert fail(server.url).failure.kind is FailureKind.PROTOCOL
 
 
-def test_a_document_of_another_kind() -> None:
+def test_wrong_document_type_is_a_protocol_error() -> None:
     with Fake(lambda _body: (200, success("<HOST/>"))) as server, pytest.raises(CallError) as caught:
         Client(server.url, SESSION, 10).raft_status()
     assert caught.value.failure.kind is FailureKind.PROTOCOL
 
 
-def test_over_tls_only_a_server_that_can_be_trusted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tls_requires_a_trusted_certificate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     certificate, key = self_signed(tmp_path)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
@@ -183,7 +185,7 @@ def test_over_tls_only_a_server_that_can_be_trusted(tmp_path: Path, monkeypatch:
         assert Client(url, SESSION, 10).version() == "6.10.5"
 
 
-def test_no_such_name() -> None:
+def test_unknown_host_or_invalid_url_is_reported_as_unresolved() -> None:
     assert fail("http://no-such-host.invalid:2633/RPC2").failure.kind is FailureKind.UNRESOLVED
     for name in ("fe1:2633", "ftp://fe1/RPC2", "http:///RPC2", "http://fe1:port/RPC2"):
         assert fail(name).failure.kind is FailureKind.UNRESOLVED
@@ -202,7 +204,7 @@ def test_endpoint_url() -> None:
     assert endpoint_url("::1", 2633) == "http://[::1]:2633/RPC2"
 
 
-def test_session_file(tmp_path: Path) -> None:
+def test_session_file_is_read_and_validated(tmp_path: Path) -> None:
     path = tmp_path / "one_auth"
     path.write_text("oneadmin:a:b\n")
     assert read_session(str(path)) == "oneadmin:a:b"
@@ -216,14 +218,14 @@ def test_session_file(tmp_path: Path) -> None:
         read_session(str(tmp_path))
 
 
-def test_one_answer_in_full() -> None:
+def test_poll_returns_raft_status_zone_and_version() -> None:
     with oned(0, 3, []) as server:
         answer = ask(server.url, SESSION, 10)
     assert answer.raft is not None and answer.zone is not None
     assert (answer.raft.state, answer.version, answer.failure) == (ServerState.LEADER, "6.10.5", None)
 
 
-def test_without_a_leader_the_version_stays_unknown() -> None:
+def test_version_is_unknown_without_a_leader() -> None:
     def handler(body: str) -> tuple[int, str]:
         if "one.zone.raftstatus" in body:
             return 200, success(raft_text(0, 1))
@@ -236,7 +238,7 @@ def test_without_a_leader_the_version_stays_unknown() -> None:
     assert (answer.version, answer.failure) == (None, None)
 
 
-def test_a_survey_finds_the_others_through_the_first() -> None:
+def test_survey_discovers_all_servers_from_one_endpoint() -> None:
     urls: list[str] = []
     with oned(0, 3, urls) as one, oned(1, 2, urls) as two, oned(2, 2, urls) as three:
         urls += [one.url, two.url, three.url]
@@ -246,7 +248,7 @@ def test_a_survey_finds_the_others_through_the_first() -> None:
         assert [len(server.bodies) for server in (one, two, three)] == [3, 3, 3]
 
 
-def test_two_black_holes_of_five_cost_one_timeout() -> None:
+def test_two_unresponsive_servers_cost_one_timeout() -> None:
     urls: list[str] = []
     with (
         oned(0, 3, urls) as one,
@@ -270,7 +272,7 @@ def test_two_black_holes_of_five_cost_one_timeout() -> None:
     assert silent == ["fe4", "fe5"]
 
 
-def test_a_first_server_that_answers_late_leaves_time_for_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slow_first_server_leaves_time_to_poll_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_module, "LATE_GRACE", 30.0)
 
     def pause(method: str, seconds: float) -> Callable[[str], None]:
@@ -287,8 +289,8 @@ def test_a_first_server_that_answers_late_leaves_time_for_the_others(monkeypatch
     assert [answer.raft is not None for answer in answers] == [True] * 3
 
 
-def test_the_package_runs_alone(tmp_path: Path) -> None:
-    """Copied somewhere else, without Ansible: what the agent will do."""
+def test_zone_package_runs_without_ansible(tmp_path: Path) -> None:
+    """The health agent runs a copy of the package outside the collection."""
     source = Path(client_module.__file__).parent
     target = tmp_path / "zone"
     target.mkdir()

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import RaftSt
 
 NOW, LIMIT = 10.0, 0.8
 UP = {"one1": Fence("a", 5)}
-# Heard again, and everybody was asked since
+# The fenced leader has responded again, and all servers have been polled since.
 AWAKE = {"one1": Fence("a", 5, awake=9.5)}
 
 
@@ -31,7 +31,7 @@ def another(state: RaftStatus | None = FOLLOWED, heard: float = 9.9, since: floa
 
 
 def look(*sights: PeerState, own: RaftStatus | None = FOLLOWED) -> Snapshot:
-    """As the third of three sees it."""
+    """Build the snapshot that the third of three servers has."""
     return Snapshot(own, 9.9, sights, 2, NOW, LIMIT)
 
 
@@ -42,12 +42,12 @@ def look(*sights: PeerState, own: RaftStatus | None = FOLLOWED) -> Snapshot:
         (sight(9.1), UP),
         (sight(9.1, FOLLOWED), {}),
         (sight(9.1, None), {}),
-        # Nobody could tell when to open again.
+        # Without a start ID, the fence could never be lifted.
         (sight(9.1, start=""), {}),
         (sight(9.1, refused=True), {}),
     ],
 )
-def test_only_a_leader_that_fell_silent_is_fenced(seen: PeerState, expected: dict[str, Fence]) -> None:
+def test_only_an_unresponsive_leader_is_fenced(seen: PeerState, expected: dict[str, Fence]) -> None:
     assert look(seen, another()).fences({}) == expected
 
 
@@ -59,29 +59,29 @@ def test_only_a_leader_that_fell_silent_is_fenced(seen: PeerState, expected: dic
         pytest.param(another(heard=2.0), id="alone"),
     ],
 )
-def test_who_was_cut_off_itself_fences_nobody(other: PeerState) -> None:
+def test_isolated_server_fences_no_peer(other: PeerState) -> None:
     assert look(sight(9.1), other).fences({}) == {}
 
 
 @pytest.mark.parametrize(
     ("seen", "other", "expected"),
     [
-        # It fell asleep once more.
+        # The old leader became unresponsive again.
         (sight(2.0), FOLLOWED, UP),
         (sight(2.0), LEADS, UP),
-        # It wakes and steps down by itself: the same oned still, with the same records.
+        # The old leader resumed, and may have stepped down, but it is the same oned with the same records.
         (sight(9.9), LEADS, AWAKE),
         (sight(9.9, FOLLOWS), LEADS, AWAKE),
         (sight(9.9, None), LEADS, AWAKE),
-        # Nobody took its place.
+        # No successor was elected.
         (sight(9.9), FOLLOWED, {}),
-        # It started anew, or its machine did.
+        # The old leader's oned restarted, or its host rebooted.
         (sight(9.9, FOLLOWS, "b"), LEADS, {}),
         (sight(9.9, None, ""), LEADS, {}),
         (sight(2.0, refused=True), LEADS, {}),
     ],
 )
-def test_it_is_let_in_again_once_its_oned_started_anew(
+def test_fence_is_lifted_after_oned_restart_or_without_successor(
     seen: PeerState, other: RaftStatus, expected: dict[str, Fence]
 ) -> None:
     assert look(seen, another(other)).fences(AWAKE) == expected
@@ -91,8 +91,8 @@ Event = Literal["election", "one1 is asked", "one1 answers", "one2 is asked", "o
 EVENTS: tuple[Event, ...] = (*get_args(Event), "look")
 
 
-def test_who_wakes_behind_an_election_is_kept_out_in_every_order_of_events() -> None:
-    """As one3 sees it: what it knows of one2 and of its own oned may be older than the election, and one1 newer."""
+def test_leader_that_resumes_after_an_election_stays_fenced_in_any_event_order() -> None:
+    """On one3, the polls of one2 and of the local oned may predate the election while that of one1 follows it."""
     slipped, let_in = [], 0
     for order in set(permutations(EVENTS)):
         asked = {"one1": 0.0, "one2": 0.0, "one3": 0.0}
@@ -119,7 +119,7 @@ def test_who_wakes_behind_an_election_is_kept_out_in_every_order_of_events() -> 
     assert let_in > 0
 
 
-def test_one_that_left_the_inventory_is_forgotten() -> None:
+def test_fence_is_dropped_when_server_leaves_inventory() -> None:
     assert look(another(LEADS)).fences(UP) == {}
 
 
@@ -129,16 +129,16 @@ def test_one_that_left_the_inventory_is_forgotten() -> None:
         (FOLLOWED, another(), False),
         (FOLLOWS, another(LEADS), True),
         (None, another(LEADS, heard=2.0), True),
-        # Both are in a newer term and a majority: one of them may lead before anybody knows.
+        # A quorum is in a newer term, so a leader may be elected before any poll shows it.
         (FOLLOWS, another(STANDS), True),
         (STANDS, another(), True),
-        # By itself a candidate wins nothing, and the one that woke may have to lead on.
+        # A lone candidate cannot win, and the resumed leader may have to keep leading.
         (STANDS, another(None), False),
         (STANDS, another(FOLLOWS, heard=9.1), False),
         (None, another(STANDS), False),
     ],
 )
-def test_an_oned_has_to_end_once_there_is_another_leader_or_may_be(
+def test_fenced_oned_must_stop_once_a_successor_is_possible(
     own: RaftStatus | None, other: PeerState, over: bool
 ) -> None:
     woke = look(sight(9.9), other, own=own)

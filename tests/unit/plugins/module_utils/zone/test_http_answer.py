@@ -14,7 +14,7 @@ WHOLE = b"HTTP/1.1 200 OK\r\nContent-Type: a\r\nContent-Length: 9\r\n\r\nsome te
 
 
 def pieces(text: bytes, size: int) -> Callable[[], bytes]:
-    """A connection that gives so much at once, and is reset after the last."""
+    """Return a reader that delivers `size` bytes per call and then raises a connection reset."""
     waiting = [text[start : start + size] for start in range(0, len(text), size)]
 
     def more() -> bytes:
@@ -26,7 +26,7 @@ def pieces(text: bytes, size: int) -> Callable[[], bytes]:
 
 
 @pytest.mark.parametrize("size", [1, 7, 1000])
-def test_a_whole_answer_in_pieces_of_any_size(size: int) -> None:
+def test_response_is_read_in_chunks_of_any_size(size: int) -> None:
     assert read_response(pieces(WHOLE, size)) == HttpResponse(200, "OK", False, b"some text")
 
 
@@ -37,12 +37,12 @@ def test_a_whole_answer_in_pieces_of_any_size(size: int) -> None:
         (b"HTTP/1.1 200\r\nCONTENT-LENGTH:0\r\nconnection: Close\r\n\r\n", HttpResponse(200, "", True, b"")),
     ],
 )
-def test_answers_with_little_in_them(text: bytes, answer: HttpResponse) -> None:
+def test_minimal_responses_are_parsed(text: bytes, answer: HttpResponse) -> None:
     assert read_response(pieces(text, 1000)) == answer
 
 
 @pytest.mark.parametrize("left_out", [1, 20])
-def test_what_breaks_off_is_no_answer(left_out: int) -> None:
+def test_truncated_response_raises(left_out: int) -> None:
     with pytest.raises(ConnectionResetError):
         read_response(pieces(WHOLE[:-left_out], 1000))
 
@@ -58,6 +58,6 @@ def test_what_breaks_off_is_no_answer(left_out: int) -> None:
         (b"x" * MAX_HEAD_BYTES + b"yy", "has oversized headers"),
     ],
 )
-def test_what_cannot_be_read_is_named(text: bytes, said: str) -> None:
+def test_malformed_response_error_names_the_cause(text: bytes, said: str) -> None:
     with pytest.raises(ValueError, match=said):
         read_response(pieces(text, MAX_HEAD_BYTES + 1), max_bytes=9)

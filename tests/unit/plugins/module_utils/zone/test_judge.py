@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Situations of a zone and what must be said about each."""
+"""Zone health evaluation: the expected status, leader and problem codes for each zone state."""
 
 from __future__ import annotations
 
@@ -725,7 +725,7 @@ def machines(*found: MachineFacts | None) -> dict[str, MachineFacts]:
     return {endpoint(number): facts for number, facts in enumerate(found) if facts is not None}
 
 
-# What stands beside the answers: the look before, and what the machines know.
+# Extra inputs for some situations: the previous poll, and the host facts from the health agents.
 BESIDE: dict[str, dict[str, Any]] = {
     "solo, and the others stopped with their records": {"machines": machines(FINE, FINE)},
     "a candidate in two looks": {
@@ -796,12 +796,12 @@ BESIDE: dict[str, dict[str, Any]] = {
 
 
 def judged(name: str, answers: list[Answer] | None = None) -> Verdict:
-    """The verdict on a situation, or on its answers in another order."""
+    """Evaluate a named situation, optionally with its responses in another order."""
     return judge(answers or SITUATIONS[name][0], SITUATIONS[name][1], **BESIDE.get(name, {}))
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
-def test_situation(name: str) -> None:
+def test_zone_state_gives_expected_health_leader_and_codes(name: str) -> None:
     _answers, _wanted, state, leader, codes = SITUATIONS[name]
     verdict = judged(name)
     assert (verdict.state, verdict.leader, sorted(verdict.codes())) == (state, leader, sorted(codes)), verdict.sentence
@@ -811,7 +811,7 @@ def test_situation(name: str) -> None:
 
 
 def _page(name: str) -> str:
-    """A verdict in full, as a person can check it."""
+    """Render a situation's full health report for review."""
     verdict = judged(name)
     figures = (
         f"quorum {verdict.quorum}, answering {verdict.answering}, following {verdict.following}, term {verdict.term}, "
@@ -822,8 +822,8 @@ def _page(name: str) -> str:
     return "\n".join([f"== {name}", *health_lines(verdict.as_dict()), figures, *rows, ""])
 
 
-def test_every_verdict_word_for_word(fixtures: Path) -> None:
-    """Read the differences when this fails; WRITE_VERDICTS=1 writes the file anew once they are meant."""
+def test_health_reports_match_golden_file(fixtures: Path) -> None:
+    """On failure, review the differences. If they are intended, WRITE_VERDICTS=1 regenerates the file."""
     path = fixtures / "verdicts.txt"
     text = "\n".join(_page(name) for name in SITUATIONS)
     if os.environ.get("WRITE_VERDICTS"):
@@ -831,9 +831,9 @@ def test_every_verdict_word_for_word(fixtures: Path) -> None:
     assert text == path.read_text()
 
 
-def test_the_order_of_the_answers_does_not_matter() -> None:
+def test_response_order_does_not_affect_health() -> None:
     for name, (answers, *_rest) in SITUATIONS.items():
-        if name == "two leaders of one term":  # no truth to be found in that one
+        if name == "two leaders of one term":  # this state has no single correct result
             continue
         for seed in range(5):
             mixed = list(answers)
@@ -842,12 +842,12 @@ def test_the_order_of_the_answers_does_not_matter() -> None:
             assert (got.state, got.leader, set(got.codes())) == (want.state, want.leader, set(want.codes())), name
 
 
-def test_every_code_has_a_situation() -> None:
+def test_every_problem_code_has_a_test_case() -> None:
     covered = {code for *_rest, codes in SITUATIONS.values() for code in codes}
     assert covered == set(CODES)
 
 
-def test_every_code_in_the_source_is_declared() -> None:
+def test_problem_codes_in_source_match_declared_codes() -> None:
     used = {
         node.args[0].value
         for module in (judge_module, checks)
@@ -867,19 +867,19 @@ def _readable(verdict: Verdict) -> None:
     assert verdict.as_dict()["problems"] == [problem.as_dict() for problem in verdict.problems]
 
 
-def test_the_stale_leader_is_the_one_named() -> None:
+def test_two_leaders_problem_names_the_stale_leader() -> None:
     answers = SITUATIONS["an old leader and a new one"][0]
     (problem,) = judge(answers).problems
     assert problem.server == "fe1"
     assert "fe1 is a stale leader from term 5: fe2 is the leader in term 6." in problem.sentence
 
 
-def test_the_sentence_of_a_healthy_zone() -> None:
+def test_healthy_zone_summary() -> None:
     verdict = judge(SITUATIONS["three and all well"][0])
     assert verdict.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
 
 
-def test_figures_of_a_verdict() -> None:
+def test_report_includes_quorum_term_index_and_lag() -> None:
     verdict = judge([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
     assert (verdict.quorum, verdict.answering, verdict.following) == (2, 2, 2)
     assert (verdict.term, verdict.index, verdict.leader_id, verdict.leader_endpoint) == (5, 120, 0, endpoint(0))
@@ -891,20 +891,20 @@ def test_figures_of_a_verdict() -> None:
     ]
 
 
-def test_the_limit_of_lag_is_a_parameter() -> None:
+def test_lag_limit_is_configurable() -> None:
     answers = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
     assert judge(answers, max_lag=10).healthy
     assert judge(answers, max_lag=9).codes() == ("lagging",)
 
 
-def test_a_missing_server_that_runs_is_told_to_stop() -> None:
+def test_running_non_member_gets_advice_to_stop_oned() -> None:
     verdict = judge([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
     problem = next(item for item in verdict.problems if item.code == "server_missing")
     assert "although it runs as leader in term 4" in problem.sentence
     assert problem.next_step.startswith("Stop oned on fe3")
 
 
-def test_a_deleted_leader_that_leads_on_is_named(fixtures: Path) -> None:
+def test_removed_server_that_still_leads_is_reported(fixtures: Path) -> None:
     def status(name: str) -> RaftStatus:
         return parse_raft((fixtures / "zone" / f"ha3-leader-deleted.raftstatus.{name}.payload.xml").read_text())
 
@@ -922,19 +922,19 @@ def test_a_deleted_leader_that_leads_on_is_named(fixtures: Path) -> None:
     assert problem.next_step.startswith("Stop oned on fe2")
 
 
-def test_a_deleted_follower_is_not_taken_for_a_leader() -> None:
+def test_removed_follower_is_not_reported_as_leader() -> None:
     verdict = judge([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
     assert verdict.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
 
 
-def test_of_equal_documents_the_first_asked_counts() -> None:
-    """Three machines that were only installed are three zones of one: the one asked is meant."""
+def test_first_polled_server_wins_among_equal_zone_documents() -> None:
+    """Three freshly installed hosts are three single-server zones. The report is about the first one polled."""
     fresh = [Answer(endpoint(number), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5") for number in range(3)]
     assert judge(fresh, expected(3)).leader == "fe1"
     assert judge(fresh[::-1], expected(3)).leader == "fe3"
 
 
-def test_a_recorded_cut_of_a_leader(fixtures: Path) -> None:
+def test_recorded_leader_partition_and_recovery(fixtures: Path) -> None:
     def read(name: str) -> str:
         return (fixtures / "zone" / name).read_text()
 
@@ -963,7 +963,7 @@ def test_a_recorded_cut_of_a_leader(fixtures: Path) -> None:
         ("mismatch-server-id.-1", "diverged"),
     ],
 )
-def test_recorded_mismatches_of_server_id(fixtures: Path, recording: str, code: str) -> None:
+def test_recorded_server_id_mismatches(fixtures: Path, recording: str, code: str) -> None:
     status = parse_raft((fixtures / "zone" / f"{recording}.raftstatus.payload.xml").read_text())
     verdict = judge(
         [
@@ -977,25 +977,25 @@ def test_recorded_mismatches_of_server_id(fixtures: Path, recording: str, code: 
 
 
 def recorded_zone(fixtures: Path, *names: str) -> list[Answer]:
-    """Recorded states as the answers of a zone of three."""
+    """Load recorded Raft statuses as the responses of a three-server zone."""
     return [
         Answer(endpoint(number), parse_raft((fixtures / "zone" / f"{name}.payload.xml").read_text()), Z3, "6.10.5")
         for number, name in enumerate(names)
     ]
 
 
-def test_a_recorded_follower_that_is_cut_off_and_behind(fixtures: Path) -> None:
+def test_recorded_partitioned_follower_that_lags(fixtures: Path) -> None:
     end = [f"ha3-lag.raftstatus.end.fe{n}" for n in (1, 2, 3)]
     assert judge(recorded_zone(fixtures, *end)).healthy
     answers = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
     verdict = judge(answers, max_lag=20, earlier=answers)
     assert [(item.code, item.server) for item in verdict.problems] == [("candidate", "fe3")]
-    # 791, where the leader's log may begin later.
+    # The follower's log ends at 791, and the leader's may begin after that.
     facts = {endpoint(0): replace(FINE, log=LogFacts(792, 812, 812))}
     assert "out_of_window" in judge(answers, earlier=answers, machines=facts).codes()
 
 
-def test_a_recorded_follower_out_of_the_window(fixtures: Path) -> None:
+def test_recorded_follower_outside_the_log_window(fixtures: Path) -> None:
     (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
     lost = replace(follower, endpoint=endpoint(2))
 
@@ -1007,29 +1007,29 @@ def test_a_recorded_follower_out_of_the_window(fixtures: Path) -> None:
     assert judge(zone_at(731)).codes() == ("lagging",)
 
 
-def test_a_recorded_server_that_has_heard_nothing_yet(fixtures: Path) -> None:
-    """COMMIT 0, a long log: it asks for votes, and nothing is concluded from the 0."""
+def test_recorded_candidate_with_zero_commit_index(fixtures: Path) -> None:
+    """The candidate has a long log but reports COMMIT 0, which must not cause a problem of its own."""
     (candidate,) = recorded_zone(fixtures, "ha3-noleader.zone.raftstatus")
     assert candidate.raft is not None and candidate.raft.commit == 0
     verdict = judge([candidate, down(1), down(2)])
     assert verdict.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
 
 
-def test_a_recorded_leader_left_alone(fixtures: Path) -> None:
+def test_recorded_leader_without_quorum(fixtures: Path) -> None:
     (leader,) = recorded_zone(fixtures, "ha3-down2.zone.raftstatus.leader-alone")
     verdict = judge([leader, down(1), down(2)])
     assert (verdict.state, verdict.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
 
 
-def test_recorded_documents_of_a_first_start(fixtures: Path) -> None:
-    """Solo as installed and with others in its list: term and commit are 0."""
+def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None:
+    """Term and commit index are 0 in solo mode, both as installed and after servers were added."""
     for name in ("solo", "solo1"):
         (solo,) = recorded_zone(fixtures, f"{name}.zone.raftstatus")
         assert "unfinished_bootstrap" in judge([solo, down(1), down(2)]).codes()
 
 
-def test_other_credentials_on_a_recorded_follower(fixtures: Path) -> None:
-    """Its oned takes the zone's password all the same: only the files differ."""
+def test_recorded_follower_with_different_credentials(fixtures: Path) -> None:
+    """The follower's oned still accepts the zone's password. Only the credential files differ."""
     (follower,) = recorded_zone(fixtures, "mismatch-one_auth.raftstatus-good-pw")
     answers = [
         up(0, LEADER, Z3, term=41, index=730),
@@ -1069,7 +1069,7 @@ EMPTY_LOG = replace(FINE, log=LogFacts(0, 0, 0))
         (raft(-1, SOLO, 0, -1), None, machines(), "solo_with_others"),
     ],
 )
-def test_a_bootstrap_may_go_on_only_where_no_record_is(
+def test_bootstrap_is_resumable_only_while_all_logs_are_empty(
     own: RaftStatus, other: RaftStatus | None, facts: dict[str, MachineFacts], code: str
 ) -> None:
     second = down(1, FailureKind.TIMEOUT) if other is None else Answer(endpoint(1), other, Z3)
@@ -1077,7 +1077,7 @@ def test_a_bootstrap_may_go_on_only_where_no_record_is(
     assert {item.code for item in verdict.problems if item.server == "fe1"} - {"agent_silent"} == {code}
 
 
-def test_a_solo_server_with_a_zone_of_its_own_is_no_copy() -> None:
+def test_solo_server_of_another_zone_is_not_divergence() -> None:
     answers = [
         Answer(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
         Answer(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
@@ -1107,57 +1107,57 @@ REIGN = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOL
         ([], ()),
     ],
 )
-def test_when_a_log_stands_still(first: list[Answer], codes: tuple[str, ...]) -> None:
+def test_stalled_log_is_detected_across_two_polls(first: list[Answer], codes: tuple[str, ...]) -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)]
     assert judge(now, earlier=first).codes() == codes
 
 
-def test_a_log_stands_still_only_behind_a_leader_of_its_own_term() -> None:
+def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, term=6, index=90)]
     assert judge(now, earlier=REIGN).codes() == ()
 
 
 @pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
-def test_the_edge_of_the_window(oldest: int, code: str) -> None:
-    """To take the next record over, the leader compares the one before it."""
+def test_log_window_boundary(oldest: int, code: str) -> None:
+    """To replicate a record, the leader must still have the preceding one to compare."""
     answers = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
     facts = machines(replace(FINE, log=LogFacts(oldest, 900, 900)), FINE, FINE)
     assert judge(answers, machines=facts).codes() == (code,)
 
 
-def test_the_usual_limit_of_lag() -> None:
+def test_default_lag_limit() -> None:
     for index, codes in ((100, ()), (99, ("lagging",))):
         answers = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
         assert judge(answers).codes() == codes
 
 
 @pytest.mark.parametrize(("count", "said"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
-def test_skipped_records_are_counted_and_the_first_named(count: int, said: str) -> None:
+def test_skipped_records_are_counted_and_first_five_listed(count: int, said: str) -> None:
     answers = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
     gaps = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
     (problem,) = judge(answers, machines=machines(FINE, FINE, gaps)).problems
     assert problem.server == "fe3" and said in problem.sentence
 
 
-def test_whose_document_counts() -> None:
+def test_authoritative_zone_document_selection() -> None:
     old, new = zone(2), zone(3)
-    # The newest leader's, though the log of an old one is longer and of a newer term than its own last record.
+    # The newest leader wins, even if a stale leader's log is longer and ends in a later term.
     stale = Answer(endpoint(0), replace(raft(0, LEADER, 5, 900), log_term=5), old)
     fresh = Answer(endpoint(1), replace(raft(1, LEADER, 6, 800), log_term=4), new)
     assert authority([stale, fresh]) is fresh
     assert authority([fresh, stale]) is fresh
-    # Without a leader the log counts, not how often votes were asked for.
+    # Without a leader, the most recent log wins, not the term, which only counts election attempts.
     asking = Answer(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
     longer = Answer(endpoint(1), replace(raft(1, CANDIDATE, 7, 800), log_term=5), new)
     assert authority([asking, longer]) is longer
-    # A list without servers is nobody's zone.
+    # A zone document without servers is the last choice.
     nobody = Answer(endpoint(0), raft(0, LEADER, 9, 900), EMPTY)
     assert authority([nobody, asking]) is asking
     assert authority([nobody, down(1)]) is nobody
     assert authority([Answer(endpoint(0), None, new), Answer(endpoint(1), raft(1, LEADER))]) is None
 
 
-def test_a_verdict_does_not_change() -> None:
+def test_health_result_is_immutable() -> None:
     verdict = judge(SITUATIONS["three and all well"][0])
     with pytest.raises(AttributeError):
         verdict.serving = False
@@ -1166,8 +1166,8 @@ def test_a_verdict_does_not_change() -> None:
     assert judged("nobody leads").as_dict()["leader"] is None
 
 
-def test_never_healthy_without_a_leader_that_a_majority_follows() -> None:
-    """Three thousand zones of 1 to 7 servers, against a count made without the judge."""
+def test_never_healthy_without_a_leader_backed_by_a_quorum() -> None:
+    """Compare 3,000 random zones of 1 to 7 servers with an independent quorum count."""
     dice = random.Random(20261121)
     healthy = 0
     for _round in range(3_000):

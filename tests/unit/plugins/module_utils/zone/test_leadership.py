@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who leads, by what one machine has seen: cut off, slept, two at once, alone; and every state of a small world."""
+"""Leadership as one host determines it: partitions, freezes, two leaders, solo mode, and all three-server states."""
 
 from __future__ import annotations
 
@@ -67,20 +67,20 @@ def role(own: Observation, *peers: Observation, size: int = 3, listed: int | Non
     return leadership(own, peers, of(size, listed), NOW, LIMITS)
 
 
-def test_a_leader_with_its_followers_leads() -> None:
+def test_leader_with_followers_is_confirmed() -> None:
     word = role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, FOLLOWER))
     assert word.leads
     assert (word.term, word.reason) == (5, "one1 is the leader in term 5")
 
 
 @pytest.mark.parametrize("state", [FOLLOWER, CANDIDATE])
-def test_who_does_not_say_so_does_not_lead(state: ServerState) -> None:
+def test_follower_or_candidate_does_not_lead(state: ServerState) -> None:
     word = role(seen(0, state), seen(1, FOLLOWER), seen(2, FOLLOWER))
     assert word.role is Role.FOLLOWS
     assert state.name.lower() in word.reason
 
 
-def test_one_follower_of_two_is_enough_and_two_of_four_are() -> None:
+def test_leadership_requires_a_quorum() -> None:
     assert role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, None)).leads
     assert role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, FOLLOWER), seen(3, None), seen(4, None), size=5).leads
     one = role(seen(0, LEADER), seen(1, FOLLOWER), *(seen(place, None) for place in (2, 3, 4)), size=5)
@@ -89,85 +89,87 @@ def test_one_follower_of_two_is_enough_and_two_of_four_are() -> None:
 
 
 @pytest.mark.parametrize(("age", "leads"), [(0.0, True), (1.19, True), (1.21, False), (60.0, False)])
-def test_a_leader_that_is_cut_off_leads_no_longer_than_it_was_confirmed(age: float, leads: bool) -> None:
+def test_partitioned_leader_leads_until_confirmation_expires(age: float, leads: bool) -> None:
     word = role(seen(0, LEADER, age=0.0), seen(1, FOLLOWER, age=age), seen(2, FOLLOWER, age=age + 5))
     assert word.leads is leads
     assert word.confirmed == pytest.approx(NOW - age)
 
 
-def test_the_majority_vouches_up_to_its_slowest_member() -> None:
+def test_confirmation_time_is_that_of_the_oldest_quorum_response() -> None:
     followers = [seen(place, FOLLOWER, age=place / 10) for place in (1, 2, 3, 4)]
-    # Of what it said itself it is no surer than of what the others said
+    # The age of the leader's own response counts like that of its peers.
     own = seen(0, LEADER, age=0.9)
     assert role(own, *followers, size=5).confirmed == pytest.approx(NOW - 0.9)
     assert role(replace(own, seen=NOW), *followers, size=5).confirmed == pytest.approx(NOW - 0.2)
 
 
 @pytest.mark.parametrize(("age", "leads"), [(0.1, True), (1.19, True), (1.21, False), (60.0, False)])
-def test_who_has_just_been_elected_had_the_votes_of_a_majority(age: float, leads: bool) -> None:
+def test_recent_election_counts_as_confirmation(age: float, leads: bool) -> None:
     own = replace(seen(0, LEADER, 6, age=0.0), entered=NOW - age)
     word = role(own, seen(1, FOLLOWER), seen(2, None))
     assert word.leads is leads
     assert word.confirmed == pytest.approx(NOW - age)
-    # Votes of before count for nothing beside a newer term
+    # A peer in a newer term invalidates the election.
     assert role(own, seen(1, FOLLOWER, 7), seen(2, None)).role is Role.FOLLOWS
 
 
-def test_a_thawed_leader_does_not_lead_on_what_it_saw_before_it_slept() -> None:
-    """Its oned slept as well and still says that it leads; that answer is new, the others' are not."""
+def test_thawed_leader_ignores_confirmations_from_before_the_freeze() -> None:
+    """The local oned was frozen too and still claims leadership. Its response is fresh; those of the peers
+    are stale.
+    """
     word = role(seen(0, LEADER, age=0.0), seen(1, FOLLOWER, age=30), seen(2, FOLLOWER, age=30))
     assert word.role is Role.UNCONFIRMED
     assert not services_run(word, word.confirmed, NOW, LIMITS)
 
 
 @pytest.mark.parametrize("age", [2.1, 30.0])
-def test_an_old_word_of_the_own_oned_does_not_count(age: float) -> None:
+def test_stale_local_status_does_not_confirm_leadership(age: float) -> None:
     word = role(seen(0, LEADER, age=age, failure=TIMEOUT), seen(1, FOLLOWER), seen(2, FOLLOWER))
     assert word.role is Role.UNCONFIRMED
     assert f"{age:.1f} s ago: no response within 2 s" in word.reason
 
 
-def test_one_question_without_an_answer_changes_nothing() -> None:
+def test_single_timeout_does_not_end_leadership() -> None:
     assert role(seen(0, LEADER, age=1.9, failure=TIMEOUT), seen(1, FOLLOWER), seen(2, FOLLOWER)).leads
 
 
-def test_an_oned_that_has_ended_leads_no_more() -> None:
+def test_stopped_oned_does_not_lead() -> None:
     word = role(seen(0, LEADER, age=0.1, failure=REFUSED), seen(1, FOLLOWER), seen(2, FOLLOWER))
     assert word.role is Role.GONE
 
 
 @pytest.mark.parametrize(("failure", "gone"), [(TIMEOUT, True), (Failure(FailureKind.CREDENTIALS, "no"), False)])
-def test_an_oned_that_has_ended_is_back_when_it_answers(failure: Failure, gone: bool) -> None:
-    """Silence is what its start sounds like."""
+def test_stopped_oned_counts_as_gone_until_it_responds(failure: Failure, gone: bool) -> None:
+    """A starting oned times out, so a timeout does not mean that it is back."""
     own = seen(0, LEADER).failed(TIMEOUT)
     assert not own.gone
     assert own.failed(REFUSED).failed(failure).failed(failure).gone is gone
 
 
-def test_a_peer_whose_oned_has_ended_confirms_nothing() -> None:
+def test_peer_with_stopped_oned_does_not_confirm() -> None:
     gone = seen(1, FOLLOWER, failure=REFUSED)
     assert role(seen(0, LEADER), gone, seen(2, None)).role is Role.UNCONFIRMED
 
 
 @pytest.mark.parametrize("state", [FOLLOWER, LEADER])
-def test_a_higher_term_deposes(state: ServerState) -> None:
+def test_higher_term_deposes_leader(state: ServerState) -> None:
     word = role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, state, 6))
     assert word.role is Role.FOLLOWS
     assert "but one3 is in term 6" in word.reason
 
 
-def test_a_candidates_term_does_not() -> None:
-    """Whoever cannot reach the others, or has another secret, would end the service of a zone that works."""
+def test_candidates_higher_term_does_not_depose_leader() -> None:
+    """Otherwise a server that is partitioned or has the wrong secret would take a working zone out of service."""
     assert role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, CANDIDATE, 66)).leads
 
 
-def test_the_newer_of_two_leaders_leads_and_the_older_does_not() -> None:
+def test_newer_of_two_leaders_wins() -> None:
     old, new, follower = seen(0, LEADER, 5), seen(1, LEADER, 6), seen(2, FOLLOWER, 6)
     assert role(new, old, follower).leads
     assert role(old, new, follower).role is Role.FOLLOWS
 
 
-def test_of_two_leaders_of_one_term_neither_leads() -> None:
+def test_neither_of_two_leaders_in_one_term_leads() -> None:
     one, two, follower = seen(0, LEADER), seen(1, LEADER), seen(2, FOLLOWER)
     for own, other in ((one, two), (two, one)):
         word = role(own, other, follower)
@@ -175,17 +177,17 @@ def test_of_two_leaders_of_one_term_neither_leads() -> None:
         assert "both claim leadership in term 5" in word.reason
 
 
-def test_a_higher_term_seen_long_ago_is_not_held_against_a_majority_of_now() -> None:
-    """The dead server of a zone that was set up anew, or restored from a dump."""
+def test_stale_higher_term_does_not_override_current_quorum() -> None:
+    """Such a term comes from a dead server after the zone was redeployed or restored from a dump."""
     assert role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=10.1)).leads
     assert not role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=9.9)).leads
 
 
-def test_followers_in_an_older_term_confirm_nothing() -> None:
+def test_followers_in_an_older_term_do_not_confirm() -> None:
     assert role(seen(0, LEADER, 6), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 5)).role is Role.UNCONFIRMED
 
 
-def test_a_server_that_the_zone_does_not_list_neither_leads_nor_confirms() -> None:
+def test_non_member_neither_leads_nor_confirms() -> None:
     inside = of(3, listed=2)
     outsider = leadership(seen(2, LEADER), [seen(0, FOLLOWER), seen(1, FOLLOWER)], inside, NOW, LIMITS)
     assert outsider.role is Role.FOLLOWS
@@ -196,58 +198,58 @@ def test_a_server_that_the_zone_does_not_list_neither_leads_nor_confirms() -> No
     assert higher.leads, "a server that was deleted leads on for itself"
 
 
-def test_nobody_confirms_himself_and_nobody_twice() -> None:
+def test_self_and_duplicate_confirmations_do_not_count() -> None:
     own = seen(0, LEADER)
     assert not role(own, replace(own, raft=raft(FOLLOWER)), seen(1, None), seen(2, None)).leads
     twice = [seen(1, FOLLOWER), seen(1, FOLLOWER)]
     assert not role(own, *twice, *(seen(place, None) for place in (2, 3, 4)), size=5).leads
 
 
-def test_an_endpoint_may_be_spelled_otherwise() -> None:
+def test_endpoints_match_despite_case_and_trailing_slash() -> None:
     own = replace(seen(0, LEADER), endpoint="HTTP://10.0.0.1:2633/RPC2/")
     assert role(own, seen(1, FOLLOWER), seen(2, None)).leads
 
 
-def test_a_zone_of_one_server() -> None:
+def test_single_server_zone_leadership() -> None:
     for state in (SOLO, LEADER):
         assert role(seen(0, state, 0), size=1).leads
         assert role(seen(0, state, 0, age=2.5), size=1).role is Role.UNCONFIRMED
         assert role(seen(0, state, failure=REFUSED), size=1).role is Role.GONE
     assert not role(seen(0, FOLLOWER), size=1).leads
-    # As long as the zone lists nobody it is the inventory that says so
+    # While the zone lists no servers, the inventory determines its size.
     nobody = Zone(0, "OpenNebula", True, "", ())
     assert membership(nobody, ENDPOINTS[:3]).total == 3
     assert leadership(seen(0, SOLO), [], membership(None, ENDPOINTS[:1]), NOW, LIMITS).leads
     assert not leadership(seen(0, SOLO), [], membership(None, ENDPOINTS[:3]), NOW, LIMITS).leads
 
 
-def test_who_runs_alone_though_others_are_there_does_not_lead() -> None:
+def test_solo_server_with_peers_does_not_lead() -> None:
     for listed in (1, 3):
         word = role(seen(0, SOLO), seen(1, FOLLOWER), seen(2, FOLLOWER), listed=listed)
         assert word.role is Role.FOLLOWS
         assert "the zone should have 3 servers" in word.reason
 
 
-def test_a_zone_of_its_own_beside_that_of_the_others_does_not_lead() -> None:
-    """A server that was set up anew by mistake knows itself only."""
+def test_single_server_zone_beside_the_real_zone_does_not_lead() -> None:
+    """A server that was reinstalled by mistake lists only itself."""
     word = role(seen(0, LEADER, 9), seen(1, LEADER, 5), seen(2, FOLLOWER, 5), listed=1)
     assert word.role is Role.FOLLOWS
     assert "a single-server zone" in word.reason
     assert role(seen(0, LEADER), seen(1, None), seen(2, None), listed=1).leads, "a zone that grows"
 
 
-def test_a_zone_that_went_on_from_one_survivor_leads_before_the_lost_ones() -> None:
-    """They still have its old list, and a majority of it."""
+def test_zone_recovered_from_a_survivor_overrides_the_lost_servers() -> None:
+    """The lost servers still have the old server list, and form a quorum of it."""
     survivor, first, second = seen(0, LEADER, LEAP + 3), seen(1, LEADER, 4), seen(2, FOLLOWER, 4)
     assert role(survivor, first, second, listed=1).leads
     assert role(first, survivor, second).role is Role.FOLLOWS
     assert "the zone was recovered from one1" in reads(first, survivor, second)
     assert "the zone was recovered from one1" in reads(second, survivor, first)
-    # Who was refused once is in the last term that there is.
+    # A server that was once rejected is in the maximum term, which is not a sign of recovery.
     assert reads(first, seen(0, CANDIDATE, 2**32 - 1), second) == ""
 
 
-def test_an_even_number_and_an_entry_made_twice_count_as_oned_counts_them() -> None:
+def test_quorum_matches_oned_for_even_sizes_and_duplicate_entries() -> None:
     assert of(2).quorum == 2
     assert of(4).quorum == 3
     assert not role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, None), seen(3, None), size=4).leads
@@ -257,7 +259,7 @@ def test_an_even_number_and_an_entry_made_twice_count_as_oned_counts_them() -> N
     assert not leadership(seen(0, LEADER), [seen(1, FOLLOWER)], members, NOW, LIMITS).leads
 
 
-def test_silence_from_the_start() -> None:
+def test_oned_that_never_responded_is_unconfirmed() -> None:
     word = role(seen(0, None), seen(1, FOLLOWER), seen(2, FOLLOWER))
     assert word.role is Role.UNCONFIRMED
     assert "has not reported its state yet" in word.reason
@@ -294,8 +296,8 @@ def contradicts(peer: Observation) -> bool:
     return (status.state in (LEADER, FOLLOWER) and status.term == 6) or (status.state, status.term) == (LEADER, 5)
 
 
-def test_every_world_of_three_servers() -> None:
-    """Against the rules as a person would say them."""
+def test_leadership_in_all_three_server_states() -> None:
+    """Compare the result with an independent, plain statement of the rules."""
     counts = dict.fromkeys(Role, 0)
     members = of(3)
     for own, one, two in worlds():
@@ -315,14 +317,14 @@ def test_every_world_of_three_servers() -> None:
         if word.leads:
             assert NOW - word.confirmed <= 1.2
             assert services_run(word, NEVER, NOW, LIMITS)
-        # Nobody who says anything else leads beside it, by what he himself can see of this one
+        # No peer that observes this leader considers itself the leader too.
         if word.leads and one.raft is not None and one.failure is None:
             other = leadership(one, (own, two), members, NOW, LIMITS)
             assert not other.leads
     assert min(counts.values()) > 300
 
 
-# What services do
+# Leader services
 
 
 @pytest.mark.parametrize(
@@ -338,12 +340,12 @@ def test_every_world_of_three_servers() -> None:
         (Role.UNCONFIRMED, None, False),
     ],
 )
-def test_services_follow(word: Role, since: float | None, run: bool) -> None:
+def test_leader_services_run_only_with_recent_confirmation(word: Role, since: float | None, run: bool) -> None:
     confirmed = NEVER if since is None else NOW - since
     assert services_run(Leadership(word, "", 5), confirmed, NOW, LIMITS) is run
 
 
-# Where writes and reads may go
+# Routing of writes and reads
 
 LEADS = Leadership(Role.LEADS, "one1 is the leader in term 5", 5, NOW)
 ROOM = (10**9, 10**10)
@@ -360,7 +362,7 @@ def writes(
     return write_refusal(word, database, NOW - written, disk, NOW - disk_age, NOW, limits)
 
 
-def test_writes_go_to_a_leader_that_can_store_them() -> None:
+def test_writes_require_a_leader_with_a_writable_database() -> None:
     assert writes() == ""
     assert writes(Leadership(Role.FOLLOWS, "one1 is follower in term 5")) == "one1 is follower in term 5"
     assert writes(Leadership(Role.UNCONFIRMED, "only 1 of 3")) == "only 1 of 3"
@@ -370,8 +372,8 @@ def test_writes_go_to_a_leader_that_can_store_them() -> None:
     assert write_refusal(LEADS, "", NEVER, ROOM, NOW, NOW, LIMITS) == "last successful database write: never"
 
 
-def test_writes_wait_until_the_others_have_a_new_leaders_records() -> None:
-    """Those of the leader before it. Its own, and a term that began long ago, hold up nothing."""
+def test_writes_wait_until_new_leader_has_replicated_its_log() -> None:
+    """Only the previous leader's records delay writes, and only early in the new term."""
     new = replace(raft(LEADER), log_term=4, commit=8)
 
     def said(status: RaftStatus | None, ago: float = 1.0) -> str:
@@ -382,7 +384,7 @@ def test_writes_wait_until_the_others_have_a_new_leaders_records() -> None:
     assert catching_up(replace(seen(0, LEADER), raft=new), NOW) == ""
 
 
-def test_writes_go_where_there_is_room() -> None:
+def test_writes_require_free_disk_space() -> None:
     least = 128 * 1024 * 1024
     assert writes(disk=(least, 10**12)) == ""
     assert (
@@ -401,13 +403,13 @@ def reads(own: Observation, *peers: Observation, readable: float = 0.5, size: in
 
 
 @pytest.mark.parametrize("state", [LEADER, FOLLOWER, CANDIDATE])
-def test_reads_go_to_whoever_sees_a_majority(state: ServerState) -> None:
+def test_reads_require_contact_with_a_quorum(state: ServerState) -> None:
     assert reads(seen(0, state), seen(1, CANDIDATE, 9, age=2.0), seen(2, None)) == ""
     assert "only 1 of 3 servers" in reads(seen(0, state), seen(1, FOLLOWER, age=2.1), seen(2, None))
     assert "only 1 of 3" in reads(seen(0, state), seen(1, FOLLOWER, failure=REFUSED), seen(2, None))
 
 
-def test_reads_go_to_an_oned_that_reads() -> None:
+def test_reads_require_a_working_local_oned() -> None:
     own, peer = seen(0, FOLLOWER), seen(1, LEADER)
     assert "is not running" in reads(replace(own, failure=REFUSED), peer)
     assert "has not reported its state yet" in reads(seen(0, None), peer)
@@ -418,7 +420,7 @@ def test_reads_go_to_an_oned_that_reads() -> None:
     assert "only 1 of 3" in reads(own, own, own), "it does not see itself"
 
 
-def test_the_hurry_begins_when_no_leader_is_known() -> None:
+def test_zone_is_leaderless_without_a_recent_leader_response() -> None:
     assert not leaderless([seen(0, FOLLOWER), seen(1, LEADER, age=0.9)], NOW, 1.0)
     assert leaderless([seen(0, FOLLOWER), seen(1, LEADER, age=1.1)], NOW, 1.0)
     assert leaderless([seen(0, FOLLOWER), seen(1, LEADER, failure=REFUSED)], NOW, 1.0)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Looks at a zone: oned and agents under one timeout, and a second sample of those that answered."""
+"""Polling a zone: oned and the health agents under one timeout, then a second sample of the responsive servers."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def agent(host: str, port: int, text: str, code: int = 200) -> Fake:
     return Fake(lambda body: (code, text) if body == "GET /status" else (404, ""), host, port)
 
 
-def test_agents_are_asked_beside_their_oned() -> None:
+def test_agents_are_polled_together_with_oned() -> None:
     port = free_port()
     dead = MachineFacts(database=DatabaseState.DEAD)
     urls: list[str] = []
@@ -66,14 +66,14 @@ def test_agents_are_asked_beside_their_oned() -> None:
         (status()[:-20], 200),
     ],
 )
-def test_what_is_no_status_is_no_answer(text: str, code: int) -> None:
+def test_invalid_or_stale_agent_status_is_ignored(text: str, code: int) -> None:
     with agent("127.0.0.1", 0, text, code) as server:
         assert ask_agent("127.0.0.1", server.port, 10.0) is None
     with agent("127.0.0.1", 0, status(age=client.AGENT_MAX_AGE - 1)) as server:
         assert ask_agent("127.0.0.1", server.port, 10.0) is not None
 
 
-def test_an_agent_that_is_not_there() -> None:
+def test_unreachable_agent_returns_no_status() -> None:
     assert ask_agent("127.0.0.1", free_port(), 10.0) is None
     assert ask_agent("", free_port(), 10.0) is None
     assert ask_agent("no-such-host.invalid", 1, 10.0) is None
@@ -85,18 +85,18 @@ def test_an_agent_that_is_not_there() -> None:
 
 @contextlib.contextmanager
 def hung(host: str, agent_port: int) -> Iterator[tuple[str, Callable[[], tuple[int, int]]]]:
-    """A machine on which oned and agent take connections and say nothing, and how often each was asked."""
+    """Simulate a host whose oned and agent accept connections but never respond, and count the connections."""
     with counting_hole(host) as (url, oned_asked), counting_hole(host, agent_port) as (_url, agent_asked):
         yield url, lambda: (oned_asked(), agent_asked())
 
 
 @pytest.mark.parametrize("agents", [False, True])
-def test_two_black_holes_of_five_cost_one_timeout_with_a_second_sample(agents: bool) -> None:
+def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(agents: bool) -> None:
     assert 0.9 < quickest(lambda: looked_twice(agents), 2.0) < 2.0
 
 
 def looked_twice(agents: bool) -> float:
-    """Seconds for two samples of five servers, of which two are silent."""
+    """Return the seconds that two samples take with five servers, two of them unresponsive."""
     port = free_port()
     urls: list[str] = []
     with (
@@ -112,7 +112,7 @@ def looked_twice(agents: bool) -> float:
         first = look([four, one.url], SESSION, 1.0, agent_port=port if agents else 0)
         again = poll_again(first, SESSION, 1.0)
         took = time.monotonic() - start
-        # Three questions a look to each that answers, one in all to each that does not.
+        # Three requests per sample to each responsive server, and one in total to each unresponsive one.
         assert [len(server.bodies) for server in (one, two, three)] == [6, 6, 6]
         assert asked_four() == asked_five() == (1, int(agents))
     assert [answer.endpoint for answer in again.answers] == [answer.endpoint for answer in first.answers]
@@ -123,7 +123,7 @@ def looked_twice(agents: bool) -> float:
     return took
 
 
-def test_a_second_sample_keeps_its_distance(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_second_sample_waits_for_the_sample_gap(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "SAMPLE_GAP", 0.4)
     times: list[float] = []
 
@@ -138,7 +138,7 @@ def test_a_second_sample_keeps_its_distance(monkeypatch: pytest.MonkeyPatch) -> 
     assert len(times) == 2 and times[1] - times[0] > 0.35
 
 
-def test_who_answers_only_once_keeps_that_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_first_response_is_kept_if_second_sample_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "SAMPLE_GAP", 0.0)
     urls: list[str] = []
     slow = [False]
@@ -153,14 +153,14 @@ def test_who_answers_only_once_keeps_that_answer(monkeypatch: pytest.MonkeyPatch
         start = time.monotonic()
         again = poll_again(first, SESSION, 2.0)
         assert time.monotonic() - first.started < 8 and time.monotonic() - start > 1.0
-        # Where no time is left nobody is asked.
+        # Once the timeout has passed, no server is polled again.
         assert poll_again(replace(first, started=first.started - 10), SESSION, 2.0).earlier == ()
         assert len(one.bodies) == 6
     assert again.answers[1] == first.answers[1] and again.answers[1].raft is not None
     assert [answer.endpoint for answer in again.earlier] == [one.url]
 
 
-def test_who_died_in_between_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "SAMPLE_GAP", 0.0)
     urls: list[str] = []
     with oned(0, 3, urls) as one:
@@ -172,14 +172,14 @@ def test_who_died_in_between_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
     assert failure is not None and failure.kind is FailureKind.REFUSED
 
 
-def test_where_nobody_answered_nobody_is_asked_again() -> None:
+def test_second_sample_is_skipped_if_no_server_responded() -> None:
     first = look([f"http://127.0.0.1:{free_port()}/RPC2"], SESSION, 1.0)
     start = time.monotonic()
     assert poll_again(first, SESSION, 1.0) is first
     assert time.monotonic() - start < client.SAMPLE_GAP
 
 
-def test_an_agent_is_asked_by_get_alone() -> None:
+def test_agent_poll_is_a_single_get_request() -> None:
     seen: list[Any] = []
 
     def handler(body: str) -> tuple[int, str]:

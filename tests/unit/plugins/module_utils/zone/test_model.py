@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone import model
 from .zones import down, up, zone
 
 
-def test_every_recorded_zone_document_is_read(fixtures: Path) -> None:
+def test_all_recorded_zone_documents_parse(fixtures: Path) -> None:
     names = sorted((fixtures / "zone").glob("*zone.info*.xml"))
     assert len(names) >= 10
     for name in names:
@@ -20,14 +20,14 @@ def test_every_recorded_zone_document_is_read(fixtures: Path) -> None:
         assert name.read_text().count("<SERVER>") == len(zone.servers), name
 
 
-def test_every_recorded_raft_status_is_read(fixtures: Path) -> None:
+def test_all_recorded_raft_statuses_parse(fixtures: Path) -> None:
     names = sorted((fixtures / "zone").glob("*raftstatus*.xml"))
     assert len(names) >= 20
     states = {model.parse_raft(name.read_text()).state for name in names}
     assert states == set(model.ServerState)
 
 
-def test_a_zone_of_three_word_for_word(fixtures: Path) -> None:
+def test_parse_three_server_zone(fixtures: Path) -> None:
     zone = model.parse_zone((fixtures / "zone" / "ha3.zone.info.readd-new-id.payload.xml").read_text())
     assert zone == model.Zone(
         0,
@@ -45,11 +45,11 @@ def test_a_zone_of_three_word_for_word(fixtures: Path) -> None:
     assert zone.find(name="ob1", endpoint="http://10.98.0.3:2633/RPC2") == ()
 
 
-def test_a_disabled_zone(fixtures: Path) -> None:
+def test_parse_disabled_zone(fixtures: Path) -> None:
     assert model.parse_zone((fixtures / "zone" / "ha3-disabled.zone.info.payload.xml").read_text()).enabled is False
 
 
-def test_a_raft_status_word_for_word(fixtures: Path) -> None:
+def test_parse_raft_status(fixtures: Path) -> None:
     text = (fixtures / "zone" / "ha3-cut.raftstatus.cut.ex-leader.payload.xml").read_text()
     assert model.parse_raft(text) == model.RaftStatus(0, model.ServerState.LEADER, 16, 0, 753, 754, 16, -1)
 
@@ -64,12 +64,12 @@ def test_a_raft_status_word_for_word(fixtures: Path) -> None:
         ("<ZONE><ID>zero</ID><NAME>x</NAME><STATE>0</STATE></ZONE>", "is 'zero', which is not a number"),
     ],
 )
-def test_what_is_no_zone_document_says_why(text: str, words: str) -> None:
+def test_invalid_zone_document_error_names_the_cause(text: str, words: str) -> None:
     with pytest.raises(model.DocumentError, match=words):
         model.parse_zone(text)
 
 
-def test_an_unknown_state_is_refused(fixtures: Path) -> None:
+def test_unknown_raft_state_is_rejected(fixtures: Path) -> None:
     text = (fixtures / "zone" / "solo.zone.raftstatus.payload.xml").read_text()
     with pytest.raises(model.DocumentError, match="STATE is 9"):
         model.parse_raft(text.replace("<STATE>0<", "<STATE>9<"))
@@ -84,17 +84,17 @@ def test_an_unknown_state_is_refused(fixtures: Path) -> None:
         ("http://fe1:2633/RPC2", "https://fe1:2633/RPC2", False),
         ("http://fe1:2633/RPC2", "http://fe2:2633/RPC2", False),
         ("http://fe1:80/RPC2", "http://fe1/RPC2", True),
-        # As typed by hand into the zone, which takes every text
+        # Mistyped endpoints: oned accepts any string.
         ("http://[fe1:2633/RPC2", "http://fe1:2633/RPC2", False),
         ("http://[fe1:2633/RPC2", "http://[fe2:2633/RPC2", False),
         ("http://[fe1:2633/RPC2", " http://[fe1:2633/RPC2", True),
     ],
 )
-def test_endpoints_are_compared_by_what_they_mean(one: str, other: str, same: bool) -> None:
+def test_endpoints_are_normalized_for_comparison(one: str, other: str, same: bool) -> None:
     assert (model.endpoint_key(one) == model.endpoint_key(other)) is same
 
 
-def test_recorded_hosts_in_every_state(fixtures: Path) -> None:
+def test_parse_recorded_hosts_in_mixed_states(fixtures: Path) -> None:
     hosts = model.parse_hosts((fixtures / "pools" / "ha3.hostpool.info.mixed.payload.xml").read_text())
     assert [(host.id, host.name, host.state.name, host.vm_mad, host.vms) for host in hosts] == [
         (1, "kvm2", "ERROR", "kvm", ()),
@@ -106,7 +106,7 @@ def test_recorded_hosts_in_every_state(fixtures: Path) -> None:
     assert [(host.state.monitored, host.state.failed) for host in hosts[2:]] == [(False, False), (True, False)]
 
 
-def test_recorded_datastores_before_and_after_a_share(fixtures: Path) -> None:
+def test_parse_recorded_ssh_and_shared_datastores(fixtures: Path) -> None:
     fresh, shared = (
         model.parse_datastores((fixtures / "pools" / f"ha3.datastorepool.info.{name}.payload.xml").read_text())
         for name in ("fresh", "shared")
@@ -120,11 +120,11 @@ def test_recorded_datastores_before_and_after_a_share(fixtures: Path) -> None:
     assert shared[0].attributes["SHARED"] == "YES"
 
 
-def test_recorded_clusters(fixtures: Path) -> None:
+def test_parse_recorded_clusters(fixtures: Path) -> None:
     assert model.parse_clusters((fixtures / "pools" / "ha3.clusterpool.info.payload.xml").read_text()) == {"default": 0}
 
 
-def test_a_template_as_opennebula_takes_it() -> None:
+def test_template_text_escapes_values_or_falls_back_to_xml() -> None:
     assert model.template_text({"TM_MAD": "shared", "X": 'a "b" \\n'}) == 'TM_MAD = "shared"\nX = "a \\"b\\" \\n"'
     assert model.template_text({"A": "", "X": "<\\"}) == "<TEMPLATE><A><![CDATA[]]></A><X>&lt;\\</X></TEMPLATE>"
 
@@ -137,7 +137,7 @@ def test_a_template_as_opennebula_takes_it() -> None:
         ("<ZONE></ZONE>", "expected a <HOST_POOL> document but received <ZONE>"),
     ],
 )
-def test_what_is_no_pool_of_hosts(text: str, words: str) -> None:
+def test_invalid_host_pool_is_rejected(text: str, words: str) -> None:
     with pytest.raises(model.DocumentError, match=words):
         model.parse_hosts(text)
 
@@ -160,16 +160,16 @@ MACHINE = model.MachineFacts(
     "answer",
     [up(0, model.ServerState.LEADER, zone(3)), up(1, model.ServerState.SOLO, zone(1), version=None), down(2)],
 )
-def test_what_an_agent_says_comes_through(machine: model.MachineFacts, answer: model.Answer) -> None:
+def test_agent_status_round_trip(machine: model.MachineFacts, answer: model.Answer) -> None:
     status = model.AgentStatus("fe1", 0.125, answer, machine)
     read = model.parse_status(json.dumps(model.status_dict(status)))
     assert (read.name, read.age, read.machine) == ("fe1", 0.125, machine)
-    # How long the agent's own question took is its own affair.
+    # The duration of the agent's own poll is not transmitted.
     assert model.answer_dict(read.answer) == {**model.answer_dict(answer), "seconds": None}
 
 
 def changed(path: str, value: Any) -> str:
-    """A status with another value at one place; DROP takes it away."""
+    """Return a JSON status with the value at `path` replaced, or removed if the value is DROP."""
     status = model.status_dict(model.AgentStatus("fe1", 0.1, up(0, model.ServerState.LEADER, zone(3)), MACHINE))
     *way, last = path.split(".")
     place = status
@@ -212,12 +212,12 @@ DROP = object()
         ("version", 6, "status.version is 6"),
     ],
 )
-def test_a_status_of_another_kind_is_refused(path: str, value: Any, said: str) -> None:
+def test_agent_status_with_invalid_field_is_rejected(path: str, value: Any, said: str) -> None:
     with pytest.raises(model.DocumentError, match=said):
         model.parse_status(changed(path, value))
 
 
-def test_who_reads_one_agent_again_and_again_misses_nothing() -> None:
+def test_status_reader_sees_every_change() -> None:
     read = model.StatusReader()
     for path, value in (
         ("age", 1),
@@ -233,22 +233,22 @@ def test_who_reads_one_agent_again_and_again_misses_nothing() -> None:
         read(changed("age", None))
 
 
-def test_an_older_agent_is_understood() -> None:
-    """All of a zone's agents are not replaced at one moment, and a leader needs the others' words."""
+def test_status_of_an_older_agent_is_parsed() -> None:
+    """Agents are not all upgraded at once, and a leader needs its peers' statuses in the meantime."""
     status = json.loads(changed("machine.held", DROP))
     del status["machine"]["log"]["terms"]
     machine = model.parse_status(json.dumps(status)).machine
     assert (machine.held, machine.log) == (None, model.LogFacts(3, 900, 890, (17, 18), 40))
 
 
-def test_the_term_of_a_record() -> None:
+def test_term_lookup_by_log_index() -> None:
     log = model.LogFacts(3, 900, 890, terms=((3, 4), (880, 6)))
     assert [log.term(index) for index in (2, 3, 879, 880, 900, 901)] == [None, 4, 4, 6, 6, None]
     assert (log.last_term, model.LogFacts(3, 900, 890).last_term) == (6, 0)
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "3", "null"])
-def test_what_is_no_status_at_all(text: str) -> None:
+def test_status_that_is_not_a_json_object_is_rejected(text: str) -> None:
     with pytest.raises(model.DocumentError):
         model.parse_status(text)
 
@@ -267,5 +267,5 @@ def test_what_is_no_status_at_all(text: str) -> None:
         (2**30, None, False),
     ],
 )
-def test_when_a_disk_is_full(free: int | None, total: int | None, full: bool) -> None:
+def test_disk_full_threshold(free: int | None, total: int | None, full: bool) -> None:
     assert model.MachineFacts(disk_free=free, disk_total=total).disk_full is full

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who leaves a node for which other one."""
+"""Selection of target nodes for the VMs of an evacuated or failed node."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ SMALL = Node(3, "small", 0, True, 4 * GIB, 400)
 WEB = Guest(7, "web", 1, 3, 3 * GIB, 100)
 
 
-def test_each_goes_where_most_room_is_left() -> None:
+def test_vm_goes_to_node_with_most_free_capacity() -> None:
     found = evacuate("old", [OLD, SMALL, LARGE], [WEB, replace(WEB, id=8, memory=GIB), replace(WEB, id=9, node=2)])
     assert [(guest.id, target.name) for guest, target in found.moves] == [(7, "large"), (8, "large")]
     full = evacuate("old", [OLD, SMALL, LARGE], [replace(WEB, id=number, memory=5 * GIB) for number in (7, 8)])
@@ -38,17 +38,17 @@ def test_each_goes_where_most_room_is_left() -> None:
 
 
 @pytest.mark.parametrize("change", [{"serves": False}, {"cluster": 100}, {"cpu": 50}])
-def test_a_node_that_cannot_take_it_is_no_target(change: dict[str, int]) -> None:
+def test_unsuitable_node_is_not_a_target(change: dict[str, int]) -> None:
     assert evacuate("old", [OLD, replace(LARGE, **change)], [WEB]).moves == ()
 
 
-def test_who_is_bound_or_silent_stays() -> None:
+def test_host_bound_or_unresponsive_vm_is_not_moved() -> None:
     silent, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
     found = evacuate("old", [OLD, LARGE], [silent, bound])
     assert (found.moves, set(found.stays)) == ((), {silent, bound})
 
 
-def test_a_locked_one_stays(fixtures: Path) -> None:
+def test_locked_vm_is_not_moved(fixtures: Path) -> None:
     lock = "<LOCK><LOCKED>2</LOCKED><OWNER>4</OWNER><TIME>1</TIME><REQ_ID>1</REQ_ID></LOCK>"
     (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</VM>", f"{lock}</VM>"))
     assert guest.lock == Lock(2, 4)
@@ -62,7 +62,7 @@ ROOM = st.integers(0, 9)
     st.lists(st.builds(Node, st.integers(2, 9), st.just("n"), st.integers(0, 1), st.booleans(), ROOM, ROOM)),
     st.lists(st.builds(Guest, st.integers(), st.just("g"), st.integers(1, 2), st.just(3), ROOM, ROOM)),
 )
-def test_no_node_gets_more_than_it_has_room_for(nodes: list[Node], guests: list[Guest]) -> None:
+def test_placement_never_exceeds_node_capacity(nodes: list[Node], guests: list[Guest]) -> None:
     nodes = [OLD, *{node.id: node for node in nodes}.values()]
     guests = list({guest.id: guest for guest in guests}.values())
     found = evacuate("old", nodes, guests)
@@ -74,7 +74,7 @@ def test_no_node_gets_more_than_it_has_room_for(nodes: list[Node], guests: list[
         assert sum(guest.cpu for guest in come) <= node.cpu
 
 
-def test_what_a_zone_answered_is_read(fixtures: Path) -> None:
+def test_parse_recorded_host_and_vm_pools(fixtures: Path) -> None:
     (node,) = parse_nodes((fixtures / "zone/placement/hostpool.xml").read_text())
     assert node == Node(5, "kvm1", 0, True, 24684096 - 32768, 190)
     pool = (fixtures / "zone/placement/vmpool.xml").read_text()
@@ -95,7 +95,7 @@ def test_a_volatile_ceph_disk_is_found_in_its_pool(fixtures: Path, attribute: st
     assert parse_guests(text)[0].own_images == (f"{pool}/one-sys-3-9",)
 
 
-def test_a_vm_from_the_web_interface_moves(fixtures: Path) -> None:
+def test_vm_with_fireedge_default_requirements_is_placed(fixtures: Path) -> None:
     hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
     (node,) = parse_nodes(hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR>"))
     pool = (fixtures / "zone/placement/vmpool.xml").read_text()
@@ -127,13 +127,13 @@ def test_a_vm_follows_the_vm_that_it_requires() -> None:
     assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, SMALL]
 
 
-def test_priority_decides_who_gets_the_capacity() -> None:
+def test_higher_priority_vm_gets_scarce_capacity() -> None:
     urgent = replace(WEB, id=8, memory=2 * GIB, priority=1)
     plan = place(OLD, [SMALL], [WEB, urgent])
     assert (plan.moves, plan.causes) == (((urgent, SMALL),), {WEB: "capacity"})
 
 
-def test_a_vm_leaves_the_only_host_of_another_vm_free() -> None:
+def test_placement_keeps_another_vms_only_eligible_node_free() -> None:
     guests = [replace(WEB, memory=4 * GIB), replace(WEB, id=8, cpu=400, requirements="NAME = large")]
     assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
 
@@ -147,7 +147,7 @@ def test_avoided_nodes_are_skipped() -> None:
     ("driver", "live", "moves"),
     [("kvm", True, True), ("qemu", False, True), ("qemu", True, False), ("lxc", False, False)],
 )
-def test_the_drivers_must_be_compatible(driver: str, live: bool, moves: bool) -> None:
+def test_target_driver_must_be_compatible(driver: str, live: bool, moves: bool) -> None:
     assert bool(place(replace(OLD, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
 
 
@@ -170,13 +170,13 @@ def test_huge_pages_are_counted(fixtures: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "priority"), [(" 10 ", 10), ("-1", -1), ("+5", 5), ("'7'", 7), ("2.0", 2), ("high", 0)]
 )
-def test_priority_is_read_as_typed(fixtures: Path, text: str, priority: int) -> None:
+def test_priority_accepts_common_number_formats(fixtures: Path, text: str, priority: int) -> None:
     attribute = f"<USER_TEMPLATE><NEBULA_HA_PRIORITY>{text}</NEBULA_HA_PRIORITY>"
     pool = (fixtures / "zone/placement/vmpool.xml").read_text().replace("<USER_TEMPLATE>", attribute)
     assert parse_guests(pool)[0].priority == priority
 
 
-def test_a_large_pool_of_stopped_vms_is_read(fixtures: Path) -> None:
+def test_parse_large_pool_of_stopped_vms(fixtures: Path) -> None:
     one = (fixtures / "zone/placement/vmpool.xml").read_text().strip()[len("<VM_POOL>") : -len("</VM_POOL>")]
     one = one.replace("<STATE>3<", "<STATE>8<").replace("</OS>", "<FIRMWARE>UEFI</FIRMWARE></OS>")
     one = one.replace("</TEMPLATE>", "<TPM><MODEL>tpm-crb</MODEL></TPM></TEMPLATE>")
@@ -199,7 +199,9 @@ def test_a_large_pool_of_stopped_vms_is_read(fixtures: Path) -> None:
         ("", "<DATASTORES><ID>101</ID></DATASTORES><VNETS><ID>7</ID></VNETS>", "datastore 101 and network 7"),
     ],
 )
-def test_a_vm_stays_if_the_cluster_lacks_what_it_uses(fixtures: Path, own: str, other: str, lacking: str) -> None:
+def test_vm_is_not_moved_if_cluster_lacks_its_datastore_or_network(
+    fixtures: Path, own: str, other: str, lacking: str
+) -> None:
     clusters = f"<CLUSTER_POOL><CLUSTER><ID>0</ID>{own}</CLUSTER><CLUSTER><ID>100</ID>{other}</CLUSTER></CLUSTER_POOL>"
     (node,) = parse_nodes((fixtures / "zone/placement/hostpool.xml").read_text(), clusters)
     devices = "<DISK><DATASTORE_ID>101</DATASTORE_ID></DISK><NIC><NETWORK_ID>7</NETWORK_ID></NIC></TEMPLATE>"

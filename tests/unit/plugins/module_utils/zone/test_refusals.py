@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every refusal that a real zone was recorded with, and what follows from it."""
+"""Classification of the errors recorded from a real zone, and the retries that follow from it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.refusals import INT
 from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change
 
 RECORDINGS = Path(__file__).resolve().parents[4] / "contract" / "recordings" / "6.10.5.jsonl"
-# All others are refused for good.
+# All other recorded errors are permanent.
 EXPECTED = {
     "ha3-cut.pending-write.0": Cause.LEAD_LOST,
     "ha3-cut.pending-write.1": Cause.LEAD_LOST,
@@ -26,7 +26,7 @@ EXPECTED = {
 }
 
 
-def test_every_recorded_refusal() -> None:
+def test_all_recorded_errors_are_classified() -> None:
     found = {}
     refused = 0
     for line in RECORDINGS.read_text().splitlines():
@@ -44,7 +44,7 @@ def test_every_recorded_refusal() -> None:
 CURL = "libcurl failed to execute the HTTP POST transaction, explaining:  "
 
 
-# What a follower's and a new leader's log say they answered while leaders fell.
+# Errors that a follower and a new leader logged during leader failures.
 @pytest.mark.parametrize(
     ("text", "cause"),
     [
@@ -55,7 +55,7 @@ CURL = "libcurl failed to execute the HTTP POST transaction, explaining:  "
         ("RPC call timed out and aborted", Cause.LEADER_SILENT),
     ],
 )
-def test_what_a_follower_says_for_its_leader(text: str, cause: Cause) -> None:
+def test_errors_during_leader_change_are_classified(text: str, cause: Cause) -> None:
     assert cause_of(Failure(FailureKind.ERROR, f"[one.group.allocate] {text}", INTERNAL)) is cause
 
 
@@ -69,16 +69,16 @@ def test_what_a_follower_says_for_its_leader(text: str, cause: Cause) -> None:
         (FailureKind.FAULT, Cause.REFUSED),
     ],
 )
-def test_a_call_that_oned_did_not_answer(kind: FailureKind, cause: Cause) -> None:
+def test_transport_and_protocol_failures_are_classified(kind: FailureKind, cause: Cause) -> None:
     assert cause_of(Failure(kind, "")) is cause
 
 
-def test_no_cause_is_both() -> None:
+def test_no_cause_is_both_transient_and_of_unknown_outcome() -> None:
     assert not [cause for cause in Cause if cause.passing and cause.unknown]
 
 
 def failing(*details: str) -> tuple[Callable[[], None], list[str]]:
-    """A call that fails with these texts, one after the other, and then succeeds; what it was left with."""
+    """Return a call that fails with each message in turn and then succeeds, and the list of unused messages."""
     left = list(details)
 
     def call() -> None:
@@ -88,13 +88,13 @@ def failing(*details: str) -> tuple[Callable[[], None], list[str]]:
     return call, left
 
 
-def test_a_call_that_met_no_leader_is_made_again() -> None:
+def test_call_is_retried_while_there_is_no_leader() -> None:
     call, left = failing("no leader found", "oned cluster in election mode")
     assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
     assert left == []
 
 
-def test_a_call_that_may_have_been_carried_out_is_looked_for() -> None:
+def test_call_with_unknown_outcome_is_verified_instead_of_retried() -> None:
     call, left = failing("[one.zone.addserver] ", "never made")
     assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
     assert left == ["never made"]
@@ -106,7 +106,7 @@ def test_a_call_that_may_have_been_carried_out_is_looked_for() -> None:
     assert left == ["never made"]
 
 
-def test_a_refusal_for_good_ends_it_at_once() -> None:
+def test_permanent_error_is_not_retried() -> None:
     call, left = failing("zone disabled", "never made")
     with pytest.raises(ChangeError, match="The zone refused adding fe4: zone disabled"):
         change("adding fe4", call, lambda: "seen", "fe4 is not there", 5)

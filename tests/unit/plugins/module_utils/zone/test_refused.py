@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import affe
 @pytest.mark.parametrize(
     ("statement", "words"),
     [
-        # The first three were recorded from a 6.10.0.1.
+        # The first three statements were recorded from OpenNebula 6.10.0.1.
         (
             "UPDATE vm_pool SET name = 'we\tb', body = '<VM><ID>0</ID><NAME>we\tb</NAME></VM>', uid = 0 WHERE oid = 12",
             "a change of virtual machine 12 'we\\tb'",
@@ -27,11 +27,11 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import affe
         ("DO 0", "a change of the database"),
     ],
 )
-def test_what_a_statement_changes(statement: str, words: str) -> None:
+def test_sql_statement_is_described_by_the_object_it_changes(statement: str, words: str) -> None:
     assert described(statement) == words
 
 
-def test_any_name_is_told_on_one_line() -> None:
+def test_any_object_name_is_described_on_one_printable_line() -> None:
     dice = random.Random(7025)
     signs = "a'\\\"\n\r\t\0\x1aü😀\u2028(),;= "
     for _ in range(500):
@@ -44,12 +44,12 @@ def test_any_name_is_told_on_one_line() -> None:
         assert not name or f"'{shown}" in words
 
 
-def test_a_statement_is_kept_as_the_log_keeps_it() -> None:
+def test_statement_round_trips_through_log_encoding() -> None:
     sql = "UPDATE zone_pool SET body = 'ü' WHERE oid = 0"
     assert "\n" not in packed(sql)
     assert unpacked(packed(sql)).decode() == sql
 
 
-def test_releases_that_stand_still() -> None:
+def test_releases_before_6_10_4_stall_on_a_rejected_record() -> None:
     assert [version for version in ("6.10.0", "6.10.0.1", "6.10.3", "6.8.3") if not affected(version)] == []
     assert [version for version in ("6.10.4", "6.10.5", "7.0.0", "7.4.0", "", None) if affected(version)] == []

@@ -84,7 +84,7 @@ def test_an_expression_is_evaluated(text: str, expected: bool) -> None:
         ('"count(VMS/ID)" < 3', "the attribute path 'count(VMS/ID)' is not supported"),
     ],
 )
-def test_an_error_says_where(text: str, message: str) -> None:
+def test_syntax_error_reports_its_position(text: str, message: str) -> None:
     with pytest.raises(ExpressionError) as error:
         parse_expression(text)
     assert str(error.value) == message

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a returning server does with the end of its log, situation by situation."""
+"""How a rejoining server handles the unapplied records at the end of its Raft log."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ CANDIDATE, FOLLOWER, LEADER = ServerState.CANDIDATE, ServerState.FOLLOWER, Serve
 
 
 def log(*terms: int, applied: int = 0, first: int = 1) -> LogFacts:
-    """A log whose records are of these terms."""
+    """Build a log with one record for each of the given terms."""
     begins = [(first + place, term) for place, term in enumerate(terms) if place == 0 or terms[place - 1] != term]
     return LogFacts(first, first + len(terms) - 1, applied, terms=tuple(begins))
 
 
 def peer(name: str, own: LogFacts | None, state: ServerState | None = None, term: int = 0) -> Peer:
-    """One whose oned says what is in its log; without a state it does not run."""
+    """Build a peer whose Raft status matches its log. Without a state, its oned is not running."""
     raft = None
     if state is not None:
         end = (0, 0) if own is None else (own.newest, own.last_term)
@@ -36,13 +36,13 @@ def peer(name: str, own: LogFacts | None, state: ServerState | None = None, term
 
 
 SILENT = Peer("one3")
-# It led in term 1, was cut off with records 4 and 5, and the others have gone on in term 2.
+# The local server led in term 1 and was partitioned with records 4 and 5 unapplied. Its peers moved on to term 2.
 OWN = log(1, 1, 1, 1, 1, applied=3)
 OTHERS = log(1, 1, 1)
 LATE = replace(peer("one2", log(1, 1, 1, 1, 1, 2), LEADER, 2), log=OTHERS)
 
 
-def test_a_log_that_is_applied_to_its_end_asks_nobody() -> None:
+def test_fully_applied_log_starts_without_peers() -> None:
     assert decide(log(1, 1, 1, applied=3), [SILENT, SILENT], 0.0).step is Step.START
 
 
@@ -50,28 +50,28 @@ def test_a_log_that_is_applied_to_its_end_asks_nobody() -> None:
     ("others", "last"),
     [
         ([peer("one2", log(1, 1, 1, 2), LEADER, 2), peer("one3", log(1, 1, 1, 2), FOLLOWER, 2)], 3),
-        # What was committed in time stays: this server may have been needed for it.
+        # A record that was committed in time stays: its quorum may have included this server.
         ([peer("one2", log(1, 1, 1, 1, 2), LEADER, 2), peer("one3", log(1, 1, 1), FOLLOWER, 2)], 4),
         # A leader that has written nothing yet.
         ([peer("one2", log(1, 1, 1), LEADER, 2), peer("one3", log(1, 1, 1), FOLLOWER, 2)], 3),
-        # Nobody leads, and one server's log is enough.
+        # Without a leader, one peer's log is enough.
         ([peer("one2", log(1, 1, 1, 2)), SILENT], 3),
         ([peer("one2", log(1, 1, 1, 2), CANDIDATE, 9), peer("one3", log(1, 1, 1))], 3),
-        # The newest of several.
+        # The newest of several logs decides.
         ([peer("one2", log(1, 1, 1, 1, 2)), peer("one3", log(1, 1, 1, 3))], 3),
-        # A log that was purged says what it still can.
+        # A purged log is compared as far back as it reaches.
         ([peer("one2", log(1, 2, 2, first=4)), SILENT], 4),
     ],
 )
-def test_what_never_committed_goes(others: list[Peer], last: int) -> None:
+def test_uncommitted_records_are_removed(others: list[Peer], last: int) -> None:
     decision = decide(OWN, others, 0.0)
     assert (decision.step, decision.last) == (Step.REMOVE, last)
     assert "Removing uncommitted" in decision.sentence
 
 
-def test_a_term_in_between_is_compared_too() -> None:
+def test_intermediate_terms_are_compared() -> None:
     own = log(1, 1, 3, 3, applied=2)
-    # Both have term 3, whose records are the same wherever they are.
+    # Both logs have term 3, and the records of one term are identical on all servers.
     assert decide(own, [peer("one2", log(1, 1, 3, 4)), SILENT], 0.0).last == 3
     # A shorter log of a newer term.
     assert decide(own, [peer("one2", log(1, 4)), SILENT], 0.0).last == 2
@@ -82,27 +82,27 @@ def test_a_term_in_between_is_compared_too() -> None:
 @pytest.mark.parametrize(
     "others",
     [
-        # The same term: whatever leads has what it wrote.
+        # The term is unchanged, so the leader has all records of that term.
         [peer("one2", log(1, 1, 1, 1, 1, 1), LEADER, 1), peer("one3", log(1, 1, 1), FOLLOWER, 1)],
-        # All of it is in the new leader's log.
+        # All unapplied records are in the new leader's log.
         [peer("one2", log(1, 1, 1, 1, 1, 2), LEADER, 2), peer("one3", log(1, 1, 1), FOLLOWER, 2)],
-        # Nobody can lead without this server.
+        # No leader can be elected without this server.
         [peer("one2", log(1, 1, 1), FOLLOWER, 1), SILENT],
         [peer("one2", log(1, 1, 1), CANDIDATE, 7), SILENT],
         [peer("one2", log(1, 1, 1)), peer("one3", log(1, 1, 1, 1))],
-        # So old that the other's log does not reach back: it has to be rebuilt, which its health says.
+        # The peers' logs no longer reach back this far. The server needs a rebuild, which health reports.
         [peer("one2", log(8, 8, first=70), LEADER, 8), peer("one3", log(8, 8, first=70), FOLLOWER, 8)],
-        # Agents that say nothing of the log, and no oned that runs.
+        # The agents report no log, and no oned is running.
         [peer("one2", None), peer("one3", None)],
     ],
 )
-def test_it_starts_with_what_nothing_denies(others: list[Peer]) -> None:
+def test_server_starts_if_no_peer_contradicts_its_records(others: list[Peer]) -> None:
     decision = decide(OWN, others, 0.0)
     assert decision.step is Step.START
     assert "records 4 to 5" in decision.sentence
 
 
-def test_without_a_majority_it_waits_however_long() -> None:
+def test_server_waits_indefinitely_without_a_quorum() -> None:
     decision = decide(OWN, [SILENT, Peer("one2")], 1e6)
     assert (decision.step, decision.awaited) == (Step.WAIT, Awaited.MAJORITY)
     assert decision.held.sentence == (
@@ -117,14 +117,14 @@ def test_without_a_majority_it_waits_however_long() -> None:
     ("others", "said"),
     [
         ([peer("one2", OTHERS, FOLLOWER, 1), peer("one3", OTHERS, CANDIDATE, 2)], "one2 and one3 are electing"),
-        # A leader whose agent has not read the log of its term yet, and one without such an agent.
+        # A leader whose agent has not yet read the current term's log, and one whose agent reports no log.
         ([LATE, peer("one3", None, FOLLOWER, 2)], "the health agent of the leader one2 has not reported"),
         ([peer("one2", None, LEADER, 2), peer("one3", None, FOLLOWER, 2)], "the health agent of the leader one2"),
-        # Who was cut off leads nobody: the other follows in a newer term.
+        # A partitioned leader does not count: the other peer follows in a newer term.
         ([peer("one2", log(1, 1, 1), LEADER, 1), peer("one3", log(1, 1, 1), FOLLOWER, 2)], "are electing a leader"),
     ],
 )
-def test_it_waits_for_a_leader_and_not_for_ever(others: list[Peer], said: str) -> None:
+def test_wait_for_a_leader_times_out(others: list[Peer], said: str) -> None:
     decision = decide(OWN, others, WAIT_TIMEOUT - 1)
     assert (decision.step, decision.awaited) == (Step.WAIT, Awaited.LEADER)
     assert said in decision.sentence
@@ -136,7 +136,7 @@ def test_it_waits_for_a_leader_and_not_for_ever(others: list[Peer], said: str) -
 LED = RaftStatus(0, LEADER, 5, 0, 3, 5, 5, -1)
 
 
-def test_a_leader_has_outlived_its_majority() -> None:
+def test_leader_with_unapplied_records_detects_quorum_loss() -> None:
     own = Observation("one1", "", LED, 90.0)
     assert outlived(own, OWN, 97.0, 100.1, 3.0)
     assert not outlived(own, OWN, 97.0, 100.0, 3.0), "in time"

@@ -56,7 +56,7 @@ def test_anti_affine_vms_run_with_the_fewest_conflicts_unless_strict() -> None:
     assert plan.causes == {vm(1): "group"}
 
 
-def test_a_stopped_vm_is_the_lesser_conflict() -> None:
+def test_conflict_with_a_stopped_vm_is_preferred() -> None:
     residents = [vm(2, 2), replace(vm(3, 3), vm_state=POWEROFF)]
     assert targets(place(NODES[0], NODES, [vm(1)], residents=residents, groups=group("ANTI_AFFINED", 1, 2, 3))) == {
         1: 3
@@ -92,7 +92,7 @@ def test_host_rules_are_kept_reported_and_repaired(rule: dict[str, frozenset[int
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_repairs_end_and_strict_rules_hold(seed: int) -> None:
+def test_repairs_terminate_and_strict_rules_hold(seed: int) -> None:
     chance = random.Random(seed)
     nodes = [Node(number, f"n{number}", 0, True, chance.randrange(12), 100) for number in range(4)]
     guests = [vm(number, chance.randrange(4), chance.randint(1, 3)) for number in range(9)]

@@ -37,7 +37,7 @@ def visits(*nodes: int) -> tuple[HistoryRecord, ...]:
         ({"requirements": "ID != 1"}, "has requirements that home does not meet"),
     ],
 )
-def test_a_vm_returns_unless_something_changed(change: dict[str, Any], reason: str) -> None:
+def test_vm_returns_unless_moved_locked_busy_or_unplaceable(change: dict[str, Any], reason: str) -> None:
     guest = replace(WEB, **change)
     plan = plan_return(HOME, [guest], [], {5: Departure(1, 2)})
     assert (plan.moves, plan.stays) == (((), {guest: reason}) if reason else (((guest, HOME),), {}))

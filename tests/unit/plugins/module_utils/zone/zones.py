@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Zones for the tests: answers put together from a few words."""
+"""Builders for zone documents and poll responses."""
 
 from __future__ import annotations
 
