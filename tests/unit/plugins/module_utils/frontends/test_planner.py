@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the plan says to each situation, and that a run killed after any step is finished by the next."""
+"""The plan for each state of the front-ends, and completion of a run that was killed after any step."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def servers(count: int) -> list[dict[str, Any]]:
 
 
 def fresh(rank: int) -> dict[str, Any]:
-    """A machine on which OpenNebula was installed and configured, and never started."""
+    """Build a host on which OpenNebula is installed and configured but has never started."""
     return {
         "name": f"fe{rank + 1}",
         "endpoint": endpoint(rank),
@@ -83,11 +83,11 @@ def nothing(result: Plan) -> bool:
 
 
 @pytest.mark.parametrize("count", [3, 5])
-def test_a_healthy_zone_needs_nothing(count: int) -> None:
+def test_healthy_zone_needs_no_steps(count: int) -> None:
     assert nothing(plan([healthy(rank, count, leader=1) for rank in range(count)]))
 
 
-def test_new_machines_bootstrap_with_the_first_as_seed() -> None:
+def test_new_hosts_bootstrap_with_the_first_as_seed() -> None:
     result = plan([fresh(rank) for rank in range(3)])
     assert result.bootstrap
     assert result.solo
@@ -95,20 +95,20 @@ def test_new_machines_bootstrap_with_the_first_as_seed() -> None:
     assert not result.join
 
 
-def test_a_follower_that_runs_solo_is_stopped_before_the_bootstrap() -> None:
+def test_solo_follower_is_stopped_before_bootstrap() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[1].update(unit="active", running={"server_id": -1, "state": "solo", "term": 0})
     assert plan(found).stop == ["fe2"]
 
 
-def test_another_order_of_the_inventory_keeps_the_database_made_first() -> None:
+def test_existing_database_stays_the_seed_after_inventory_reordering() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[2]["database"] = {"populated": True, "formed": False, "index": 0, "term": 0, "servers": servers(2)}
     result = plan(found)
     assert (result.bootstrap, result.seed, result.solo) == (True, "fe3", True)
 
 
-def test_a_server_in_use_becomes_the_first_of_its_zone_alone() -> None:
+def test_server_in_use_bootstraps_a_single_server_zone_first() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     result = plan(found)
@@ -119,13 +119,13 @@ def test_a_server_in_use_becomes_the_first_of_its_zone_alone() -> None:
         ["fe1"],
         True,
     )
-    # Once the others are in its zone it needs them for a majority.
+    # Once its zone lists the other servers, the seed needs them for a quorum.
     found[0]["database"]["servers"] = servers(3)
     result = plan(found)
     assert (result.solo, result.together, result.again) == (False, ["fe1", "fe2", "fe3"], False)
 
 
-def test_a_first_deployment_does_not_replace_another_zone_silently() -> None:
+def test_first_deployment_refuses_to_replace_another_zones_database() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "born": "1 6.10.0", "index": 0, "term": 0, "servers": servers(3)}
     found[1]["database"] = {"populated": True, "born": "2 6.10.0", "index": 0, "term": 0, "used": True}
@@ -136,21 +136,21 @@ def test_a_first_deployment_does_not_replace_another_zone_silently() -> None:
     assert (result.refuse, result.keep) == ([], [])
 
 
-def test_a_stopped_server_is_started() -> None:
+def test_stopped_server_is_started() -> None:
     result = plan([healthy(0), stopped(1), healthy(2)])
     assert result.start == ["fe2"]
     assert not result.restart
     assert not result.join
 
 
-def test_all_stopped_are_all_started() -> None:
+def test_fully_stopped_zone_is_started() -> None:
     result = plan([stopped(rank) for rank in range(3)])
     assert result.start == ["fe1", "fe2", "fe3"]
     assert not result.bootstrap
     assert not result.refuse
 
 
-def test_a_further_front_end_joins() -> None:
+def test_additional_frontends_join() -> None:
     result = plan([*(healthy(rank, leader=1) for rank in range(3)), fresh(3), fresh(4)])
     assert joins(result) == [("fe4", "join", None), ("fe5", "join", None)]
     assert result.seed == "fe2"
@@ -158,14 +158,14 @@ def test_a_further_front_end_joins() -> None:
     assert not result.credentials, "a joining server gets them while it joins"
 
 
-def test_a_machine_without_its_database_is_added_anew_even_if_it_is_the_first() -> None:
+def test_first_server_without_database_rejoins_instead_of_bootstrapping() -> None:
     result = plan([fresh(0), healthy(1, leader=1), healthy(2, leader=1)])
     assert not result.bootstrap
     assert joins(result) == [("fe1", "rejoin", 0)]
     assert result.seed == "fe2"
 
 
-def test_an_id_edited_by_hand_under_a_running_server_is_put_back() -> None:
+def test_edited_server_id_of_running_server_is_restored() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[1]["server_id"] = -1
     result = plan(found)
@@ -175,7 +175,7 @@ def test_an_id_edited_by_hand_under_a_running_server_is_put_back() -> None:
 
 
 def solo(rank: int) -> dict[str, Any]:
-    """A member that was set to -1 and writes for itself."""
+    """Build a member that runs in solo mode (server ID -1), so its writes are not replicated."""
     member = healthy(rank)
     member.update(server_id=-1, running={"server_id": -1, "state": "solo", "term": 0})
     return member
@@ -184,7 +184,7 @@ def solo(rank: int) -> dict[str, Any]:
 ROWS = [{"table": "document_pool", "count": 3, "keys": ["7", "8"]}]
 
 
-def test_what_a_member_wrote_alone_is_looked_for_before_it_is_replaced() -> None:
+def test_solo_members_database_is_compared_before_replacement() -> None:
     found = [healthy(0), solo(1), healthy(2)]
     result = plan(found)
     assert (joins(result), result.compare, result.refuse) == ([("fe2", "refresh", 1)], ["fe2"], [])
@@ -193,7 +193,7 @@ def test_what_a_member_wrote_alone_is_looked_for_before_it_is_replaced() -> None
     assert (joins(result), result.compare, result.refuse, result.keep) == ([("fe2", "refresh", 1)], [], [], [])
 
 
-def test_what_a_member_wrote_alone_is_replaced_on_a_word_only_and_kept() -> None:
+def test_solo_writes_are_replaced_only_after_confirmation_and_dump() -> None:
     found = [healthy(0), solo(1), healthy(2)]
     found[1]["own"] = ROWS
     result = plan(found)
@@ -207,7 +207,7 @@ def test_what_a_member_wrote_alone_is_replaced_on_a_word_only_and_kept() -> None
     assert (result.refuse, result.words, result.keep) == ([], [], ["fe2"])
 
 
-def test_a_member_that_is_stopped_with_its_id_is_not_suspected() -> None:
+def test_stopped_member_with_its_id_is_refreshed_without_comparison() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["index"] = 4
     result = plan(found)
@@ -215,7 +215,7 @@ def test_a_member_that_is_stopped_with_its_id_is_not_suspected() -> None:
     assert "fe2 has a log that ends at record 4, while the leader's begins at 5" in result.why[0]
 
 
-def test_the_last_record_that_a_follower_shares_has_to_be_in_the_leaders_log() -> None:
+def test_follower_starts_if_its_last_record_is_in_the_leaders_log() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["index"] = 5
     assert plan(found).start == ["fe2"]
@@ -225,23 +225,23 @@ def test_the_last_record_that_a_follower_shares_has_to_be_in_the_leaders_log() -
     assert plan(found).start == ["fe2"]
 
 
-def test_who_comes_back_after_the_zone_forgot_it_is_judged_by_its_rows() -> None:
+def test_removed_server_is_compared_by_rows_when_it_returns() -> None:
     found = [*(healthy(rank) for rank in range(3)), stopped(3, count=4)]
     assert plan(found).compare == ["fe4"]
     found[3]["own"] = []
     result = plan(found)
     assert (joins(result), result.keep, result.refuse) == ([("fe4", "join", None)], [], [])
-    # Rows older than its log, which the zone has changed since: nothing says that it ever wrote alone.
+    # Rows that predate its log and that the zone has since changed are no evidence of solo writes.
     found[3]["own"] = ROWS
     result = plan(found)
     assert (joins(result), result.keep, result.refuse) == ([("fe4", "join", None)], ["fe4"], [])
-    # It applied what the zone's log does not have: the zone went on without it, and lost that.
+    # The server applied records that the zone's log lacks: the zone continued without it and lost them.
     found[3]["apart"] = True
     assert [(word["name"], word["word"]) for word in plan(found).words] == [("fe4", "replace")]
 
 
-def test_records_that_the_zone_never_had_are_dumped_or_need_a_word() -> None:
-    """What a zone notes of its nodes by itself is nobody's; a deletion leaves no row that could be missed."""
+def test_records_missing_from_the_zone_need_a_dump_or_confirmation() -> None:
+    """The zone's own bookkeeping about nodes needs no confirmation. A user's deletion does, though it leaves no row."""
     found = [*(healthy(rank) for rank in range(3)), stopped(3, count=4)]
     found[3].update(own=[], apart=True)
     result = plan(found)
@@ -251,7 +251,7 @@ def test_records_that_the_zone_never_had_are_dumped_or_need_a_word() -> None:
     assert (word["word"], word["loses"]) == ("replace", "changes that the zone never had")
 
 
-def test_a_zone_made_anew_out_of_one_survivor_counts_against_those_that_led_before() -> None:
+def test_zone_recovered_from_a_survivor_overrides_the_former_leader() -> None:
     found = [stopped(0), healthy(1, leader=1), healthy(2, leader=1)]
     found[0]["database"].update(servers=servers(1), term=1_000_002, index=41)
     for item in found[1:]:
@@ -260,8 +260,8 @@ def test_a_zone_made_anew_out_of_one_survivor_counts_against_those_that_led_befo
     assert (result.start, joins(result)) == (["fe1"], [("fe3", "join", None), ("fe2", "join", None)])
 
 
-def test_without_most_servers_the_zone_is_lost_whatever_the_last_one_says() -> None:
-    """A leader that lost its majority says that it leads; a machine that is only not in the inventory may run."""
+def test_zone_without_quorum_is_lost_even_if_last_server_claims_to_lead() -> None:
+    """A leader without a quorum still claims leadership. A host that is merely not in the inventory may be running."""
     for leader in (0, 1):
         found = [healthy(0, leader=leader)]
         result = plan(found, missing=["fe2", "fe3"])
@@ -273,12 +273,12 @@ def test_without_most_servers_the_zone_is_lost_whatever_the_last_one_says() -> N
         assert not plan(found, missing=["fe3"]).lost
 
 
-def test_a_server_that_is_named_gets_a_copy_though_nothing_seems_wrong() -> None:
+def test_requested_database_replacement_applies_to_a_healthy_server() -> None:
     result = plan([healthy(rank) for rank in range(3)], replace=["fe3"])
     assert (joins(result), result.keep) == ([("fe3", "refresh", 2)], ["fe3"])
 
 
-def test_the_database_of_another_zone_is_replaced_on_a_word_only() -> None:
+def test_another_zones_database_is_replaced_only_after_confirmation() -> None:
     found = [*(healthy(rank) for rank in range(3)), healthy(3)]
     found[3].update(running={"server_id": 0, "state": "leader", "term": 90}, server_id=0)
     found[3]["database"].update(born="2 6.10.0", index=9000, term=90, servers=servers(4)[3:])
@@ -289,7 +289,7 @@ def test_the_database_of_another_zone_is_replaced_on_a_word_only() -> None:
     assert plan(found, replace=["fe4"]).keep == ["fe4"]
 
 
-def test_a_database_that_nobody_used_is_replaced_without_a_word() -> None:
+def test_unused_database_is_replaced_without_confirmation() -> None:
     found = [*(healthy(rank) for rank in range(3)), healthy(3)]
     found[3].update(running={"server_id": -1, "state": "solo", "term": 0}, server_id=-1)
     found[3]["database"].update(born="2 6.10.0", used=False, formed=False, servers=[])
@@ -297,38 +297,38 @@ def test_a_database_that_nobody_used_is_replaced_without_a_word() -> None:
     assert (joins(result), result.compare, result.refuse) == ([("fe4", "join", None)], [], [])
 
 
-def test_who_knows_oneadmin_by_an_older_password_is_never_started_as_it_is() -> None:
+def test_server_with_outdated_oneadmin_password_is_refreshed() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["admits"] = False
     assert joins(plan(found)) == [("fe2", "refresh", 1)]
-    # Where the zone's own does not, the machines have another vault's: preflight's matter.
+    # If the zone's own database rejects the password too, the hosts use another vault. Preflight reports that.
     for item in found:
         item["database"]["admits"] = False
     assert plan(found).start == ["fe2"]
 
 
-def test_a_follower_that_skipped_a_record_gets_a_copy() -> None:
+def test_follower_that_skipped_a_record_is_refreshed() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[2]["database"]["skipped"] = 1
     result = plan(found)
     assert (joins(result), result.seed) == ([("fe3", "refresh", 2)], "fe1")
 
 
-def test_a_leader_that_skipped_a_record_is_the_last_and_nobody_copies_from_it() -> None:
+def test_leader_that_skipped_a_record_is_refreshed_last_and_never_the_seed() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[0]["database"]["skipped"] = found[1]["database"]["skipped"] = 2
     result = plan(found)
     assert (joins(result), result.seed) == ([("fe2", "refresh", 1), ("fe1", "refresh", 0)], "fe3")
 
 
-def test_where_all_skipped_records_a_person_decides() -> None:
+def test_plan_is_refused_if_all_servers_skipped_records() -> None:
     found = [healthy(rank) for rank in range(3)]
     for item in found:
         item["database"]["skipped"] = 1
     assert "No server has an intact copy of the zone's database (fe1, fe2, fe3 skipped" in plan(found).refuse[0]
 
 
-def test_who_does_not_serve_is_mended_first_and_who_is_new_comes_last() -> None:
+def test_join_order_is_rejoin_then_refresh_then_new_hosts() -> None:
     found = [*(healthy(rank, 5, leader=0) for rank in range(5)), fresh(5)]
     found[0]["database"]["skipped"] = found[2]["database"]["skipped"] = 1
     found[3] = fresh(3)
@@ -340,7 +340,7 @@ def test_who_does_not_serve_is_mended_first_and_who_is_new_comes_last() -> None:
     ]
 
 
-def test_an_entry_of_a_machine_that_is_gone_stays_until_it_is_named() -> None:
+def test_entry_of_absent_host_is_removed_only_on_request() -> None:
     found = [healthy(rank, 4) for rank in range(3)]
     gone = {"id": 3, "name": "fe4", "endpoint": endpoint(3)}
     result = plan(found)
@@ -350,14 +350,14 @@ def test_an_entry_of_a_machine_that_is_gone_stays_until_it_is_named() -> None:
     assert (result.gone, result.forget) == ([], [{**gone, "machine": ""}])
 
 
-def test_of_the_servers_that_leave_the_leader_is_the_last() -> None:
+def test_leader_is_removed_last() -> None:
     found = [healthy(rank, 5, leader=3) for rank in range(5)]
     result = plan(found, forget=["fe4", "fe5"])
     assert [(item["machine"], item["id"]) for item in result.forget] == [("fe5", 4), ("fe4", 3)]
     assert (result.gone, result.join, result.refuse) == ([], [], [])
 
 
-def test_of_two_entries_for_one_machine_the_one_goes_that_it_does_not_run_as() -> None:
+def test_unused_duplicate_entry_is_removed() -> None:
     found = [healthy(rank) for rank in range(3)]
     for item in found:
         item["database"]["servers"].append({"id": 3, "name": "fe2", "endpoint": endpoint(1)})
@@ -366,14 +366,14 @@ def test_of_two_entries_for_one_machine_the_one_goes_that_it_does_not_run_as() -
     assert ([item["id"] for item in result.forget], result.join) == ([1], [])
 
 
-def test_a_member_that_runs_as_another_gets_a_fresh_copy() -> None:
+def test_member_running_with_another_servers_id_is_refreshed() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[1].update(server_id=2, running={"server_id": 2, "state": "follower", "term": 2})
     result = plan(found)
     assert (joins(result), result.compare) == ([("fe2", "refresh", 1)], [])
 
 
-def test_a_first_server_set_to_solo_in_a_stopped_zone_never_bootstraps() -> None:
+def test_solo_first_server_of_stopped_zone_does_not_bootstrap() -> None:
     found = [stopped(rank) for rank in range(3)]
     found[0]["server_id"] = -1
     result = plan(found)
@@ -382,7 +382,7 @@ def test_a_first_server_set_to_solo_in_a_stopped_zone_never_bootstraps() -> None
     assert joins(result) == [("fe1", "refresh", 0)]
 
 
-def test_without_a_majority_that_can_run_it_refuses() -> None:
+def test_plan_is_refused_without_a_possible_quorum() -> None:
     found = [stopped(0), fresh(1), fresh(2)]
     result = plan(found)
     assert not result.bootstrap
@@ -391,7 +391,7 @@ def test_without_a_majority_that_can_run_it_refuses() -> None:
 
 
 @pytest.mark.parametrize("which", ["stale", "database_stale"])
-def test_who_runs_with_old_settings_is_restarted(which: str) -> None:
+def test_servers_with_stale_settings_are_restarted(which: str) -> None:
     found = [healthy(rank) for rank in range(3)]
     found[0][which] = found[2][which] = True
     assert plan(found).restart == ["fe1", "fe3"]
@@ -401,7 +401,7 @@ def test_who_runs_with_old_settings_is_restarted(which: str) -> None:
     ("present", "gone", "first"),
     [(3, 0, True), (5, 0, True), (5, 1, False), (2, 0, False), (1, 0, False)],
 )
-def test_old_settings_go_before_others_join_if_one_can_be_spared(present: int, gone: int, first: bool) -> None:
+def test_restarts_precede_joins_if_quorum_allows(present: int, gone: int, first: bool) -> None:
     found = [healthy(rank, present) for rank in range(present - gone)]
     found[0]["stale"] = True
     assert not plan(found).restart_first
@@ -410,7 +410,7 @@ def test_old_settings_go_before_others_join_if_one_can_be_spared(present: int, g
     assert result.restart_first is first
 
 
-def test_a_server_that_lost_its_database_has_it_again_before_others_restart() -> None:
+def test_lost_database_is_restored_before_other_servers_restart() -> None:
     found = [healthy(0), healthy(1), healthy(2)]
     found[0]["stale"] = True
     found[2].update(running=None, unit="inactive", database={"populated": False})
@@ -419,14 +419,14 @@ def test_a_server_that_lost_its_database_has_it_again_before_others_restart() ->
     assert not result.restart_first
 
 
-def test_a_stopped_server_with_old_settings_is_only_started() -> None:
+def test_stopped_server_with_stale_settings_is_only_started() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["stale"] = True
     result = plan(found)
     assert (result.start, result.restart) == (["fe2"], [])
 
 
-def test_the_credentials_of_the_majority_win_even_against_the_leader() -> None:
+def test_majority_credentials_override_the_leaders() -> None:
     found = [healthy(rank, leader=0) for rank in range(3)]
     found[0]["credentials"] = {**KEY, ".one/one_key": "other 0600 9869"}
     result = plan(found)
@@ -435,7 +435,7 @@ def test_the_credentials_of_the_majority_win_even_against_the_leader() -> None:
     assert result.restart == ["fe1"]
 
 
-def test_a_missing_credential_is_put_back_and_a_further_one_is_left() -> None:
+def test_missing_credential_is_restored_and_extra_one_is_kept() -> None:
     found = [healthy(rank) for rank in range(3)]
     del found[1]["credentials"][".ssh/id_rsa"]
     assert plan(found).credentials == ["fe2"]
@@ -444,7 +444,7 @@ def test_a_missing_credential_is_put_back_and_a_further_one_is_left() -> None:
     assert nothing(plan(found))
 
 
-def test_a_bootstrap_is_followed_by_one_start_of_all() -> None:
+def test_bootstrap_is_followed_by_one_start_of_all_servers() -> None:
     result = plan([fresh(rank) for rank in range(3)], zone_name="Lisbon", zone_endpoint="https://one")
     assert order(result) == [("bootstrap", "fe1 fe2 fe3"), ("start", "fe1 fe2 fe3"), ("name", "fe1")]
     first, start, name = result.steps
@@ -453,7 +453,7 @@ def test_a_bootstrap_is_followed_by_one_start_of_all() -> None:
     assert (name["name"], name["endpoint"]) == ("Lisbon", "https://one")
 
 
-def test_a_server_in_use_serves_before_the_others_are_looked_at_again() -> None:
+def test_server_in_use_starts_before_the_others_are_planned_again() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     found[1]["unit"] = "active"
@@ -462,24 +462,24 @@ def test_a_server_in_use_serves_before_the_others_are_looked_at_again() -> None:
     assert result.again
 
 
-def test_packages_of_an_earlier_run_are_upgraded_before_a_new_zone_starts() -> None:
-    """Else the next run would restart all of it. A server in use is upgraded when it restarts."""
+def test_outdated_packages_are_upgraded_before_a_new_zone_starts() -> None:
+    """Otherwise the next run would restart the whole zone. A server in use is upgraded when it restarts."""
     found = [{**fresh(rank), "outdated": True} for rank in range(3)]
     assert plan(found).steps[1]["outdated"] == ["fe1", "fe2", "fe3"]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     assert plan(found).steps[1]["outdated"] == []
 
 
-def test_mariadb_gets_its_new_settings_while_a_new_server_stands_still() -> None:
-    """The role database leaves that to the steps where an oned runs. Else the next run would restart the server."""
+def test_mariadb_is_reconfigured_while_a_new_server_is_stopped() -> None:
+    """Where oned runs, the database role leaves this to the plan. Otherwise the next run would restart the server."""
     found = [fresh(0), {**fresh(1), "database_stale": True}, fresh(2)]
     assert plan(found).steps[1]["databases"] == ["fe2"]
     steps = plan([healthy(0, 1), *found[1:]]).steps
     assert [(step["name"], step["database"]) for step in steps] == [("fe2", True), ("fe3", False)]
 
 
-def test_what_needs_a_leader_comes_after_it_and_who_is_new_comes_last() -> None:
-    """Five servers: one leaves, one lost its database, one skipped a record; a sixth machine is new."""
+def test_step_order_with_removal_rejoin_refresh_join_and_restart() -> None:
+    """Of five servers, one leaves, one lost its database and one skipped a record. A sixth host is new."""
     found = [*(healthy(rank, 5, leader=1) for rank in range(5)), fresh(5)]
     found[0]["stale"] = found[1]["stale"] = found[1]["database_stale"] = found[0]["outdated"] = True
     found[2]["database"]["skipped"] = 1
@@ -498,7 +498,7 @@ def test_what_needs_a_leader_comes_after_it_and_who_is_new_comes_last() -> None:
         ("restart", "fe1 fe2"),
     ]
     forget, rejoin, refresh, join = result.steps[2:6]
-    # Nobody waits for who is still to come, nor for who goes.
+    # No step waits for servers that have yet to join or that are leaving.
     assert forget["missing"] == [endpoint(3), endpoint(2), endpoint(5)]
     assert [step["missing"] for step in (rejoin, refresh, join)] == [
         [endpoint(2), endpoint(5), endpoint(4)],
@@ -511,44 +511,44 @@ def test_what_needs_a_leader_comes_after_it_and_who_is_new_comes_last() -> None:
     assert {(step["seed"], step["seed_address"]) for step in result.steps} == {("fe2", "10.0.0.2")}
 
 
-def test_old_settings_go_first_where_only_new_machines_join() -> None:
+def test_restart_comes_first_if_only_new_hosts_join() -> None:
     found = [*(healthy(rank) for rank in range(3)), fresh(3)]
     found[2]["stale"] = True
     assert order(plan(found)) == [("restart", "fe3"), ("join", "fe4")]
 
 
-def test_servers_that_stand_still_run_before_anybody_joins() -> None:
-    """And those that a run may have given another database are told to the leader."""
+def test_stopped_servers_start_before_any_join() -> None:
+    """The leader also resets its replication state for servers whose database a run may have replaced."""
     result = plan([healthy(0, 4), stopped(1, 4), fresh(2), healthy(3, 4)])
     assert (order(result), result.again) == ([("start", "fe2")], True)
     assert (result.steps[0]["reset"], result.steps[0]["missing"]) == ([endpoint(1)], [endpoint(2)])
 
 
-def test_a_server_that_would_not_start_at_boot_is_enabled_while_it_runs() -> None:
+def test_disabled_unit_is_enabled_without_restart() -> None:
     found = [healthy(0), healthy(1), healthy(2)]
     found[1]["enabled"] = False
     result = plan(found)
     assert (order(result), result.steps[0]["enable"]) == ([("repair", "fe2")], ["fe2"])
 
 
-def test_a_survivor_opens_when_the_others_come_back() -> None:
+def test_survivor_unblocks_lost_servers_when_they_rejoin() -> None:
     found = [healthy(0, 1), fresh(1), fresh(2)]
     found[0]["closed"] = True
     assert order(plan(found)) == [("open", "fe1"), ("join", "fe2"), ("join", "fe3")]
     assert order(plan(found[:1])) == []
 
 
-def test_of_a_plan_for_who_leaves_nothing_else_is_done() -> None:
+def test_removal_plan_omits_all_other_steps() -> None:
     found = [*(healthy(rank, 5) for rank in range(5)), fresh(5)]
     found[2]["stale"] = True
     assert order(plan(found, forget=["fe4"], only=["move", "forget"])) == [("forget", "fe4")]
 
 
-def test_a_refused_plan_has_no_steps() -> None:
+def test_refused_plan_has_no_steps() -> None:
     assert plan([stopped(0), fresh(1), fresh(2)]).steps == []
 
 
-def test_check_mode_says_what_would_be_done_and_runs_what_predicts_itself() -> None:
+def test_check_mode_announces_steps_that_cannot_be_simulated() -> None:
     found = [healthy(0), stopped(1), healthy(2), fresh(3)]
     found[0]["stale"] = found[1]["outdated"] = True
     result = plan(found, check_mode=True)
@@ -560,7 +560,7 @@ def test_check_mode_says_what_would_be_done_and_runs_what_predicts_itself() -> N
     }
 
 
-def test_the_zone_is_named_only_where_it_has_another_name() -> None:
+def test_zone_is_renamed_only_if_name_or_endpoint_differs() -> None:
     found = [healthy(rank) for rank in range(3)]
     for item in found:
         item["database"].update(zone_name="Lisbon", zone_endpoint="https://one")
@@ -571,7 +571,7 @@ def test_the_zone_is_named_only_where_it_has_another_name() -> None:
 
 
 class Machines:
-    """Three machines on which the plan's steps are taken, each a task at a time."""
+    """Three simulated hosts that carry out the plan's steps one task at a time."""
 
     def __init__(self) -> None:
         self.found = [fresh(rank) for rank in range(3)]
@@ -580,7 +580,7 @@ class Machines:
         return next(item for item in self.found if item["name"] == name)
 
     def steps(self) -> list[Any]:
-        """What one run does, each a function; decided once, at its start."""
+        """Return the tasks of one run as functions. The plan is made once, at the start of the run."""
         wanted = plan(self.found)
         assert not wanted.refuse
         doing: list[Any] = []
@@ -589,7 +589,7 @@ class Machines:
         return doing
 
     def bootstrap(self, step: dict[str, Any]) -> list[Any]:
-        """As bootstrap.yml does it."""
+        """Mirror the tasks of bootstrap.yml."""
         seed = self.named(step["seed"])
         followers = [self.named(name) for name in step["followers"]]
         doing: list[Any] = [lambda name=name: self.stop(self.named(name)) for name in step["stop"]]
@@ -603,7 +603,7 @@ class Machines:
         return [*doing, lambda: self.set_id(seed)]
 
     def start(self, step: dict[str, Any]) -> list[Any]:
-        """As start.yml does it."""
+        """Mirror the tasks of start.yml."""
         doing: list[Any] = [lambda name=name: self.run(self.named(name)) for name in step["hosts"]]
         return [*doing, self.elect]
 
@@ -651,7 +651,7 @@ class Machines:
                 item["database"].update(formed=True, index=1, term=1)
 
 
-def test_a_bootstrap_killed_after_any_step_and_once_more_after_any_is_finished_by_the_next_run() -> None:
+def test_bootstrap_killed_twice_at_any_step_is_completed_by_the_next_run() -> None:
     whole = len(Machines().steps())
     assert whole > 12
     tried = 0
@@ -668,16 +668,16 @@ def test_a_bootstrap_killed_after_any_step_and_once_more_after_any_is_finished_b
 
 
 def moved(member: dict[str, Any]) -> dict[str, Any]:
-    """A front-end that got an address in another network."""
+    """Return the front-end with an address in another network."""
     return {**member, "endpoint": member["endpoint"].replace("10.0.0.", "198.51.100.")}
 
 
 @pytest.mark.parametrize("state", [healthy, stopped])
-def test_a_zone_that_moved_as_a_whole_keeps_its_servers(state: Any) -> None:
+def test_renumbered_zone_keeps_its_servers(state: Any) -> None:
     result = plan([moved(state(rank)) for rank in range(3)])
     assert (result.move, result.refuse, result.join, result.gone) == (["fe1", "fe2", "fe3"], [], [], [])
     assert (order(result), result.again) == ([("move", "fe1 fe2 fe3")], True)
-    # Interrupted after the first database had the new addresses
+    # The run was interrupted after the first database got the new addresses.
     found = [moved(stopped(rank)) for rank in range(3)]
     found[0]["database"]["servers"] = [moved(server) for server in servers(3)]
     assert plan(found).move == ["fe2", "fe3"]
@@ -686,13 +686,13 @@ def test_a_zone_that_moved_as_a_whole_keeps_its_servers(state: Any) -> None:
     assert (plan(found).move, plan(found).start, plan(found).refuse) == ([], ["fe1", "fe2", "fe3"], [])
 
 
-def test_one_server_with_another_address_joins_there() -> None:
+def test_single_renumbered_server_rejoins_at_its_new_address() -> None:
     result = plan([healthy(0), healthy(1), moved(healthy(2))])
     assert (result.move, result.refuse, result.gone) == ([], [], [])
     assert [(item["id"], item["machine"]) for item in result.forget] == [(2, "")]
     assert joins(result) == [("fe3", "join", None)]
 
 
-def test_another_machine_under_the_name_of_a_server_is_refused() -> None:
+def test_new_host_with_an_existing_servers_name_is_refused() -> None:
     result = plan([healthy(0), healthy(1), moved(fresh(2))])
     assert "the zone lists it at http://10.0.0.3:2633/RPC2" in " ".join(result.refuse)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What recover.yml does with a zone that cannot go on by itself."""
+"""The plan of recover.yml for a zone that cannot recover by itself."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def order(found: Recovery) -> list[tuple[str, str]]:
     return [(step["do"], " ".join(step["hosts"])) for step in found.steps]
 
 
-def test_a_lost_zone_waits_for_a_word_and_names_the_longest_log() -> None:
+def test_lost_zone_requires_a_survivor_and_suggests_the_newest_log() -> None:
     found = [stopped(0, 5), stopped(1, 5)]
     missing = ["fe3", "fe4", "fe5"]
     word = (
@@ -49,14 +49,14 @@ def test_a_lost_zone_waits_for_a_word_and_names_the_longest_log() -> None:
     assert (looked.says, looked.refuse, looked.steps) == (result.says, "", [])
 
 
-def test_all_stand_still_before_one_goes_on() -> None:
+def test_all_servers_stop_before_the_survivor_is_restored() -> None:
     result = recovery([stopped(0, 5), stopped(1, 5)], LOGS, missing=["fe3", "fe4", "fe5"], survivor="fe1")
     assert order(result) == [("stop", "fe1 fe2"), ("restore", "fe1")]
     assert result.steps[1]["lost"] == [{"name": "fe3", "endpoint": endpoint(2)}]
 
 
-def test_machines_without_the_zones_database_are_lost_like_those_that_are_off() -> None:
-    """Two were reinstalled before recover.yml ran: nothing of the zone can be read there."""
+def test_hosts_without_the_zones_database_count_as_lost() -> None:
+    """Two hosts were reinstalled before recover.yml ran, so they hold none of the zone's data."""
     looks = {"fe1": LOGS["fe1"], "fe2": {"skipped": True}, "fe3": {"skipped": True}}
     result = recovery([stopped(0), fresh(1), fresh(2)], looks, survivor="fe1")
     assert result.says[0].startswith("Writes that reached only fe2 and fe3 would be lost")
@@ -64,18 +64,18 @@ def test_machines_without_the_zones_database_are_lost_like_those_that_are_off() 
     assert result.steps[1]["missing"] == []
 
 
-def test_a_run_that_was_killed_before_the_survivor_started_is_finished() -> None:
-    """Its zone has one server by then, and site.yml does not run while the others cannot be reached."""
+def test_recovery_killed_before_the_survivor_started_is_completed() -> None:
+    """The zone has one server by then, and site.yml does not run while the other hosts are unreachable."""
     looks: dict[str, dict[str, Any]] = {"fe1": {"records": []}}
     missing = ["fe2", "fe3"]
     result = recovery([stopped(0, 1)], looks, missing=missing, survivor="fe1")
     assert (order(result), result.steps[0]["missing"]) == ([("start", "fe1")], [])
-    # Of three servers one is off, and the others stand still.
+    # One of three hosts is off, and oned is stopped on the other two.
     result = recovery([stopped(0), stopped(1)], looks, missing=["fe3"])
     assert (order(result), result.steps[0]["missing"]) == ([("start", "fe1 fe2")], [endpoint(2)])
 
 
-def test_refused_changes_are_skipped_by_the_leader_between_two_turns_of_the_followers() -> None:
+def test_rejected_records_are_skipped_on_followers_then_leader_then_followers() -> None:
     found = [healthy(rank, leader=1) for rank in range(3)]
     looks: dict[str, dict[str, Any]] = {"fe1": REFUSED, "fe2": {"records": []}, "fe3": REFUSED}
     result = recovery(found, looks)
@@ -85,7 +85,7 @@ def test_refused_changes_are_skipped_by_the_leader_between_two_turns_of_the_foll
     assert order(recovery(found, looks, check_mode=True)) == [("name", "fe2")]
 
 
-def test_a_zone_in_order_is_only_enabled() -> None:
+def test_healthy_zone_is_only_enabled() -> None:
     found = [healthy(rank) for rank in range(3)]
     looks: dict[str, dict[str, Any]] = {item["name"]: {"records": []} for item in found}
     result = recovery(found, looks)
