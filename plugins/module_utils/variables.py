@@ -16,12 +16,13 @@ import unicodedata
 import zoneinfo
 from dataclasses import dataclass
 from typing import Any, Callable, List, Mapping, Tuple
-from urllib.parse import urlsplit
+from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from .backup.location import parse_location
 from .backup.schedule import parse_time
 from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
+from .network.proxy import parse_network
 from .opennebula.rebalancing import OFF
 from .opennebula.resources import declared
 from .opennebula.workarounds import NAMES
@@ -45,6 +46,11 @@ _MONITOR = re.compile(r"(?:(?P<protocol>v[12]):(?!\d+$))?(?P<host>[^:/]+)(?::(?P
 _SMTP_SERVER = re.compile(r"(?i:smtp(?P<secure>s)?://)?\[?(?P<host>[^\s:/@\[\]]+)\]?(?::(?P<port>\d+))?/?")
 # RFC 5322 also allows braces, but Alertmanager evaluates an address as a template.
 _MAILBOX = re.compile(r"[\w!#$%&'*+/=?^~-]+(\.[\w!#$%&'*+/=?^~-]+)*", re.ASCII)
+# A password is often typed without percent-encoding, so it extends to the last @.
+_PROXY = re.compile(
+    r"(?:(?P<scheme>\w+)://)?(?:(?P<login>.+)@)?(?P<host>[^\s:/@\[\]]+|\[[0-9A-Fa-f:]+\])(?::(?P<port>\d+))?/?"
+)
+_PROXY_PORTS = {"http": 80, "https": 443}
 _MONITOR_PORTS = {"v1": "6789", "v2": "3300"}
 
 
@@ -341,6 +347,34 @@ def http_url(value: Any) -> str:
     return found
 
 
+def proxy_url(value: Any) -> str:
+    """Read an HTTP proxy. The result has a scheme, a port and an encoded login, so that all clients read it alike."""
+    match = _PROXY.fullmatch(text(value))
+    scheme = (match["scheme"] or "http").lower() if match else ""
+    if match is None or scheme not in _PROXY_PORTS:
+        fix = "write it as http://proxy.example.org:3128 or http://USER:PASSWORD@proxy.example.org:3128"
+        raise InvalidValueError("it is not the URL of an HTTP proxy", fix)
+    host = host_name(address(match["host"])).lower()
+    login = ":".join(quote(unquote_to_bytes(part), safe="") for part in (match["login"] or "").split(":", 1))
+    server = f"{f'[{host}]' if ':' in host else host}:{port(match['port'] or _PROXY_PORTS[scheme])}"
+    return f"{scheme}://{login}@{server}" if login else f"{scheme}://{server}"
+
+
+def proxy_exceptions(value: Any) -> List[str]:
+    """Read domains, addresses and networks, as in no_proxy. A domain may begin with a dot or with *."""
+    found = []
+    for entry in texts(value):
+        bare = re.sub(r"^\*?\.", "", entry).strip("[]").lower()
+        if parse_network(bare):
+            found.append(bare)
+        elif re.fullmatch(r"[\w.-]+", bare) and not re.fullmatch(r"[\d.]+", bare):
+            found.append(host_name(bare))
+        else:
+            fix = "write it without a scheme, port or wildcard, as in example.org or 10.0.0.0/8"
+            raise InvalidValueError(f"{entry} is not a domain, an IP address or a network", fix)
+    return list(dict.fromkeys(found))
+
+
 def ip_networks(value: Any) -> List[str]:
     """Read IP addresses and networks."""
     found = texts(value)
@@ -389,6 +423,8 @@ BY_TYPE: Mapping[str, Reader] = {"bool": boolean, "int": number, "list": texts, 
 # Readers for variables that need more than their type in the role's argument spec.
 BY_NAME: Mapping[str, Reader] = {
     "one_version": release,
+    "one_http_proxy": proxy_url,
+    "one_no_proxy": proxy_exceptions,
     "one_zone_name": title,
     "one_address": address,
     "one_floating_address": address,

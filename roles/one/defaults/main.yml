@@ -14,6 +14,13 @@ one_source_key: ""
 # Credentials for the enterprise repository, as user:password. Keep them in the vault.
 one_enterprise_token: ""
 
+# The HTTP proxy for packages, image downloads, backups and alerts, as http://HOST:PORT or http://USER:PASSWORD@HOST:PORT. With a password,
+# keep it in the vault.
+one_http_proxy: ""
+
+# Domains, addresses and networks that are reached without the proxy. Loopback and the cloud's own addresses always are.
+one_no_proxy: []
+
 # Accept the test double of the lab in place of OpenNebula.
 one_allow_standin: false
 

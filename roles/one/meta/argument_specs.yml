@@ -26,6 +26,18 @@ argument_specs:
         type: str
         no_log: true
         default: ""
+      one_http_proxy:
+        description: >-
+          The HTTP proxy for packages, image downloads, backups and alerts, as C(http://HOST:PORT) or C(http://USER:PASSWORD@HOST:PORT).
+          With a password, keep it in the vault.
+        type: str
+        no_log: true
+        default: ""
+      one_no_proxy:
+        description: Domains, addresses and networks that are reached without the proxy. Loopback and the cloud's own addresses always are.
+        type: list
+        elements: str
+        default: []
       one_allow_standin:
         description: Accept the test double of the lab in place of OpenNebula.
         type: bool

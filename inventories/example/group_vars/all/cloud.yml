@@ -43,6 +43,10 @@ one_floating_address: 192.0.2.10
 # Other clients that the firewall admits to all internal ports, such as a monitoring server (example).
 # one_trusted_sources: [192.0.2.200, 198.51.100.0/24]
 
+# An HTTP proxy for packages, image downloads, backups and alerts, and what is reached without it (examples).
+# one_http_proxy: http://proxy.example.org:3128
+# one_no_proxy: [example.org, 10.0.0.0/8]
+
 # --- Storage (docs/storage.md; examples) ---
 # Shared storage for front-ends and nodes, writable by 9869:9869. NFS:
 # one_datastore_source: 192.0.2.60:/export/one
