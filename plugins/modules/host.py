@@ -2,7 +2,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Manage a hypervisor host in OpenNebula."""
+"""Manage hypervisor hosts in OpenNebula."""
 
 from __future__ import annotations
 
@@ -34,8 +34,36 @@ options:
   name:
     description:
       - Name of the host, by which the front-ends reach it over ssh.
+      - Either O(name) or O(hosts) is required.
     type: str
-    required: true
+  hosts:
+    description:
+      - Several hosts, which are monitored in parallel. An option that an entry omits has the module's value.
+      - A failure of one host does not fail the module. It is returned in RV(errors).
+    type: list
+    elements: dict
+    version_added: 0.5.0
+    suboptions:
+      name:
+        description: See O(name).
+        type: str
+        required: true
+      state:
+        description: See O(state).
+        type: str
+        choices: [present, enabled, disabled, absent]
+      vm_mad:
+        description: See O(vm_mad).
+        type: str
+      cluster:
+        description: See O(cluster).
+        type: str
+      reserved_memory_mb:
+        description: See O(reserved_memory_mb).
+        type: int
+      wait:
+        description: See O(wait).
+        type: float
   state:
     description:
       - V(present) registers the host and does not change whether it is enabled.
@@ -84,6 +112,15 @@ EXAMPLES = r"""
     vm_mad: qemu
     state: disabled
 
+- name: Register several nodes in one call
+  nebula.ha.host:
+    hosts:
+      - name: node1
+      - name: node2
+        cluster: gpu
+  register: registration
+  failed_when: registration is failed or registration.errors | length > 0
+
 - name: Delete the node from the zone
   nebula.ha.host:
     name: node1
@@ -93,14 +130,19 @@ EXAMPLES = r"""
 RETURN = r"""
 host:
   description: The host's id, name, state, im_mad, vm_mad, cluster, vms (IDs) and error. Null if the host is absent.
-  returned: success
+  returned: success, with O(name)
   type: dict
   sample: {id: 0, name: node1, state: MONITORED, im_mad: kvm, vm_mad: qemu, cluster: default, vms: [], error: ""}
+errors:
+  description: The error message of each host that failed, by name.
+  returned: success, with O(hosts)
+  type: dict
+  sample: {node2: "node2 cannot be monitored: ..."}
 """
 
 import time
 from dataclasses import replace
-from typing import Any, Callable, Dict, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -119,6 +161,7 @@ MIN_VISIBLE_TIMEOUT_S = 10.0
 # As a cluster ID, -1 selects the default cluster. In check mode it also marks a host that has no ID yet.
 NO_CLUSTER = NO_ID = -1
 DEFAULT_CLUSTER = "default"
+STATES = ["present", "enabled", "disabled", "absent"]
 
 
 def format_host(host: Optional[Host]) -> str:
@@ -132,40 +175,38 @@ def format_host(host: Optional[Host]) -> str:
 class HostTask:
     """Bring one host to the requested state."""
 
-    def __init__(self, module: AnsibleModule, client: Client) -> None:
+    def __init__(self, module: AnsibleModule, client: Client, params: Dict[str, Any], before: Optional[Host]) -> None:
         self.module = module
-        self.params: Dict[str, Any] = module.params
-        self.name: str = module.params["name"]
+        self.params = params
+        self.name: str = params["name"]
         self.client = client
+        self.before = self.host = before
+        self.reserved = ("", "")
         self.probed = False
+        self.deadline = 0.0
+        # Seconds to wait for a change to become visible.
+        self.timeout = max(float(params["wait"]), MIN_VISIBLE_TIMEOUT_S)
 
-    def run(self) -> None:
-        """Apply the `state` option and exit the module."""
-        before = first_look(self.module, self.find, self.timeout)
-        reserved = ("", "")
+    def apply(self) -> None:
+        """Apply the options, without waiting for monitoring."""
         if self.params["state"] == "absent":
-            after = None
-            if before is not None:
-                self.delete(before)
-        else:
-            present = self.ensure_present(before)
-            reserved = self.reserve_memory(present)
-            after = self.wait_until_monitored(present, before is not None)
-        diff = {"before": format_host(before) + reserved[0], "after": format_host(after) + reserved[1]}
-        self.module.exit_json(
-            changed=diff["before"] != diff["after"] or self.probed,
-            host=None if after is None else host_dict(after),
-            diff=diff,
-        )
+            if self.before is not None:
+                self.delete(self.before)
+            self.host = None
+            return
+        self.host = self.ensure_present(self.before)
+        self.reserved = self.reserve_memory(self.host)
+        if self.host.state.disabled and self.params["state"] == "present":
+            self.module.warn(f"{self.name} is {self.host.state.name}: no VMs are scheduled on it until it is enabled.")
+
+    @property
+    def diff(self) -> Tuple[str, str]:
+        """The host's managed properties before and after the task."""
+        return format_host(self.before) + self.reserved[0], format_host(self.host) + self.reserved[1]
 
     def find(self) -> Optional[Host]:
         """Look up the host by name in the host pool."""
         return next((host for host in self.client.hosts() if host.name == self.name), None)
-
-    @property
-    def timeout(self) -> float:
-        """Seconds to wait for a change to become visible."""
-        return max(float(self.params["wait"]), MIN_VISIBLE_TIMEOUT_S)
 
     def apply_change(
         self, action: str, call: Callable[[], None], is_visible: Callable[[Host], bool], predicted: Host
@@ -268,31 +309,27 @@ class HostTask:
             replace(host, state=HostState.INIT),
         )
 
-    def wait_until_monitored(self, host: Host, existed: bool) -> Host:
-        """Wait until the host is monitored, triggering a probe if needed."""
-        deadline = time.monotonic() + self.params["wait"]
-        if host.state.disabled and self.params["state"] == "present":
-            self.module.warn(f"{self.name} is {host.state.name}: no VMs are scheduled on it until it is enabled.")
-        while self.params["wait"] > 0 and not (host.state.monitored or host.state.disabled):
-            if host.state.failed and self.probed:
-                raise ChangeError(
-                    f"{self.name} cannot be monitored: {host.error or 'OpenNebula reports no reason'}. On the leader, "
-                    f"check that 'ssh {self.name} true' works as oneadmin and read /var/log/one/monitor.log, then run "
-                    "this again."
-                )
-            if not self.probed and (existed or host.state.failed):
-                host = self.probe(host)
-            if self.module.check_mode:
-                break
-            if time.monotonic() >= deadline:
-                raise ChangeError(
-                    f"{self.name} is {host.state.name} after {self.params['wait']:g} s, not MONITORED. Check that "
-                    f"oned.conf and monitord.conf define its drivers ({host.im_mad}, {host.vm_mad}) and read "
-                    "/var/log/one/monitor.log on the leader, then run this again."
-                )
-            time.sleep(PAUSE)
-            host = self.find() or host
-        return host
+    def check_monitoring(self) -> bool:
+        """Return whether the wait for monitoring is over, triggering a probe if needed."""
+        host = self.host
+        if host is None or self.params["wait"] <= 0 or host.state.monitored or host.state.disabled:
+            return True
+        self.deadline = self.deadline or time.monotonic() + self.params["wait"]
+        if host.state.failed and self.probed:
+            raise ChangeError(
+                f"{self.name} cannot be monitored: {host.error or 'OpenNebula reports no reason'}. On the leader, "
+                f"check that 'ssh {self.name} true' works as oneadmin and read /var/log/one/monitor.log, then run "
+                "this again."
+            )
+        if not self.probed and (self.before is not None or host.state.failed):
+            host = self.host = self.probe(host)
+        if not self.module.check_mode and time.monotonic() >= self.deadline:
+            raise ChangeError(
+                f"{self.name} is {host.state.name} after {self.params['wait']:g} s, not MONITORED. Check that "
+                f"oned.conf and monitord.conf define its drivers ({host.im_mad}, {host.vm_mad}) and read "
+                "/var/log/one/monitor.log on the leader, then run this again."
+            )
+        return bool(self.module.check_mode)
 
     def delete(self, host: Host) -> None:
         """Delete the host. Raise ChangeError if it has VMs."""
@@ -316,22 +353,92 @@ class HostTask:
             )
 
 
+def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) -> Dict[str, str]:
+    """Change the hosts one by one, then wait for all of them together. Return the errors by host name."""
+    errors: Dict[str, str] = {}
+
+    def attempt(task: HostTask, step: Callable[[], Optional[bool]]) -> bool:
+        started = time.monotonic()
+        try:
+            return bool(step())
+        except ChangeError as error:
+            errors[task.name] = str(error)
+            if time.monotonic() - started >= task.timeout:
+                # The zone accepts no writes, so the full timeout is not spent again on every host.
+                for other in tasks:
+                    other.timeout = MIN_VISIBLE_TIMEOUT_S
+            return True
+
+    for task in tasks:
+        attempt(task, task.apply)
+    waiting = [task for task in tasks if task.name not in errors]
+    while True:
+        waiting = [task for task in waiting if not attempt(task, task.check_monitoring)]
+        if not waiting:
+            return errors
+        time.sleep(PAUSE)
+        pool = read_pool()
+        for task in waiting:
+            task.host = pool.get(task.name, task.host)
+
+
+def run(module: AnsibleModule, client: Client) -> None:
+    """Bring the hosts to the requested state and exit the module."""
+    single = module.params["hosts"] is None
+    entries = [
+        {**module.params, **{option: value for option, value in entry.items() if value is not None}}
+        for entry in ([{}] if single else module.params["hosts"])
+    ]
+    timeout = max([MIN_VISIBLE_TIMEOUT_S, *(entry["wait"] for entry in entries)])
+
+    def read_pool() -> Dict[str, Host]:
+        return {host.name: host for host in first_look(module, client.hosts, timeout) or ()}
+
+    pool = read_pool()
+    tasks = [HostTask(module, client, entry, pool.get(entry["name"])) for entry in entries]
+    errors = converge(tasks, read_pool)
+    before, after = ("".join(task.diff[side] for task in tasks) for side in (0, 1))
+    result = {
+        "changed": before != after or any(task.probed for task in tasks),
+        "diff": {"before": before, "after": after},
+    }
+    if not single:
+        module.exit_json(errors=errors, **result)
+    if errors:
+        raise ChangeError(errors[tasks[0].name])
+    module.exit_json(host=None if tasks[0].host is None else host_dict(tasks[0].host), **result)
+
+
 def main() -> None:
     """Check the parameters, then run."""
     module = AnsibleModule(
         argument_spec={
             **connection_spec(),
-            "name": {"type": "str", "required": True},
-            "state": {"type": "str", "choices": ["present", "enabled", "disabled", "absent"], "default": "present"},
+            "name": {"type": "str"},
+            "hosts": {
+                "type": "list",
+                "elements": "dict",
+                "options": {
+                    "name": {"type": "str", "required": True},
+                    "state": {"type": "str", "choices": STATES},
+                    "vm_mad": {"type": "str"},
+                    "cluster": {"type": "str"},
+                    "reserved_memory_mb": {"type": "int"},
+                    "wait": {"type": "float"},
+                },
+            },
+            "state": {"type": "str", "choices": STATES, "default": "present"},
             "im_mad": {"type": "str", "default": "kvm"},
             "vm_mad": {"type": "str", "default": "kvm"},
             "cluster": {"type": "str"},
             "reserved_memory_mb": {"type": "int"},
             "wait": {"type": "float", "default": 60},
         },
+        mutually_exclusive=[("name", "hosts")],
+        required_one_of=[("name", "hosts")],
         supports_check_mode=True,
     )
-    run_task(module, lambda client: HostTask(module, client).run())
+    run_task(module, lambda client: run(module, client))
 
 
 if __name__ == "__main__":

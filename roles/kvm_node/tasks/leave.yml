@@ -7,3 +7,4 @@
     name: "{{ kvm_node_name }}"
     state: absent
   delegate_to: "{{ kvm_node_frontend }}"
+  throttle: 5 # below sshd's MaxStartups and MaxSessions

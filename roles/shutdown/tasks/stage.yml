@@ -18,6 +18,7 @@
         connect_timeout: 2
         timeout: 30
       delegate_to: "{{ __shutdown_frontends | last | default(inventory_hostname) }}"
+      throttle: 5 # below sshd's MaxStartups and MaxSessions
       when: __shutdown_current in ['nodes', 'other hosts'] and __shutdown_frontends | length > 0 and not ansible_check_mode
   rescue:
     - name: Report a host that stays up

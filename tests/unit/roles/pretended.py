@@ -34,7 +34,13 @@ def role(name: str) -> str:
 
 
 def played(
-    folder: Path, play: str, hosts: Mapping[str, Any], answers: Mapping[str, Any], *options: str, **variables: Any
+    folder: Path,
+    play: str,
+    hosts: Mapping[str, Any],
+    answers: Mapping[str, Any],
+    *options: str,
+    status: int = 0,
+    **variables: Any,
 ) -> list[Call]:
     """Every call in its order. `answers` are by machine and module, those under `all` are everybody's."""
     inventory = {"frontends": {"hosts": hosts, "vars": {**GIVEN, **variables}}}
@@ -63,6 +69,7 @@ def played(
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
+    (folder / "output").write_text(done.stdout + done.stderr)
+    assert done.returncode == status, done.stdout + done.stderr
     calls = [line.split(" ", 2) for line in (folder / "calls").read_text().splitlines()]
     return [(host, module, json.loads(given)) for host, module, given in calls]

@@ -91,3 +91,36 @@ def test_the_apparmor_parser_reads_the_rules(calls, host, file, extra):
     )
     for path in ("/var/lib/one/datastores/**", "/etc/ceph/nebula-ha.keyring", "/dev/vhost-net", *extra):
         assert f"({path})" in parsed
+
+
+REGISTER = """
+- hosts: node*
+  gather_facts: false
+  tasks:
+    - ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: register.yml}
+    - ansible.builtin.ping:
+"""
+NODES = [f"node{number}" for number in range(20)]
+
+
+def register(tmp_path, errors, *options, status=0):
+    """Return the hosts of each call on the front-end, and the nodes that are still in the play afterwards."""
+    hosts = {"fe1": {}, **{name: {} for name in NODES}, "node7": {"kvm_node_name": "kvm7", "kvm_node_cluster": "gpu"}}
+    answers = {"all": {"stat": [PRESENT], "host": [{"errors": errors}]}, "node3": {"stat": [MISSING]}}
+    calls = played(tmp_path, REGISTER, hosts, answers, *options, status=status, kvm_node_frontend="fe1")
+    remaining = {host for host, module, _given in calls if module == "ping"}
+    return [given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
+
+
+def test_twenty_nodes_register_in_one_call_and_fail_separately(tmp_path):
+    (entries,), remaining = register(tmp_path, {"kvm7": "kvm7 cannot be monitored"}, status=2)
+    assert [entry["name"] for entry in entries] == [name.replace("node7", "kvm7") for name in NODES]
+    assert [entry["name"] for entry in entries if entry["vm_mad"] == "qemu"] == ["node3"]
+    assert [entry["cluster"] for entry in entries[6:8]] == [None, "gpu"]
+    assert remaining == set(NODES) - {"node7"}
+    assert (tmp_path / "output").read_text().count("kvm7 cannot be monitored") == 1
+
+
+def test_limit_registers_only_the_selected_nodes(tmp_path):
+    (entries,), remaining = register(tmp_path, {}, "--limit=node4,node5")
+    assert {entry["name"] for entry in entries} == remaining == {"node4", "node5"}

@@ -46,6 +46,7 @@ class Pools(Answering):
     clusters: dict[str, int] = field(default_factory=lambda: {"default": 0, "other": 100})
     # The states of a host that is added, or enabled after it was offline.
     probes: list[int] = field(default_factory=lambda: [INIT, MONITORED])
+    probes_of: dict[str, list[int]] = field(default_factory=dict)
     # Attributes that an update is accepted for and does not change.
     deaf: tuple[str, ...] = ()
 
@@ -65,8 +66,9 @@ class Pools(Answering):
 
     def _host_allocate(self, name: str, im_mad: str, vm_mad: str, cluster: int) -> int:
         assert cluster == -1
-        self.nodes.append(Node(7, name, im_mad, vm_mad, probes=list(self.probes)))
-        return 7
+        number = max([6, *(node.id for node in self.nodes)]) + 1
+        self.nodes.append(Node(number, name, im_mad, vm_mad, probes=list(self.probes_of.get(name, self.probes))))
+        return number
 
     def _host_update(self, number: int, template: str, merge: int) -> int:
         assert merge == 1
@@ -76,7 +78,7 @@ class Pools(Answering):
 
     def _host_status(self, number: int, status: int) -> int:
         node = self._node(number)
-        after_offline = list(self.probes) if node.probes == [OFFLINE] else [INIT]
+        after_offline = list(self.probes_of.get(node.name, self.probes)) if node.probes == [OFFLINE] else [INIT]
         node.probes = {0: after_offline, 1: [DISABLED], 2: [OFFLINE]}[status]
         return number
 

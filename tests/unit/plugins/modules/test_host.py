@@ -172,3 +172,28 @@ def test_memory_is_reserved_once_and_only_on_request(run: Run, auth: str) -> Non
         assert oned.nodes[0].reserved_mem == "5"
         assert [go(run, oned.port, auth, reserved_memory_mb=2)["changed"] for _time in range(2)] == [True, False]
         assert oned.nodes[0].reserved_mem == "2048"
+
+
+def test_twenty_hosts_are_registered_before_the_wait_and_fail_separately(run: Run, auth: str) -> None:
+    hosts: list[dict[str, Any]] = [{"name": f"kvm{number}"} for number in range(20)]
+    hosts[0]["cluster"], hosts[1]["wait"], hosts[3]["vm_mad"] = "missing", 0.5, "kvm"
+    with Pools(probes=[INIT] * 25 + [MONITORED], probes_of={"kvm1": [INIT], "kvm2": [INIT, ERROR]}) as oned:
+        given = {"host": "127.0.0.1", "port": oned.port, "auth_file": auth, "vm_mad": "qemu"}
+        result = run("host", hosts=hosts, **given)
+        assert (result["failed"], result["changed"]) == (False, True), result
+        assert sorted(result["errors"]) == ["kvm0", "kvm1", "kvm2"]
+        assert "no cluster missing" in result["errors"]["kvm0"]
+        assert "INIT after 0.5 s" in result["errors"]["kvm1"]
+        assert "kvm2 cannot be monitored" in result["errors"]["kvm2"]
+        assert oned.writes == ["host.allocate"] * 20 + ["host.status"] * 2
+        assert oned.calls.count("hostpool.info") < 60, "one poll serves all hosts"
+        assert [(node.vm_mad, node.probes) for node in oned.nodes[3:5]] == [("kvm", [MONITORED]), ("qemu", [MONITORED])]
+        again = run("host", hosts=hosts[3:], **given)
+        assert (again["changed"], again["errors"]) == (False, {})
+
+
+def test_full_timeout_is_spent_once_if_the_zone_loses_writes(run: Run, auth: str) -> None:
+    with Pools(trouble={"host.allocate": "lose"}) as oned:
+        hosts = [{"name": "kvm1"}, {"name": "kvm2"}]
+        errors = run("host", host="127.0.0.1", port=oned.port, auth_file=auth, hosts=hosts, wait=1)["errors"]
+    assert "after 1 s" in errors["kvm1"] and "after 0.6 s" in errors["kvm2"]
