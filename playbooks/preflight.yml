@@ -1,5 +1,5 @@
 ---
-# Validates the inventory and the hosts, and reports all errors at once, each with a fix. Changes nothing; site.yml runs it first.
+# Validates the inventory and the hosts, and reports all errors at once, each with a fix. Changes nothing; nebula.ha.site runs it first.
 #
 # Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Check the inventory

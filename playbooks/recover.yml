@@ -1,5 +1,5 @@
 ---
-# Shows a repair plan for the problems that health.yml reports and applies it; --check shows only the plan. After a permanent loss of
+# Shows a repair plan for the problems that nebula.ha.health reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
 - name: Show the repair plan
   hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: repair_plan
-short_description: List the problems that recover.yml repairs and those that need an operator
+short_description: List the problems that nebula.ha.recover repairs and those that need an operator
 version_added: 0.2.0
 author:
   - Nebula HA contributors (@nebula-ha)

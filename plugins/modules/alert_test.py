@@ -118,7 +118,7 @@ def main() -> None:
     except AlertmanagerError as error:
         _code, log, _error = module.run_command(["journalctl", f"--unit={UNIT}", "--since=-10min", "--output=cat"])
         cause = f": {why}" if (why := find_last_failure(log)) else ""
-        module.fail_json(msg=f"{error}{cause}. Check the mail and webhook settings, and run site.yml.")
+        module.fail_json(msg=f"{error}{cause}. Check the mail and webhook settings, and run nebula.ha.site.")
     module.exit_json(changed=True, seconds=round(seconds, 1))
 
 

@@ -114,7 +114,7 @@ def retire(module: AnsibleModule, osds: Sequence[Osd]) -> Iterator[Command]:
     try:
         wait_until_unneeded(module, osds)
     except CephError as error:
-        module.warn(f"{error}. Ceph continues; run site.yml again when it has finished.")
+        module.warn(f"{error}. Ceph continues; run nebula.ha.site again when it has finished.")
     else:
         yield from (("osd", "purge", str(osd.id), "--yes-i-really-mean-it") for osd in osds)
 
@@ -127,7 +127,7 @@ def plan(module: AnsibleModule) -> Iterator[Command]:
         return
     osds = [osd for osd in state.osds if osd.host in module.params["hosts"]]
     if refusal := refuse_removal(state, [osd.id for osd in osds]) if osds else "":
-        module.fail_json(msg=f"Ceph refuses the removal: {refusal}. First add a disk or a host with site.yml.")
+        module.fail_json(msg=f"Ceph refuses the removal: {refusal}. First add a disk or a host with nebula.ha.site.")
     if step == "drained":
         yield from drain(module, state, osds)
     elif step == "absent":

@@ -139,7 +139,7 @@ def require_log_not_ahead(
         raise PeerError(
             f"This host applied record {index} of term {term}, which is missing from the Raft log of {source}, so a "
             "copy could undo acknowledged writes. To replace the database anyway, list the host in "
-            "frontend_replace_databases; site.yml saves a dump first."
+            "frontend_replace_databases; nebula.ha.site saves a dump first."
         )
 
 

@@ -89,7 +89,7 @@ member:
       description: Whether opennebula.service is enabled at boot.
       type: bool
     closed:
-      description: Whether this front-end blocks the servers that C(recover.yml) declared lost.
+      description: Whether this front-end blocks the servers that C(nebula.ha.recover) declared lost.
       type: bool
     stale:
       description: >-

@@ -111,7 +111,7 @@ def main() -> None:
         module.fail_json(msg=f"{error}.")
     except CallError as error:
         module.fail_json(
-            msg=f"Cannot update zone {params['name']}: {error}. Check that it has a leader (playbooks/health.yml), "
+            msg=f"Cannot update zone {params['name']}: {error}. Check that it has a leader (nebula.ha.health), "
             "then run this again."
         )
     endpoint_given = bool(params["endpoint"])

@@ -17,7 +17,7 @@ description:
     applies its pending records and resumes service. Other servers can then join.
   - Records that only the lost servers had are gone. If those servers return, they still have the old server list and
     form a quorum of it. They must not reach this oned's port before they have been stopped. Keep them powered off or
-    firewalled until C(site.yml) adds them again.
+    firewalled until C(nebula.ha.site) adds them again.
   - Fails if the local oned is running, except in check mode.
 extends_documentation_fragment:
   - nebula.ha.database

@@ -100,7 +100,7 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
     repaired = run(CEPH, inventory, seconds=600).must_succeed()
     hyperconverged.wait_until_healthy(site, inventory)
     assert hung and "CephFS is unresponsive" in " ".join(repaired.said)
-    assert "CephFS is unresponsive. Run site.yml" in " ".join(unrepaired.failures)
+    assert "CephFS is unresponsive. Run nebula.ha.site" in " ".join(unrepaired.failures)
 
 
 def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:

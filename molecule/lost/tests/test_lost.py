@@ -103,7 +103,7 @@ def test_without_the_word_nothing_is_done(story: Story) -> None:
 def test_the_zone_goes_on_from_the_one_that_was_named(story: Story) -> None:
     """And the run says what is left to do."""
     story.recovered.must_succeed()
-    assert "run site.yml to rejoin them" in " ".join(story.recovered.said)
+    assert "run nebula.ha.site to rejoin them" in " ".join(story.recovered.said)
 
 
 def test_the_lost_ones_come_back_as_servers_of_the_zone(story: Story) -> None:

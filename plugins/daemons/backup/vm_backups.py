@@ -50,7 +50,7 @@ def _require_coherent_cache(vm: Vm) -> None:
     if b"stale" in run(remote(vm.node, CACHE_PROBE.format(path=path))):
         raise BackupError(
             f"the storage on {vm.node} returns old data after direct I/O, which would corrupt increments. If it is "
-            "the cloud's CephFS, reboot that node with maintain.yml"
+            "the cloud's CephFS, reboot that node with nebula.ha.maintain"
         )
 
 

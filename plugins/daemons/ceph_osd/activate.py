@@ -49,7 +49,7 @@ def main(arguments: list[str]) -> int:
             # The file fsid is empty while ceph-volume creates the OSD.
             if uuid:
                 remove_stale_link(directory / "block", uuid)
-            log(f"No free disk holds the OSD {uuid}. If the disk has failed, replace it and run site.yml.", ERROR)
+            log(f"No free disk holds the OSD {uuid}. If the disk has failed, replace it and run nebula.ha.site.", ERROR)
             return 1
         (directory / "block").unlink(missing_ok=True)
         run(["ceph-bluestore-tool", "prime-osd-dir", "--no-mon-config", f"--dev={device}", f"--path={directory}"])

@@ -15,7 +15,7 @@ from typing import Any
 from .repairs import MANUAL
 
 # Matches a playbook name and its optional --limit in a problem's next step.
-NAMED = re.compile(r"\b(site|health|recover|secrets|passwords)\.yml( --limit [^\s,;]+)?")
+NAMED = re.compile(r"\bnebula\.ha\.(site|health|recover|secrets|passwords)\b( --limit [^\s,;]+)?")
 CREDENTIALS = "/var/lib/one/.one/one_auth"
 
 

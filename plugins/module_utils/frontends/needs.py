@@ -223,8 +223,9 @@ def _require_confirmation(plan: Plan, member: Member, why: str) -> None:
     loses = f"rows that the zone never had: {rows}" if rows else changes
     plan.words.append({"name": member.name, "word": "replace", "why": f"{member.name} {why}.", "loses": loses})
     plan.refuse.append(
-        f"{member.name} {why}, and a copy of the zone's database would overwrite {loses}. To allow that, run site.yml "
-        f'with -e \'{{"frontend_replace_databases": ["{member.name}"]}}\'; it saves a dump on that host first.'
+        f"{member.name} {why}, and a copy of the zone's database would overwrite {loses}. To allow that, run "
+        f'nebula.ha.site with -e \'{{"frontend_replace_databases": ["{member.name}"]}}\'; '
+        "it saves a dump on that host first."
     )
 
 
@@ -367,7 +368,7 @@ class _ZonePlanner:
             self.plan.lost = True
             self.plan.refuse.append(
                 f"Only {self.available} of the zone's {count} servers can run, and a quorum needs {need}: "
-                f"bring {others} back with their data. If they are permanently lost, use playbooks/recover.yml to "
+                f"bring {others} back with their data. If they are permanently lost, use nebula.ha.recover to "
                 "recover the zone from one server."
             )
         elif self.plan.join and not self.healthy and not self.plan.start:

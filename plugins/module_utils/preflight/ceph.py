@@ -57,7 +57,7 @@ def _check_settings(cloud: Cloud) -> Iterator[Finding]:
     secret = cloud.values.get(SECRET)
     if SECRET not in cloud.unresolved and not (isinstance(secret, str) and len(secret) >= MIN_SECRET_LENGTH):
         problem = f"it is not a string of at least {MIN_SECRET_LENGTH} characters" if secret else "it is not set"
-        yield Finding(SECRET, "", None, problem, "run playbooks/secrets.yml, which adds a missing one to the vault")
+        yield Finding(SECRET, "", None, problem, "run nebula.ha.secrets, which adds a missing one to the vault")
     for variable in ("one_ceph_monitors", "one_ceph_key"):
         if cloud.values.get(variable):
             problem = f"it is for an existing Ceph cluster, but the group {CEPH_HOSTS} deploys one"

@@ -25,7 +25,7 @@ from .pem import diagnose, load_with_openssl
 
 # File contents (bytes) or an error message (str), by path.
 Files = Mapping[str, Union[bytes, str]]
-RERUN_SECRETS = "run playbooks/secrets.yml again, which adds only the missing secrets"
+RERUN_SECRETS = "run nebula.ha.secrets again, which adds only the missing secrets"
 
 
 def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None) -> List[Finding]:

@@ -431,7 +431,7 @@ def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Se
     names = ", ".join(name for name, facts in found.items() if _has_hung_cephfs(facts, settings))
     if not names:
         return []
-    return [f"{names}: CephFS is unresponsive. site.yml tries to repair Ceph, and stops if that does not help."]
+    return [f"{names}: CephFS is unresponsive. nebula.ha.site tries to repair Ceph, and stops if that does not help."]
 
 
 def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:

@@ -218,7 +218,7 @@ def _check_passwords(cloud: Cloud) -> List[Finding]:
         if variable not in cloud.values:
             if variable not in cloud.unresolved:
                 fix = (
-                    "run playbooks/secrets.yml once, which generates it in the inventory's vault; a second controller "
+                    "run nebula.ha.secrets once, which generates it in the inventory's vault; a second controller "
                     "needs a copy of that vault and its password, not new secrets"
                 )
                 findings.append(Finding(variable, "", None, "it is not set", fix))
@@ -227,12 +227,12 @@ def _check_passwords(cloud: Cloud) -> List[Finding]:
         if not problem and variable == "one_oneadmin_password" and " " in cloud.values[variable]:
             problem = "it contains a space, which oned does not allow in passwords"
         if problem:
-            fix = "generate it with playbooks/secrets.yml, or choose a long password of letters and digits"
+            fix = "generate it with nebula.ha.secrets, or choose a long password of letters and digits"
             findings.append(Finding(variable, "", None, problem, fix))
     for variable in OLD_PASSWORDS:
         if variable in cloud.values:
             problem = "a password rotation was interrupted, and some hosts may still use the old password"
-            findings.append(Finding(variable, "", None, problem, "run playbooks/passwords.yml again to complete it"))
+            findings.append(Finding(variable, "", None, problem, "run nebula.ha.passwords again to complete it"))
     return findings
 
 

@@ -43,7 +43,7 @@ def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], las
     storing = groups.get(CEPH_HOSTS, ())
     if (leaving := [host for host in hosts if host in storing]) and len(storing) - len(leaving) < REPLICAS:
         problem = f"{len(storing) - len(leaving)} Ceph hosts would remain, and {REPLICAS} replicas need {REPLICAS}"
-        fix = "add another host first; to replace a host, reinstall it and run site.yml"
+        fix = "add another host first; to replace a host, reinstall it and run nebula.ha.site"
         findings.append(Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
     return findings + _check_remaining_frontends(groups.get("frontends", ()), hosts)
 
@@ -56,7 +56,7 @@ def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -
         return []
     if left < MIN_FRONTENDS:
         problem = f"{left} front-ends would remain, so one more failure would stop the zone"
-        fix = "add other front-ends first; to replace a host, repair or reinstall it and run site.yml"
+        fix = "add other front-ends first; to replace a host, repair or reinstall it and run nebula.ha.site"
     else:
         problem = f"{left} front-ends would remain, which tolerate no more failures than {left - 1}"
         fix = "remove one more, as in -e remove_host=fe4,fe5"

@@ -34,7 +34,7 @@ _HINTS = {
     "CERTIFICATE_VERIFY_FAILED|doesn't match": "for a self-signed certificate, set ssl_insecure: true",
     "Unable to get PowerState|Expecting value|'Members'": "check username, password and systems_uri",
     "correct plug status|^Connection timed out": "check ip, username and password; IPMI 2.0 needs lanplus: true",
-    "Ipmitool not found": "run site.yml, which installs ipmitool",
+    "Ipmitool not found": "run nebula.ha.site, which installs ipmitool",
 }
 
 

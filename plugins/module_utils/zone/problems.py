@@ -51,7 +51,7 @@ class Repair(str, enum.Enum):
     declared state, which a playbook repairs.
     """
 
-    RUN = "recover.yml"
+    RUN = "nebula.ha.recover"
     YOU = "you"
 
 
@@ -97,7 +97,8 @@ KINDS: dict[str, Kind] = {
         FATAL,
         RUN,
         "Too few servers respond, or store the leader's writes, to form a quorum.",
-        "Start oned on the unresponsive servers or repair the network. If they are permanently lost, run recover.yml.",
+        "Start oned on the unresponsive servers or repair the network. "
+        "If they are permanently lost, run nebula.ha.recover.",
         "Repair {servers}: a write commits only when a quorum has stored it.",
     ),
     "no_leader": row(
@@ -119,7 +120,7 @@ KINDS: dict[str, Kind] = {
         FATAL,
         RUN,
         "Every server's database rejects one log record, and OpenNebula before 6.10.4 applies no later record.",
-        "Run recover.yml, which skips that record so that all later ones are applied.",
+        "Run nebula.ha.recover, which skips that record so that all later ones are applied.",
     ),
     "two_leaders": row(
         WARNING,
@@ -141,13 +142,13 @@ KINDS: dict[str, Kind] = {
         RUN,
         "The first deployment was interrupted: a server runs in solo mode, the zone lists others, "
         "and all logs are empty.",
-        "Run site.yml again to resume the deployment.",
+        "Run nebula.ha.site again to resume the deployment.",
     ),
     "solo_with_others": row(
         WARNING,
         YOU,
         "A server runs in solo mode, and it is unknown whether the other servers have log records.",
-        "Bring {servers} back online and check again. site.yml can continue only if no server has log records.",
+        "Bring {servers} back online and check again. nebula.ha.site can continue only if no server has log records.",
     ),
     "record_skipped": row(
         WARNING,
@@ -156,7 +157,7 @@ KINDS: dict[str, Kind] = {
         "Rebuild {name} from a fresh dump of the leader.",
         "Stop oned on {name}, so that a server with complete data is elected. "
         "Then rebuild {name} from a fresh dump of the new leader.",
-        "Run recover.yml, which makes {name} resume applying its log.",
+        "Run nebula.ha.recover, which makes {name} resume applying its log.",
     ),
     "duplicate_server_id": row(
         WARNING,
@@ -218,7 +219,7 @@ KINDS: dict[str, Kind] = {
         WARNING,
         RUN,
         "A server's credentials file differs from the other servers', so calls between them fail.",
-        "Run site.yml, which copies the zone's /var/lib/one/.one to {name}.",
+        "Run nebula.ha.site, which copies the zone's /var/lib/one/.one to {name}.",
     ),
     "candidate": row(
         WARNING,
@@ -255,7 +256,7 @@ KINDS: dict[str, Kind] = {
         WARNING,
         RUN,
         "A front-end in the inventory is not a member of the zone.",
-        "Run site.yml to add the server to the zone.",
+        "Run nebula.ha.site to add the server to the zone.",
         "Stop oned on {name}: a server outside the zone disrupts its elections.",
     ),
     "endpoint_unknown": row(
@@ -275,7 +276,7 @@ KINDS: dict[str, Kind] = {
         WARNING,
         YOU,
         "The zone has only one server.",
-        "Add two more front-ends to the inventory's group 'frontends' and run site.yml.",
+        "Add two more front-ends to the inventory's group 'frontends' and run nebula.ha.site.",
     ),
     "even_servers": row(
         ADVICE,

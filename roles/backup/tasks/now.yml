@@ -1,7 +1,7 @@
 ---
 - name: Require a repository
   ansible.builtin.fail:
-    msg: "There are no backups: set one_backup_repository, and run secrets.yml and site.yml."
+    msg: "There are no backups: set one_backup_repository, and run nebula.ha.secrets and nebula.ha.site."
   when: not __one_backups
   run_once: true
 
@@ -15,7 +15,7 @@
 
 - name: Require the backup service
   ansible.builtin.fail:
-    msg: No reachable front-end has the backup service. Run site.yml.
+    msg: No reachable front-end has the backup service. Run nebula.ha.site.
   when: __backup_ready | length == 0
   run_once: true
 

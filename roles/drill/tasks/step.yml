@@ -17,7 +17,8 @@
 
 - name: Check that the cloud has withstood the fault
   ansible.builtin.fail:
-    msg: "The drill failed at '{{ __drill_titles[__drill_step] }}': {{ __drill_outcome.error }} Run health.yml. See {{ __drill_page }}"
+    msg: >-
+      The drill failed at '{{ __drill_titles[__drill_step] }}': {{ __drill_outcome.error }} Run nebula.ha.health. See {{ __drill_page }}
   when: __drill_outcome.error | length > 0
   run_once: true
 

@@ -92,16 +92,16 @@ frontend_stop_timeout_s: 15
 # Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election.
 frontend_health_timeout_s: 120
 
-# Unreachable front-ends that the run may proceed without. site.yml sets none.
+# Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
 frontend_missing: []
 
-# The front-end from which to recover the zone after a permanent loss of quorum. Set by recover.yml, not by site.yml.
+# The front-end from which to recover the zone after a permanent loss of quorum. Set by nebula.ha.recover.
 frontend_survivor: ""
 
 # Hosts whose database is replaced with the zone's regardless of its contents. A dump is kept.
 frontend_replace_databases: []
 
-# Names of servers to remove from the zone, whether or not their hosts still exist. Set by remove.yml, not by site.yml.
+# Names of servers to remove from the zone, whether or not their hosts still exist. Set by nebula.ha.remove.
 frontend_forget: "{{ 'one_leaving' | nebula.ha.setting }}"
 
 # Packages to install.

@@ -138,12 +138,12 @@ argument_specs:
         type: int
         default: 120
       frontend_missing:
-        description: Unreachable front-ends that the run may proceed without. site.yml sets none.
+        description: Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
         type: list
         elements: str
         default: []
       frontend_survivor:
-        description: The front-end from which to recover the zone after a permanent loss of quorum. Set by recover.yml, not by site.yml.
+        description: The front-end from which to recover the zone after a permanent loss of quorum. Set by nebula.ha.recover.
         type: str
         default: ""
       frontend_replace_databases:
@@ -152,7 +152,7 @@ argument_specs:
         elements: str
         default: []
       frontend_forget:
-        description: Names of servers to remove from the zone, whether or not their hosts still exist. Set by remove.yml, not by site.yml.
+        description: Names of servers to remove from the zone, whether or not their hosts still exist. Set by nebula.ha.remove.
         type: list
         elements: str
         default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"

@@ -8,7 +8,7 @@ argument_specs:
       health_of:
         description: >-
           The action. C(verdict) prints the report and fails if the cloud is unhealthy, C(report) only writes C(health_report), and C(plan)
-          shows what playbooks/recover.yml would repair.
+          shows what nebula.ha.recover would repair.
         type: str
         default: verdict
         choices:

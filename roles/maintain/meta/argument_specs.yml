@@ -3,10 +3,10 @@ argument_specs:
   main:
     short_description: Put hosts into maintenance and return them to service
     description:
-      - Used by playbooks/maintain.yml, which handles one host at a time.
+      - Used by nebula.ha.maintain, which handles one host at a time.
     options:
       maintain_host:
-        description: The hosts or groups to maintain. Pass them to maintain.yml with -e maintain_host=NAME or NAME,NAME.
+        description: The hosts or groups to maintain. Pass them to nebula.ha.maintain with -e maintain_host=NAME or NAME,NAME.
         type: list
         elements: str
         default: []

@@ -281,5 +281,5 @@ one_ceph_repository_key: https://download.ceph.com/keys/release.asc
 # Workarounds for OpenNebula defects to disable, by their names in docs/upstream.md.
 one_workarounds_off: []
 
-# Hosts that playbooks/remove.yml is removing. They are still in the inventory, but are left out of all configuration.
+# Hosts that nebula.ha.remove is removing. They are still in the inventory, but are left out of all configuration.
 one_leaving: []

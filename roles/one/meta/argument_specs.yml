@@ -416,7 +416,7 @@ argument_specs:
         elements: str
         default: []
       one_leaving:
-        description: Hosts that C(playbooks/remove.yml) is removing. They are still in the inventory, but are left out of all configuration.
+        description: Hosts that C(nebula.ha.remove) is removing. They are still in the inventory, but are left out of all configuration.
         type: list
         elements: str
         default: []

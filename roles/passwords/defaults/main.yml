@@ -10,7 +10,7 @@ passwords_address: "{{ 'one_address' | nebula.ha.setting }}"
 # The port of every oned.
 passwords_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 
-# New password of oneadmin, which playbooks/passwords.yml stores in the vault.
+# New password of oneadmin, which nebula.ha.passwords stores in the vault.
 passwords_oneadmin: "{{ one_oneadmin_password }}"
 
 # New password of the database user, from the vault.

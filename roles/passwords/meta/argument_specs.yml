@@ -3,7 +3,7 @@ argument_specs:
   main:
     short_description: Rotate passwords while the zone keeps running
     description:
-      - Used by playbooks/passwords.yml, which runs the stages in order.
+      - Used by nebula.ha.passwords, which runs the stages in order.
     options:
       passwords_of:
         description: >-
@@ -21,7 +21,7 @@ argument_specs:
         type: int
         default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       passwords_oneadmin:
-        description: New password of oneadmin, which playbooks/passwords.yml stores in the vault.
+        description: New password of oneadmin, which nebula.ha.passwords stores in the vault.
         type: str
         no_log: true
         default: !unsafe "{{ one_oneadmin_password }}"

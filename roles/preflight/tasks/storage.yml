@@ -14,7 +14,7 @@
   ansible.builtin.assert:
     that: __preflight_storage.facts.share.writable | default(false) is true
     fail_msg: >-
-      CephFS is unresponsive. Run site.yml to repair Ceph. If `ceph status` shows no problem, run `systemctl restart nebula-cephfs` on this
-      host.
+      CephFS is unresponsive. Run nebula.ha.site to repair Ceph. If `ceph status` shows no problem, run `systemctl restart nebula-cephfs`
+      on this host.
     quiet: true
   when: __preflight_storage_hung

@@ -3,11 +3,11 @@ argument_specs:
   main:
     short_description: Recover a zone that has lost quorum from one front-end
     description:
-      - Used by playbooks/recover.yml, which shows the plan first and runs site.yml afterwards.
+      - Used by nebula.ha.recover, which shows the plan first and runs nebula.ha.site afterwards.
     options:
       recover_survivor:
         description: >-
-          The front-end from which to recover the zone after a permanent loss of quorum. Run recover.yml to see what would be lost, then
-          pass -e recover_survivor=NAME.
+          The front-end from which to recover the zone after a permanent loss of quorum. Run nebula.ha.recover to see what would be lost,
+          then pass -e recover_survivor=NAME.
         type: str
         default: ""

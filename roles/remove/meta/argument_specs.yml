@@ -3,10 +3,10 @@ argument_specs:
   main:
     short_description: Remove hosts from the cloud
     description:
-      - Used by playbooks/remove.yml, which runs the stages in order.
+      - Used by nebula.ha.remove, which runs the stages in order.
     options:
       remove_host:
-        description: The hosts to remove. Pass them to remove.yml with -e remove_host=NAME or NAME,NAME.
+        description: The hosts to remove. Pass them to nebula.ha.remove with -e remove_host=NAME or NAME,NAME.
         type: list
         elements: str
         default: []
@@ -23,7 +23,7 @@ argument_specs:
         type: int
         default: 3600
       remove_of:
-        description: The stage of remove.yml to run. The choices are listed in order.
+        description: The stage of nebula.ha.remove to run. The choices are listed in order.
         type: str
         choices: [ask, ceph_check, ceph, drain, zone, address, machine, farewell]
         default: ask

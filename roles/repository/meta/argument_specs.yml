@@ -25,8 +25,8 @@ argument_specs:
         default: !unsafe "{{ 'one_adopt' | nebula.ha.setting }}"
       repository_installs:
         description: >-
-          Whether to install the packages of all of a new host's roles in one apt call, as C(site.yml) does. This is faster than one call
-          per role.
+          Whether to install the packages of all of a new host's roles in one apt call, as C(nebula.ha.site) does. This is faster than
+          one call per role.
         type: bool
         default: false
       repository_token:

@@ -19,6 +19,6 @@ restore_backup: latest
 # Seconds to wait for the restored zone to become healthy.
 restore_wait_s: 180
 
-# The part to run. request checks the options, zone replaces the database, and data restores images and VMs. The playbook runs site.yml
-# before the last two for a whole cloud.
+# The part to run. request checks the options, zone replaces the database, and data restores images and VMs. The playbook runs
+# nebula.ha.site before the last two for a whole cloud.
 restore_of: request

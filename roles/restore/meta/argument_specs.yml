@@ -32,7 +32,7 @@ argument_specs:
       restore_of:
         description:
           - The part to run. V(request) checks the options, V(zone) replaces the database, and V(data) restores images and VMs.
-            The playbook runs site.yml before the last two for a whole cloud.
+            The playbook runs nebula.ha.site before the last two for a whole cloud.
         type: str
         choices: [request, zone, data]
         default: request

@@ -8,7 +8,7 @@ argument_specs:
       secrets_of:
         description: >-
           The action. V(make) generates missing secrets, V(renew) adds new passwords beside the current ones, and V(settle) deletes the old
-          ones. playbooks/passwords.yml runs the last two in that order.
+          ones. nebula.ha.passwords runs the last two in that order.
         type: str
         choices: [make, renew, settle]
         default: make

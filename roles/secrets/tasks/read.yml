@@ -1,7 +1,7 @@
 ---
 - name: Require the vault and its password file
   ansible.builtin.fail:
-    msg: "{{ item }} does not exist: create it with playbooks/secrets.yml, or copy it from the controller that has it."
+    msg: "{{ item }} does not exist: create it with nebula.ha.secrets, or copy it from the controller that has it."
   loop: "{{ [secrets_vault, secrets_password_file] }}"
   when: item is not file
 

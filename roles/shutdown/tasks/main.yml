@@ -2,8 +2,8 @@
 - name: Require the HA manager
   ansible.builtin.fail:
     msg: >-
-      Nothing was shut down: vm_failover_mode is ignore, so nothing would start the VMs again. Set it to report or act and run site.yml,
-      or power off the VMs and hosts yourself.
+      Nothing was shut down: vm_failover_mode is ignore, so nothing would start the VMs again. Set it to report or act and run
+      nebula.ha.site, or power off the VMs and hosts yourself.
   when: __shutdown_ignored and __shutdown_has_nodes
   run_once: true
 
@@ -16,7 +16,8 @@
 # --limit would spare hosts, but not their VMs.
 - name: Require a front-end in the run
   ansible.builtin.fail:
-    msg: "Nothing was shut down: --limit excludes all front-ends. This playbook stops the whole cloud; for single hosts, use maintain.yml."
+    msg: >-
+      Nothing was shut down: --limit excludes all front-ends. This playbook stops the whole cloud; for single hosts, use nebula.ha.maintain.
   when: ansible_play_hosts_all | intersect(groups['frontends']) | length == 0
   run_once: true
 

@@ -1,7 +1,7 @@
 ---
 - name: Require a receiver of alerts
   ansible.builtin.fail:
-    msg: "No alert was sent: set one_alert_email or one_alert_webhook, and run site.yml."
+    msg: "No alert was sent: set one_alert_email or one_alert_webhook, and run nebula.ha.site."
   when: __test_alert_integrations | length == 0
   run_once: true
 

@@ -66,7 +66,7 @@ one_floating_address: 192.0.2.10
 # Its datastore's name (example).
 # one_ceph_datastore: ceph
 
-# Or the cloud's own Ceph, on the hosts of the group ceph_hosts (docs/ceph.md). secrets.yml adds one_ceph_secret to the vault.
+# Or the cloud's own Ceph, on the hosts of the group ceph_hosts (docs/ceph.md). nebula.ha.secrets adds one_ceph_secret to the vault.
 # Each host's blank disks (example). To erase one that holds data, pass -e one_ceph_wipe=HOST:DISK for one run.
 # one_ceph_disks: [/dev/sdb]
 # one_ceph_osd_memory_mb: 4096

@@ -21,24 +21,27 @@ from .vms import defuse
 STALE_S = 120
 RUNTIME_DIRECTORY = os.path.dirname(STATUS_FILE)
 NAMED_VMS = 10
-RETRY = "Fix the cause, and run backup.yml. The log is on the leader: journalctl -u nebula-backup"
+RETRY = "Fix the cause, and run nebula.ha.backup. The log is on the leader: journalctl -u nebula-backup"
 
 KINDS = {
     "backup_service_down": row(
         WARNING,
         RUN,
         "backup service down",
-        "Run site.yml. If that does not help, on {name}: journalctl -u nebula-backup",
+        "Run nebula.ha.site. If that does not help, on {name}: journalctl -u nebula-backup",
         after=("machine_unreachable",),
     ),
     "backup_overdue": row(WARNING, YOU, "backup overdue", RETRY),
     # Advice, so that a backup server that is down fails no run at first.
     "backup_failed": row(ADVICE, YOU, "backup failed", RETRY),
     "vms_without_backup": row(
-        ADVICE, YOU, "VMs without a backup", "Run backup.yml, or give those VMs the attribute NEBULA_HA_BACKUP=NO."
+        ADVICE,
+        YOU,
+        "VMs without a backup",
+        "Run nebula.ha.backup, or give those VMs the attribute NEBULA_HA_BACKUP=NO.",
     ),
     "restore_unconfirmed": row(
-        ADVICE, YOU, "restore not confirmed", "Check the VMs, then run restore.yml -e restore_confirm=true."
+        ADVICE, YOU, "restore not confirmed", "Check the VMs, then run nebula.ha.restore -e restore_confirm=true."
     ),
 }
 

@@ -32,13 +32,13 @@ KINDS = {
         ADVICE,
         YOU,
         "BMC status unavailable",
-        "Check the BMC and the node's vm_failover_board. After changing the variable, run site.yml.",
+        "Check the BMC and the node's vm_failover_board. After changing the variable, run nebula.ha.site.",
     ),
     "bmc_mismatch": row(
         ADVICE,
         YOU,
         "BMC reports a running node as off",
-        "Correct vm_failover_board of {name}, which probably names another host's BMC, and run site.yml.",
+        "Correct vm_failover_board of {name}, which probably names another host's BMC, and run nebula.ha.site.",
     ),
 }
 

@@ -22,7 +22,7 @@ KINDS = {
         YOU,
         "Ceph unresponsive",
         "Run `ceph status` on a Ceph monitor. Blocked I/O resumes when Ceph responds again.",
-        "Run site.yml to install the Ceph client.",
+        "Run nebula.ha.site to install the Ceph client.",
     ),
     "ceph_blocklisted": row(
         WARNING,

@@ -23,20 +23,20 @@ KINDS = {
         YOU,
         "Ceph unreachable",
         "Start the Ceph hosts that are down, and check the network between them. VMs wait until most monitors are up.",
-        "Run site.yml to install Ceph.",
+        "Run nebula.ha.site to install Ceph.",
     ),
     "ceph_daemon_down": row(
         WARNING,
         RUN,
         "Ceph daemon down",
-        "Start {name} if it is off. Otherwise run site.yml, and read on {name}: journalctl -u 'ceph-*'",
+        "Start {name} if it is off. Otherwise run nebula.ha.site, and read on {name}: journalctl -u 'ceph-*'",
     ),
     "ceph_osd_down": row(
         WARNING,
         YOU,
         "Ceph OSD down",
         "Start {name} if it is off, or read there: journalctl -u 'ceph-osd@*'. If the disk has failed, replace it, "
-        "update one_ceph_disks and run site.yml.",
+        "update one_ceph_disks and run nebula.ha.site.",
     ),
     "ceph_unavailable": row(
         WARNING,
@@ -55,21 +55,21 @@ KINDS = {
         WARNING,
         YOU,
         "Ceph full",
-        "Add a disk to each host and run site.yml. To delete images or VMs instead, first run "
+        "Add a disk to each host and run nebula.ha.site. To delete images or VMs instead, first run "
         "`ceph osd set-full-ratio 0.97`, and set it back to 0.95 afterwards.",
     ),
     "ceph_nearly_full": row(
         WARNING,
         YOU,
         "Ceph nearly full",
-        "Delete unused images and VMs, or add a disk to each host and run site.yml. All writes stop at 95%.",
+        "Delete unused images and VMs, or add a disk to each host and run nebula.ha.site. All writes stop at 95%.",
     ),
     "ceph_error": row(WARNING, YOU, "Ceph reports an error", "Run on a Ceph host: ceph health detail"),
     "ceph_noout": row(
         ADVICE,
         YOU,
         "Ceph host in maintenance",
-        "When the work is done, run maintain.yml -e maintain_host=HOST -e maintain_done=true",
+        "When the work is done, run nebula.ha.maintain -e maintain_host=HOST -e maintain_done=true",
     ),
     "ceph_warning": row(ADVICE, YOU, "Ceph reports a warning", "Run on a Ceph host: ceph health detail"),
 }

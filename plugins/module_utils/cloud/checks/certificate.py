@@ -18,18 +18,18 @@ DAY = 86400
 SOON = 7 * DAY
 AGING = 30 * DAY
 
-RENEW = "Run site.yml to renew the certificate. If you supply your own, replace one_certificate first."
+RENEW = "Run nebula.ha.site to renew the certificate. If you supply your own, replace one_certificate first."
 
 KINDS = {
     "certificate_expired": row(FATAL, RUN, "certificate has expired", RENEW),
     "certificate_unknown": row(
-        WARNING, RUN, "certificate cannot be read", "Run site.yml to reinstall the certificate."
+        WARNING, RUN, "certificate cannot be read", "Run nebula.ha.site to reinstall the certificate."
     ),
     "certificate_names": row(
         WARNING,
         RUN,
         "certificate name mismatch",
-        "Run site.yml. If you supply your own certificate, it must include one_service_name, "
+        "Run nebula.ha.site. If you supply your own certificate, it must include one_service_name, "
         "or the IP address if that is not set.",
     ),
     "certificate_ending": row(WARNING, RUN, "certificate expires within a week", RENEW),

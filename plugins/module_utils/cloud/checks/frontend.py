@@ -25,7 +25,7 @@ KINDS = {
         RUN,
         "runs leader services as a follower",
         "On {name}: systemctl status nebula-health-agent nebula-leader-services.timer; "
-        "run site.yml if either is not running.",
+        "run nebula.ha.site if either is not running.",
     ),
 }
 

@@ -17,9 +17,11 @@ KINDS = {
         WARNING,
         YOU,
         "unreachable",
-        "Check the host's power and network. When it is back, run site.yml.",
+        "Check the host's power and network. When it is back, run nebula.ha.site.",
     ),
-    "machine_unknown": row(WARNING, YOU, "probe failed", "Fix the error and check again: health.yml --limit {name}"),
+    "machine_unknown": row(
+        WARNING, YOU, "probe failed", "Fix the error and check again: nebula.ha.health --limit {name}"
+    ),
 }
 
 # Probes whose failure the other checks ignore, so it is reported here.

@@ -20,14 +20,18 @@ UNDELIVERED = "sum by (integration) (increase(alertmanager_notifications_failed_
 
 KINDS = {
     "monitoring_down": row(
-        WARNING, RUN, "monitoring service down", "Run site.yml. If that does not help, on {name}: journalctl -u {unit}"
+        WARNING,
+        RUN,
+        "monitoring service down",
+        "Run nebula.ha.site. If that does not help, on {name}: journalctl -u {unit}",
     ),
     # Advice, so that a mail server that is down fails no run.
     "alerts_undelivered": row(
         ADVICE,
         YOU,
         "alerts not delivered",
-        "On {name}: journalctl -u nebula-alertmanager. Correct the mail or webhook settings, and run test_alert.yml.",
+        "On {name}: journalctl -u nebula-alertmanager. Correct the mail or webhook settings, "
+        "and run nebula.ha.test_alert.",
     ),
 }
 

@@ -21,7 +21,7 @@ KINDS = {
         WARNING,
         RUN,
         "not registered in OpenNebula",
-        "Run site.yml to register the host.",
+        "Run nebula.ha.site to register the host.",
         down=True,
         after=("machine_unreachable",),
     ),
@@ -48,7 +48,7 @@ KINDS = {
         "VM failover needs attention",
         "Follow the message. For details, run on {name}: journalctl -u nebula-vm-failover",
     ),
-    "names_lost": row(WARNING, RUN, "cannot resolve node names", "Run site.yml to rewrite /etc/hosts on {name}."),
+    "names_lost": row(WARNING, RUN, "cannot resolve node names", "Run nebula.ha.site to rewrite /etc/hosts on {name}."),
     "host_unknown": row(
         ADVICE, YOU, "not in the inventory", "Add the host to the group 'nodes', or remove it: onehost delete {id}"
     ),

@@ -33,13 +33,13 @@ KINDS = {
         RUN,
         "shared storage not mounted",
         "Check that the storage server is up; a host that booted without it mounts it automatically. "
-        "Run site.yml if it stays unmounted, or on {name}: mount {path}",
+        "Run nebula.ha.site if it stays unmounted, or on {name}: mount {path}",
     ),
     "share_strange": row(
         WARNING,
         YOU,
         "wrong shared storage mounted",
-        "Check that one_datastore_source is correct on all hosts, then run site.yml.",
+        "Check that one_datastore_source is correct on all hosts, then run nebula.ha.site.",
     ),
     "share_unwritable": row(
         WARNING,
@@ -52,21 +52,21 @@ KINDS = {
         ADVICE,
         YOU,
         "shared storage uses NFS 3",
-        "Enable NFS 4 on the server. Then unmount {path} on {name} while it is not in use, and run site.yml.",
+        "Enable NFS 4 on the server. Then unmount {path} on {name} while it is not in use, and run nebula.ha.site.",
     ),
     "share_write_behind": row(ADVICE, YOU, "GlusterFS write-behind is on", WRITE_BEHIND_FIX),
     "share_no_recovery": row(
         ADVICE,
         YOU,
         "CephFS mount cannot recover",
-        "Run site.yml, which adds the option to /etc/fstab, then reboot the host: "
-        "maintain.yml -e maintain_host={name} -e maintain_reboot=true",
+        "Run nebula.ha.site, which adds the option to /etc/fstab, then reboot the host: "
+        "nebula.ha.maintain -e maintain_host={name} -e maintain_reboot=true",
     ),
     "images_unshared": row(
         ADVICE,
         YOU,
         "no shared storage",
-        "Set one_datastore_source to storage that all front-ends and nodes can reach, and run site.yml.",
+        "Set one_datastore_source to storage that all front-ends and nodes can reach, and run nebula.ha.site.",
     ),
 }
 

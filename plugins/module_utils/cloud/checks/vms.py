@@ -46,14 +46,14 @@ KINDS = {
         WARNING,
         RUN,
         "HA manager not running",
-        "Run site.yml. If the service stops again, run on {name}: journalctl -u nebula-vm-failover",
+        "Run nebula.ha.site. If the service stops again, run on {name}: journalctl -u nebula-vm-failover",
     ),
     "ha_status_unknown": row(
         WARNING,
         YOU,
         "VM protection unknown",
         "On {name}: sudo -u oneadmin nebula-vm-failover status",
-        "Run site.yml to update the HA manager.",
+        "Run nebula.ha.site to update the HA manager.",
     ),
     "ha_paused": row(ADVICE, YOU, "HA paused", REMEDIES["paused"]),
     "vm_agent_down": row(

@@ -57,7 +57,9 @@ STEPS = {
     "connect": (
         "Check that the active load balancer runs keepalived and HAProxy: systemctl status keepalived haproxy",
     ),
-    "trust": ("Check that the served certificate is signed by the CA that users trust. Run site.yml to reinstall it.",),
+    "trust": (
+        "Check that the served certificate is signed by the CA that users trust. Run nebula.ha.site to reinstall it.",
+    ),
     "login": (
         "Read /var/log/one/sunstone.error on the web hosts, and check that they reach oned.",
         "Read /var/log/one/fireedge.error on the web hosts, and check that they reach oned.",

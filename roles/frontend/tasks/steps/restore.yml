@@ -36,5 +36,5 @@
   ansible.builtin.debug:
     msg: >-
       The zone now runs on {{ inventory_hostname }} alone and cannot survive another failure. Replace or restore
-      {{ step.missing | join(' and ') }} with the same names and addresses, then run site.yml to rejoin them.
+      {{ step.missing | join(' and ') }} with the same names and addresses, then run nebula.ha.site to rejoin them.
   when: step.missing | length > 0

@@ -79,7 +79,7 @@ def test_an_oned_that_is_down_is_a_sentence(run: Run, auth: str) -> None:
     result = go(run, free_port(), auth, name="Lisbon")
     assert result["failed"]
     assert "connection refused" in result["msg"]
-    assert "health.yml" in result["msg"]
+    assert "nebula.ha.health" in result["msg"]
 
 
 def test_without_credentials_it_says_which_file_is_missing(run: Run, tmp_path: Path) -> None:

@@ -66,7 +66,7 @@ def test_what_is_advised_has_its_command() -> None:
     scene.unreachable("node2")
     advised = "ansible-playbook -i inventories/mine nebula.ha.site"
     assert commands(next_lines(scene.verdict().as_dict(), START, SECRETS))[1:] == [advised]
-    limited = {"code": "machine_unknown", "next_step": "Fix the error and check again: health.yml --limit fe2"}
+    limited = {"code": "machine_unknown", "next_step": "Fix the error and check again: nebula.ha.health --limit fe2"}
     verdict = {**scene.verdict().as_dict(), "problems": [limited, limited]}
     assert commands(next_lines(verdict, START))[1:] == [f"{advised[:-4]}health --limit fe2"]
 

@@ -30,7 +30,7 @@ def test_a_report_in_full() -> None:
         " ! fe3 (http://10.0.0.3:2633/RPC2) does not respond: connection refused.",
         "     oned is not running. On fe3: systemctl status opennebula [server_unreachable]",
         " ! fe4 (http://10.0.0.4:2633/RPC2) is in the inventory but not in the zone OpenNebula.",
-        "     Run site.yml to add the server to the zone. [server_missing]",
+        "     Run nebula.ha.site to add the server to the zone. [server_missing]",
     ]
 
 

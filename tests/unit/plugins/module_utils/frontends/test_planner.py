@@ -199,8 +199,8 @@ def test_solo_writes_are_replaced_only_after_confirmation_and_dump() -> None:
     result = plan(found)
     assert " ".join(result.refuse) == (
         "fe2 runs in solo mode although it is server 1 of the zone, and a copy of the zone's database would "
-        "overwrite rows that the zone never had: 3 in document_pool (7, 8, ...). To allow that, run site.yml with "
-        '-e \'{"frontend_replace_databases": ["fe2"]}\'; it saves a dump on that host first.'
+        "overwrite rows that the zone never had: 3 in document_pool (7, 8, ...). To allow that, run nebula.ha.site "
+        'with -e \'{"frontend_replace_databases": ["fe2"]}\'; it saves a dump on that host first.'
     )
     assert ([(word["name"], word["word"]) for word in result.words], result.keep) == ([("fe2", "replace")], [])
     result = plan(found, replace=["fe2"])
@@ -268,7 +268,7 @@ def test_zone_without_quorum_is_lost_even_if_last_server_claims_to_lead() -> Non
         assert result.lost
         assert "Only 1 of the zone's 3 servers can run, and a quorum needs 2" in result.refuse[0]
         assert "bring fe2, fe3 back" in result.refuse[0]
-        assert "playbooks/recover.yml" in result.refuse[0]
+        assert "nebula.ha.recover" in result.refuse[0]
         assert not plan(found).lost
         assert not plan(found, missing=["fe3"]).lost
 

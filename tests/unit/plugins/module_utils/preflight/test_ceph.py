@@ -44,7 +44,7 @@ def test_valid_inventories() -> None:
         ({"first": {"one_ceph_disks": []}}, "it is not set for fe1"),
         ({"first": {"one_ceph_disks": Unrenderable("undefined")}}, "cannot be rendered"),
         ({"first": {"one_ceph_disks": hosts(one_ceph_disks="sd*")["fe1"]["one_ceph_disks"]}}, "not the path of one"),
-        ({"one_ceph_secret": ""}, "it is not set; run playbooks/secrets.yml"),
+        ({"one_ceph_secret": ""}, "it is not set; run nebula.ha.secrets"),
         ({"one_ceph_secret": SECRET}, "at least 24 characters"),
         ({"one_ceph_monitors": ["192.0.2.71"]}, "it is for an existing Ceph cluster"),
         ({"one_ceph_key": SECRET}, "it is for an existing Ceph cluster"),

@@ -91,7 +91,7 @@ def test_a_certificate_for_another_name() -> None:
 def test_without_one_the_cloud_needs_its_own_ca() -> None:
     found = judged(whole(), one_ca_certificate=None, one_ca_key=None)
     assert [fault.variable for fault in found] == ["one_ca_certificate", "one_ca_key"]
-    assert all("secrets.yml again, which adds only" in fault.fix for fault in found)
+    assert all("nebula.ha.secrets again, which adds only" in fault.fix for fault in found)
     assert judged(whole(balancers=()), one_ca_key=None, one_floating_address="") == []
 
 

@@ -44,7 +44,7 @@ def test_several_faults_are_all_named_at_once() -> None:
 def test_an_interrupted_change_of_passwords_is_ended_first() -> None:
     (fault,) = faults(hosts(one_db_password_before="kNo8zq2LmVx0"))
     assert fault.variable == "one_db_password_before"
-    assert "run playbooks/passwords.yml again" in fault.sentence
+    assert "run nebula.ha.passwords again" in fault.sentence
     assert "kNo8" not in fault.sentence
 
 
@@ -166,7 +166,7 @@ def test_a_missing_secret_says_what_a_second_controller_needs() -> None:
     for values in of.values():
         del values["one_db_password"]
     fault = one(of)
-    assert fault.variable == "one_db_password" and "secrets.yml" in fault.fix and "second controller" in fault.fix
+    assert fault.variable == "one_db_password" and "nebula.ha.secrets" in fault.fix and "second controller" in fault.fix
 
 
 def test_a_variable_that_differs_between_hosts() -> None:
