@@ -12,7 +12,7 @@ from lab.standin.tests.zone import Database
 
 @pytest.fixture(scope="session")
 def databases(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Database]]:
-    """Two, so that one can be stopped while another server's goes on."""
+    """Start two MariaDB servers, so that a test can stop one while the other keeps running."""
     folders = [tmp_path_factory.mktemp(f"maria{number}") for number in range(2)]
     with ThreadPoolExecutor() as pool:
         found = list(pool.map(Database, folders))
@@ -23,5 +23,5 @@ def databases(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Databas
 
 @pytest.fixture
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """With a name that is a database's, too."""
+    """Create a temporary directory whose name is also valid as a database name."""
     return tmp_path_factory.mktemp("agents")

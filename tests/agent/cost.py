@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the leader's agent costs, asked as in a cloud: python -m tests.agent.cost [SECONDS]
+"""Measure the resource usage of the leader's health agent: python -m tests.agent.cost [SECONDS]
 
-By two balancers and by the proxies of three web machines, one of them this one, each check a new connection; and by two
-peers' agents.
+The load is that of a deployed cloud: checks from two balancers and from the proxies of three web hosts (one of them
+local), each on a new connection, and polls from the agents of two peers.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from pathlib import Path
 from lab.standin.tests.zone import Database, database
 from tests.agent.harness import Agent, zone
 
-# Whether it leads, and whether it can be read, and every how many seconds that is asked
+# The paths that each HAProxy checks, with their intervals in seconds.
 BALANCER = [(b"/leader", 0.4), (b"/server", 0.4)]
 OWN_PROXY, OTHER_PROXY = [(b"/leader", 1.0), (b"/server", 0.5)], [(b"/leader", 1.0), (b"/server", 2.0)]
 CHECKS = [*BALANCER * 2, *OWN_PROXY, *OTHER_PROXY * 2]
@@ -28,8 +28,7 @@ CHECKS = [*BALANCER * 2, *OWN_PROXY, *OTHER_PROXY * 2]
 
 @dataclass
 class Cost:
-    """Of one agent: share of a core, most resident megabytes, questions to oned a second, and how many of them it logs;
-    and how fast it answers."""
+    """An agent's share of a core, peak resident MB, oned calls per second (all and logged), and response times."""
 
     core: float
     megabytes: float
@@ -70,7 +69,7 @@ def _check(agent: Agent, path: bytes) -> float:
 
 
 def measure(agent: Agent, seconds: float) -> Cost:
-    """Ask it as HAProxy does, beside its peers."""
+    """Measure the agent while sending it HAProxy's checks, in addition to its peers' polls."""
     times: list[float] = []
     over = threading.Event()
 
@@ -99,7 +98,7 @@ def measure(agent: Agent, seconds: float) -> Cost:
 
 
 def settled(agents: list[Agent]) -> Agent:
-    """The leader's, once it has done what it does only at its start."""
+    """Return the leader's agent once its startup work is over."""
     time.sleep(2)
     return agents[0]
 

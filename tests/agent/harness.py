@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A zone of agents on the loopback: each a process of its own beside a oned that says what a test wants."""
+"""A zone of health agents on the loopback interface, each in its own process beside a fake oned."""
 
 from __future__ import annotations
 
@@ -31,28 +31,28 @@ ROOT = Path(__file__).resolve().parents[2]
 AGENT = installed("health_agent", "cli").parent
 SESSION = "oneadmin:secret"
 STATES = {"solo": 0, "candidate": 1, "follower": 2, "leader": 3}
-# What the issue promises, whatever hangs behind the agent.
+# The agent must respond within this time, even if oned, MariaDB or a peer hangs.
 ANSWER_SECONDS = 0.05
-# For what has to come at all: a busy machine may take long. What has to come in less is measured.
+# Timeout for conditions that must hold eventually, generous for busy hosts. Tighter limits are measured separately.
 PATIENCE = 60.0
 
 
 class FakeOned:
-    """An oned that answers as it is told to, and counts what is in flight."""
+    """A fake oned that reports a configurable Raft state and counts concurrent requests."""
 
     def __init__(self, name: str, server_id: int, port: int) -> None:
         self.name, self.server_id, self.port = name, server_id, port
         self.endpoint = f"http://127.0.0.1:{port}/RPC2"
         self.state, self.term, self.index = "follower", 5, 100
-        # Of its newest record; its own unless a test says otherwise.
+        # The term of the newest log record. None means the current term.
         self.log_term: int | None = None
-        # Records that no majority has yet
+        # The number of records that have not reached a quorum yet.
         self.uncommitted = 0
         self.zone: list[FakeOned] = []
         self.silent = threading.Event()
         self.password = SESSION
         self.calls: list[tuple[float, str]] = []
-        # Those whose caller still waits
+        # Connections whose caller is still waiting for a response.
         self.waiting: list[socket.socket] = []
         self.most_in_flight = 0
         self._lock = threading.Lock()
@@ -85,7 +85,7 @@ class FakeOned:
         arguments, method = xmlrpc.client.loads(body)
         with self._lock:
             self.calls.append((time.monotonic(), str(method)))
-            # This one, too: who gave up may be served after the call that came next.
+            # Check this connection too: an abandoned call may be served after the next one.
             self.waiting = [line for line in [*self.waiting, request.connection] if not _closed(line)]
             self.most_in_flight = max(self.most_in_flight, len(self.waiting))
         try:
@@ -142,7 +142,7 @@ def _closed(connection: socket.socket) -> bool:
 
 
 class Relay:
-    """A cable to a port: pulled, it swallows what is sent and is silent, as a network does."""
+    """A TCP relay that simulates a network cable: while pulled, it drops all data without an error."""
 
     def __init__(self, target: int) -> None:
         self.port = free_port()
@@ -173,7 +173,7 @@ class Relay:
             while data := source.recv(65536):
                 if not self._pulled.is_set():
                     sink.sendall(data)
-            # An end is told as little as anything else
+            # A pulled cable does not deliver the end of the stream either.
             if not self._pulled.is_set():
                 sink.shutdown(socket.SHUT_WR)
         except OSError:
@@ -190,7 +190,7 @@ class Reply:
 
 @dataclass
 class Agent:
-    """One agent: its oned, its cables to the others, its process."""
+    """A health agent process with its fake oned and its relays to the other agents."""
 
     name: str
     root: Path
@@ -203,7 +203,7 @@ class Agent:
     leads: Path = Path()
 
     def started(self, start: str) -> None:
-        """Say that this is another start of its oned."""
+        """Simulate a restart of oned by changing its start ID."""
         self.start_link.unlink(missing_ok=True)
         self.start_link.symlink_to(start)
 
@@ -242,7 +242,7 @@ class Agent:
         self.process.send_signal(signal.SIGCONT)
 
     def get(self, path: str, source: str = "127.0.0.1", state: str = "UP") -> Reply:
-        """One answer over a new connection, as a balancer asks that has this server in that state."""
+        """Send a request on a new connection, like an HAProxy that considers this server to be in `state`."""
         started = time.monotonic()
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5, source_address=(source, 0))
         try:
@@ -262,7 +262,7 @@ class Agent:
 
 
 def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> float:
-    """The seconds until it was so."""
+    """Wait until `check` passes, and return the elapsed seconds."""
     started = time.monotonic()
     while time.monotonic() - started < seconds:
         if check():
@@ -272,7 +272,7 @@ def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> 
 
 
 def holds(check: Callable[[], Any], seconds: float) -> None:
-    """It is so, and stays so for that long."""
+    """Assert that `check` keeps passing for the given time."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         assert check()
@@ -280,7 +280,7 @@ def holds(check: Callable[[], Any], seconds: float) -> None:
 
 
 class Watch:
-    """Asks an agent for its pages all the time, from a process of its own."""
+    """Poll an agent's endpoints continuously from a separate process."""
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
@@ -297,7 +297,7 @@ class Watch:
         self._told, _nothing = self._process.communicate(timeout=PATIENCE)
 
     def prompt(self) -> None:
-        """Every answer came in time."""
+        """Assert that every response arrived within ANSWER_SECONDS."""
         taken = json.loads(self._told)
         assert len(taken) >= ENOUGH
         late = [one for one in taken if one[2] > ANSWER_SECONDS]
@@ -305,7 +305,7 @@ class Watch:
 
 
 class Vote(threading.Thread):
-    """Writes an oned's vote into its database as the real one does: another one whenever its state or its term is."""
+    """Write a fake oned's vote to its database whenever its state or term changes, as the real oned does."""
 
     def __init__(self, agent: Agent) -> None:
         super().__init__(daemon=True)
@@ -325,7 +325,7 @@ class Vote(threading.Thread):
                     line.cursor().execute(self._sql, (vote,))
                     written = vote
                 except pymysql.MySQLError:
-                    # A test has stopped the database
+                    # A test has stopped the database.
                     line = None
 
 
@@ -342,7 +342,7 @@ def zone(
     disk: Path | None = None,
     production: bool = False,
 ) -> Iterator[list[Agent]]:
-    """Agents of a zone whose first server leads; the databases go round."""
+    """Run the agents of a zone whose first server leads. The databases are assigned round-robin."""
     names = [f"one{number + 1}" for number in range(size)]
     oneds = [FakeOned(name, number, free_port()) for number, name in enumerate(names)]
     ports = [free_port() for _name in names]
@@ -413,7 +413,7 @@ def zone(
 
 
 def cut(agents: list[Agent], one: Agent) -> None:
-    """Pull the cables between one server's agent and the others, both ways."""
+    """Partition one agent from all others, in both directions."""
     place = agents.index(one)
     for agent in agents:
         if agent is one:

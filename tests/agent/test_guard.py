@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The guard as systemd runs it, beside agents, oneds that are made up and a real MariaDB; and what ends a leader."""
+"""oned's start guard, run as by systemd with agents, fake oneds and a real MariaDB; and stopping a stale leader."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from lab.standin.tests.zone import Database
 from tests.agent.harness import AGENT, PATIENCE, Agent, cut, holds, wait_for, zone
 from tests.pace import slowness
 
-# Of these tests: a leader is ended after so long without its majority.
+# Seconds without a quorum after which a leader is stopped in these tests.
 OUTLIVED = 2.0
 
 
 def fill(agent: Agent, terms: list[int], applied: int) -> None:
-    """The log and the zone's document in a server's database."""
+    """Write the Raft log and the zone document to a server's database, and its server ID to oned.conf."""
     schema = agent.config["database"]["zone_schema"]
     agent.database.query("DELETE FROM logdb", schema)
     rows = ", ".join(f"({index}, {term}, 'x', 0, 0, {index <= applied})" for index, term in enumerate(terms, 1))
@@ -43,13 +43,13 @@ def fill(agent: Agent, terms: list[int], applied: int) -> None:
 
 
 def processor_seconds() -> float:
-    """What the programs that this one waited for have cost."""
+    """Return the CPU time of the child processes that have exited."""
     spent = resource.getrusage(resource.RUSAGE_CHILDREN)
     return spent.ru_utime + spent.ru_stime
 
 
 def records(agent: Agent) -> list[int]:
-    """The terms of the records in a server's log."""
+    """Return the term of each record in a server's log."""
     rows = agent.database.query(
         "SELECT term FROM logdb WHERE log_index > 0 ORDER BY log_index", agent.config["database"]["zone_schema"]
     )
@@ -57,13 +57,13 @@ def records(agent: Agent) -> list[int]:
 
 
 def log_of(agent: Agent) -> dict[str, Any]:
-    """What its agent says of it."""
+    """Return the log facts that a server's agent reports."""
     log: dict[str, Any] = agent.get("/status").value["machine"]["log"] or {}
     return log
 
 
 class Guard:
-    """One start of oned, up to where oned itself would start."""
+    """One run of the start guard, which precedes the start of oned."""
 
     def __init__(self, agent: Agent, **changes: object) -> None:
         path = agent.root / f"{agent.name}.guard.json"
@@ -82,13 +82,13 @@ class Guard:
         )
 
     def said(self, seconds: float = PATIENCE) -> str:
-        """All that it said, once it is over."""
+        """Wait for the guard to succeed, and return its stderr."""
         _nothing, told = self.process.communicate(timeout=seconds)
         assert self.process.returncode == 0, told
         return str(told)
 
     def systemd_heard(self) -> list[str]:
-        """All so far."""
+        """Return all notifications that the guard has sent to systemd so far."""
         with suppress(BlockingIOError):
             while True:
                 self._heard.append(self._notify.recv(4096).decode())
@@ -96,7 +96,7 @@ class Guard:
 
 
 def returned(agents: list[Agent]) -> Agent:
-    """The first led in term 5 and was cut off with two records; the second leads in term 6."""
+    """Set up one1 as the leader of term 5, partitioned with two unapplied records, and one2 as that of term 6."""
     one, two, three = agents
     fill(one, [4, 5, 5, 5, 5], applied=3)
     fill(two, [4, 5, 5, 6, 6, 6], applied=6)
@@ -107,18 +107,18 @@ def returned(agents: list[Agent]) -> Agent:
     return one
 
 
-def test_what_never_counted_is_removed_before_oned_starts(folder: Path, databases: list[Database]) -> None:
+def test_uncommitted_records_are_removed_before_oned_starts(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         assert log_of(agents[1])["terms"] == [[0, 0], [1, 4], [2, 5], [4, 6]]
         said = Guard(one).said()
         assert "Removing uncommitted records 4 to 5 of term 5: not in the log of one2 from term 6" in said
         assert records(one) == [4, 5, 5]
-        # Nothing is left to ask for.
+        # A second run finds nothing to verify.
         assert Guard(one).said() == ""
 
 
-def test_a_log_that_is_applied_asks_nobody_and_costs_little(folder: Path, databases: list[Database]) -> None:
+def test_guard_with_fully_applied_log_needs_no_peers_and_little_cpu(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = agents[0]
         fill(one, [4, 5, 5], applied=3)
@@ -131,9 +131,7 @@ def test_a_log_that_is_applied_asks_nobody_and_costs_little(folder: Path, databa
         assert records(one) == [4, 5, 5]
 
 
-def test_without_a_majority_it_waits_says_so_and_ends_at_once_when_it_is_told_to(
-    folder: Path, databases: list[Database]
-) -> None:
+def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         cut(agents, one)
@@ -148,12 +146,12 @@ def test_without_a_majority_it_waits_says_so_and_ends_at_once_when_it_is_told_to
             "Start the unresponsive front-ends or repair the network. oned on one1 then starts automatically."
         ]
         wait_for("its status", lambda: f"STATUS={held['sentence']}" in guard.systemd_heard())
-        # Said last: by then an agent may have read what it waits for.
+        # The guard sends this last, so an agent may already have read the reason for the wait.
         wait_for("more time", lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.systemd_heard()))
         assert records(one) == [4, 5, 5, 5, 5]
         guard.process.send_signal(signal.SIGTERM)
         guard.process.wait(PATIENCE)
-        # Healed, the next start goes on by itself.
+        # The next start continues by itself once the partition heals.
         guard = Guard(one)
         wait_for_held(one)
         for agent in agents:
@@ -169,7 +167,7 @@ def wait_for_held(agent: Agent) -> dict[str, str]:
     return held
 
 
-def test_it_waits_for_the_others_election(folder: Path, databases: list[Database]) -> None:
+def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, three = agents
         returned(agents)
@@ -177,19 +175,19 @@ def test_it_waits_for_the_others_election(folder: Path, databases: list[Database
         fill(three, [4, 5, 5], applied=3)
         two.oned.state, two.oned.term, two.oned.index = "candidate", 7, 3
         wait_for("the logs", lambda: all(log_of(agent).get("newest") == 3 for agent in (two, three)))
-        # Or else the guard hears of a leader
+        # Otherwise the guard would still see one2 as the leader.
         wait_for("the candidate", lambda: two.get("/status").value["raft"]["state"] == "candidate")
         guard = Guard(one)
         assert wait_for_held(one)["awaited"] == "leader"
-        # It has written nothing yet, and is the leader of a newer term all the same.
+        # one2 has written no record yet, but already counts as the leader of a newer term.
         two.oned.state = "leader"
         two.oned.log_term = 5
         assert "not in the log of" in guard.said()
         assert records(one) == [4, 5, 5]
 
 
-def test_all_servers_at_their_guards_at_once_start(folder: Path, databases: list[Database]) -> None:
-    """After a power cut no oned runs anywhere; with agents that are dead, too, a machine is still there."""
+def test_all_servers_pass_their_guards_after_a_power_failure(folder: Path, databases: list[Database]) -> None:
+    """No oned is running. A host counts as present even if its agent is down too."""
     with zone(folder, databases) as agents:
         for agent in agents:
             fill(agent, [4, 5, 5, 5], applied=3)
@@ -202,7 +200,7 @@ def test_all_servers_at_their_guards_at_once_start(folder: Path, databases: list
 
 
 @pytest.mark.parametrize("why", ["solo", "one server", "no zone yet", "no tables yet"])
-def test_where_there_is_nobody_to_ask_it_starts(folder: Path, databases: list[Database], why: str) -> None:
+def test_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[Database], why: str) -> None:
     with zone(folder, databases, size=1) as agents:
         (one,) = agents
         fill(one, [4, 5, 5, 5], applied=3)
@@ -217,7 +215,7 @@ def test_where_there_is_nobody_to_ask_it_starts(folder: Path, databases: list[Da
         Guard(one).said()
 
 
-def test_a_database_that_starts_later_is_waited_for(folder: Path, databases: list[Database]) -> None:
+def test_guard_waits_for_the_database(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         later = folder / "later.sock"
@@ -229,7 +227,7 @@ def test_a_database_that_starts_later_is_waited_for(folder: Path, databases: lis
         assert records(one) == [4, 5, 5]
 
 
-def test_nothing_is_removed_below_an_oned_that_runs(folder: Path, databases: list[Database]) -> None:
+def test_guard_removes_nothing_while_oned_is_running(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         one.oned.start()
@@ -240,27 +238,27 @@ def test_nothing_is_removed_below_an_oned_that_runs(folder: Path, databases: lis
         assert records(one) == [4, 5, 5, 5, 5]
 
 
-# A leader without its majority
+# A leader without a quorum
 
 
-def test_a_leader_that_outlived_its_majority_is_given_to_systemd(folder: Path, databases: list[Database]) -> None:
+def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases, limits={"outlived": OUTLIVED}) as agents:
         one, two, three = agents
         fill(one, [4, 5, 5, 5], applied=3)
         cut(agents, one)
-        # The others' agents are silent, and their oneds follow: it is a healthy leader.
+        # The peers' agents are unreachable, but their oneds still follow, so the leader is healthy.
         holds(lambda: not one.outlived.exists(), 2.5 * OUTLIVED)
-        # Both followed when they were asked last, which was half of the limit ago at most
+        # Both peers were following at the last poll, at most half the limit ago.
         two.oned.silent.set()
         three.oned.silent.set()
         assert wait_for("the end", one.outlived.exists) > OUTLIVED / 4
-        # systemd ends it, and nothing is left that would end the next one.
+        # Once systemd has stopped oned, the marker must go, or it would stop the next oned too.
         one.oned.stop()
         wait_for("the end of the word", lambda: not one.outlived.exists())
 
 
 @pytest.mark.parametrize("why", ["nothing of its own", "it follows"])
-def test_nobody_else_is_ended(folder: Path, databases: list[Database], why: str) -> None:
+def test_follower_or_fully_applied_leader_is_not_stopped(folder: Path, databases: list[Database], why: str) -> None:
     with zone(folder, databases, limits={"outlived": 0.5}) as agents:
         one, two, three = agents
         if why == "it follows":
@@ -273,7 +271,7 @@ def test_nobody_else_is_ended(folder: Path, databases: list[Database], why: str)
         holds(lambda: not one.outlived.exists(), 3)
 
 
-def test_agents_that_start_again_end_no_leader(folder: Path, databases: list[Database]) -> None:
+def test_agent_restarts_do_not_stop_the_leader(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases, limits={"outlived": 1.0}) as agents:
         one = agents[0]
         fill(one, [4, 5, 5, 5], applied=3)
@@ -287,24 +285,24 @@ def test_agents_that_start_again_end_no_leader(folder: Path, databases: list[Dat
         assert not one.outlived.exists()
 
 
-# A leader that slept
+# A leader that was frozen
 
 
-def test_a_leader_that_slept_is_kept_out_until_its_oned_started_anew(folder: Path, databases: list[Database]) -> None:
-    """Asleep it hears nothing of the others; awake, it is told by them that it has to end."""
+def test_frozen_leader_stays_fenced_until_its_oned_restarts(folder: Path, databases: list[Database]) -> None:
+    """The leader misses the election while frozen. After it resumes, its peers tell it to stop oned."""
     with zone(folder, databases, limits={"outlived": 1.0}) as agents:
         one, two, three = agents
         known(agents, "one1")
         one.freeze()
         try:
-            # Before anybody is elected, which takes longer than the limit.
+            # The fences go up before an election, which takes longer than the limit.
             wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
             two.oned.state, two.oned.term, three.oned.term = "leader", one.oned.term + 1, one.oned.term + 1
             wait_for("the new leader", lambda: two.says("/leader") == 200)
         finally:
             one.thaw()
         wait_for("the end", one.outlived.exists)
-        # It may have stepped down by itself: it is the same oned, with the same records.
+        # The old leader may have stepped down, but it is the same oned with the same records.
         one.oned.state, one.oned.term = "follower", two.oned.term
         holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
         one.started("second")
@@ -312,7 +310,7 @@ def test_a_leader_that_slept_is_kept_out_until_its_oned_started_anew(folder: Pat
         wait_for("the end of the word", lambda: not one.outlived.exists())
 
 
-def test_a_leader_that_nobody_replaced_is_let_in_again(folder: Path, databases: list[Database]) -> None:
+def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases, limits={"outlived": 0.5}) as agents:
         one, two = agents[:2]
         known(agents, "one1")
@@ -326,7 +324,7 @@ def test_a_leader_that_nobody_replaced_is_let_in_again(folder: Path, databases: 
 
 
 def known(agents: list[Agent], leader: str) -> None:
-    """Every agent has heard from all others, and so knows who leads."""
+    """Wait until every agent has heard from all peers and knows the leader."""
 
     def known_to(agent: Agent) -> bool:
         health = agent.get("/health").value
@@ -337,12 +335,12 @@ def known(agents: list[Agent], leader: str) -> None:
     def for_a_while() -> bool:
         if not all(map(known_to, agents)):
             since[0] = time.monotonic()
-        # Who was heard for the first time after the last word of another does not prove that one silent.
+        # A peer first heard after the leader's last response is no evidence that the leader is unresponsive.
         return time.monotonic() - since[0] > 2 * Intervals().peers
 
     wait_for("who leads", for_a_while)
 
 
 def fenced(agent: Agent) -> list[str]:
-    """Whom root is to keep this server's oned from."""
+    """Return the peers that this agent has asked root to block from its oned."""
     return agent.fence.read_text().split() if agent.fence.exists() else []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The last moment of a leader that is stopped: who is turned away, and for whom it waits."""
+"""The stop hook of a leader's oned: which calls it refuses, and what it waits for."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from tests.agent.harness import ROOT, SESSION, FakeOned, holds
 from tests.ports import free_port
 from tests.programs import DAEMONS
 
-# One connection stands before the rules, one is tried with them, one once they have run out. A balancer on the same
-# machine listens at the same port of the floating address.
+# One connection is opened before the rules are loaded, one while they apply, and one after they expire. A balancer on
+# the same host listens on the same port of the virtual IP.
 CALLS = """
 import socket, subprocess
 from tests.agent.harness import wait_for
@@ -43,7 +43,7 @@ wait_for("the way in", lambda: tried(OWN) == "open")
 """
 
 
-def test_new_calls_are_refused_for_a_moment_and_those_that_stand_go_on(tmp_path: Path) -> None:
+def test_new_connections_are_refused_briefly_and_open_ones_continue(tmp_path: Path) -> None:
     for name, milliseconds in (("long", 60_000), ("short", 100)):
         (tmp_path / name).write_text(rules("192.0.2.1", 2633, milliseconds))
     script = 'ip link set lo up; ip address add 192.0.2.1 dev lo; ip address add 192.0.2.2 dev lo; exec "$0" -c "$1"'
@@ -69,7 +69,7 @@ def followers() -> Any:
 
 @pytest.fixture
 def settings(tmp_path: Path, followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
-    """Of a leader; what nft is given lies in `loaded`."""
+    """Build a leader's configuration, with a fake nft that saves its input in the file `loaded`."""
     nft = tmp_path / "nft"
     nft.write_text(f"#!/bin/sh\ncat > {tmp_path}/loaded\n")
     nft.chmod(0o755)
@@ -93,13 +93,13 @@ def settings(tmp_path: Path, followers: list[FakeOned], monkeypatch: pytest.Monk
 
 
 def part(tmp_path: Path, settings: dict[str, Any]) -> tuple[int, float]:
-    """What it ends with, and after how long."""
+    """Run the stop hook, and return its exit code and duration."""
     (tmp_path / "config").write_text(json.dumps(settings))
     began = time.monotonic()
     return main([str(tmp_path / "config")]), time.monotonic() - began
 
 
-def test_a_leader_waits_until_its_followers_hold_the_same(
+def test_leader_waits_until_followers_have_equal_logs(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
@@ -113,7 +113,7 @@ def test_a_leader_waits_until_its_followers_hold_the_same(
     assert (tmp_path / "loaded").read_text() == rules("127.0.0.1", 2633)
 
 
-def test_it_does_not_wait_for_ever(
+def test_wait_for_followers_times_out(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
@@ -123,7 +123,7 @@ def test_it_does_not_wait_for_ever(
     assert MAX_DRAIN_SECONDS <= seconds < 10
 
 
-def test_who_does_not_answer_is_not_waited_for(
+def test_unresponsive_follower_is_not_awaited(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
@@ -131,10 +131,10 @@ def test_who_does_not_answer_is_not_waited_for(
     assert part(tmp_path, settings)[1] < 15
 
 
-def test_a_leader_waits_until_those_that_are_in_have_their_answers(
+def test_leader_waits_for_open_calls_to_finish(
     tmp_path: Path, settings: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Somebody else's connections: its agent asks all the time, and is no user."""
+    """Only other users' connections count: the agent itself polls oned continuously."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
     os.chown(settings["leads_file"], 65534, -1)
     with socket.create_server(("127.0.0.1", 0)) as oned:
@@ -150,12 +150,12 @@ def test_a_leader_waits_until_those_that_are_in_have_their_answers(
             assert parts.result()[0] == 0
 
 
-def test_a_follower_just_ends(tmp_path: Path, settings: dict[str, Any]) -> None:
+def test_follower_stops_without_draining(tmp_path: Path, settings: dict[str, Any]) -> None:
     (tmp_path / "leads").unlink()
     assert part(tmp_path, settings)[0] == 0
     assert not (tmp_path / "loaded").exists()
 
 
-def test_what_fails_keeps_no_oned_from_ending(tmp_path: Path, settings: dict[str, Any]) -> None:
+def test_stop_hook_exits_on_missing_files(tmp_path: Path, settings: dict[str, Any]) -> None:
     assert part(tmp_path, settings | {"session_file": "/nowhere"})[0] == 1
     assert main([str(tmp_path / "nothing")]) == 1

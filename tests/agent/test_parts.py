@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The agent's parts alone: its HTTP server's bounds, the file for services, the settings, the reading of a log."""
+"""The health agent's components in isolation: HTTP server limits, leader file, configuration, log scanner."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ class Served:
         return socket.create_connection(("127.0.0.1", self.port), 5, source_address=(source, 0))
 
     def ask(self, request: bytes, source: str = "127.0.0.1") -> bytes:
-        """Everything until the server closes."""
+        """Send a request, and read until the server closes the connection."""
         with self.open(source) as line:
             line.sendall(request)
             return rest(line)
@@ -103,7 +103,7 @@ def rest(line: socket.socket) -> bytes:
 
 
 def answer(line: socket.socket) -> bytes:
-    """One answer with a short body."""
+    """Read one response with a short JSON body."""
     data = b""
     while not data.endswith(b"}\n"):
         more = line.recv(1)
@@ -113,7 +113,7 @@ def answer(line: socket.socket) -> bytes:
 
 
 def ended(line: socket.socket) -> bool:
-    """Whether the server closed; it has said nothing."""
+    """Return whether the server closed the connection without sending data."""
     try:
         return line.recv(1) == b""
     except ConnectionError:
@@ -130,7 +130,7 @@ def served() -> Served:
 GET = b"GET /a HTTP/1.1\r\nHost: x\r\n\r\n"
 
 
-def test_a_balancers_check(served: Served) -> None:
+def test_http_1_0_get_head_and_not_found(served: Served) -> None:
     reply = served.ask(b"GET /a HTTP/1.0\r\n\r\n")
     assert reply.startswith(b"HTTP/1.1 200 OK\r\n")
     assert b"\r\nConnection: close\r\n" in reply
@@ -139,7 +139,7 @@ def test_a_balancers_check(served: Served) -> None:
     assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n")
 
 
-def test_a_connection_is_kept_and_requests_may_come_in_pieces_or_together(served: Served) -> None:
+def test_keep_alive_with_fragmented_and_pipelined_requests(served: Served) -> None:
     with served.open() as line:
         for byte in GET:
             line.sendall(bytes([byte]))
@@ -163,7 +163,7 @@ def test_a_connection_is_kept_and_requests_may_come_in_pieces_or_together(served
         (b"GET /a HTTP/1.1\r\nX: " + b"x" * MAX_REQUEST_BYTES, b"431"),
     ],
 )
-def test_what_is_no_request_is_refused(served: Served, request_: bytes, status: bytes) -> None:
+def test_invalid_request_is_rejected(served: Served, request_: bytes, status: bytes) -> None:
     assert served.ask(request_).startswith(b"HTTP/1.1 " + status)
 
 
@@ -177,12 +177,12 @@ def test_aborted_connections_are_released_silently(served: Served, capfd: pytest
     assert capfd.readouterr().err == ""
 
 
-def test_strangers_are_refused(served: Served) -> None:
+def test_client_outside_allowlist_is_forbidden(served: Served) -> None:
     assert b" 403 " in served.ask(GET, source="127.0.0.2")
     assert b" 200 " in served.ask(b"GET /a HTTP/1.0\r\n\r\n", source="127.0.1.9")
 
 
-def test_who_says_nothing_or_too_slowly_is_let_go(served: Served) -> None:
+def test_slow_request_times_out(served: Served) -> None:
     started = time.monotonic()
     with served.open() as slow:
         slow.sendall(b"GET /a HT")
@@ -194,7 +194,7 @@ def test_who_says_nothing_or_too_slowly_is_let_go(served: Served) -> None:
         assert time.monotonic() - started > 1.5
 
 
-def test_a_client_that_takes_no_answers_is_let_go(served: Served) -> None:
+def test_client_that_does_not_read_is_disconnected(served: Served) -> None:
     served.body = b"x" * 3_000_000
     try:
         with served.open() as line:
@@ -213,8 +213,8 @@ def test_a_client_that_takes_no_answers_is_let_go(served: Served) -> None:
         served.body = b'{"a": 1}\n'
 
 
-def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
-    # Or else they would all end by themselves
+def test_oldest_connection_is_closed_at_per_client_limit(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Otherwise all connections would time out by themselves.
     monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.REQUEST_SECONDS", 2 * PATIENCE)
     lines = [served.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
     try:
@@ -235,7 +235,7 @@ def test_a_client_with_too_many_connections_loses_the_oldest(served: Served, mon
 
 @pytest.fixture
 def long(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Who can wait so long is told a no only when his connection ends: what comes before came at once."""
+    """Raise the long-poll limit so far that any 503 that a test receives was sent without waiting."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.MAX_WAIT_MS", 600_000)
 
 
@@ -243,12 +243,12 @@ AT_ONCE = 10.0  # seconds: less than IDLE_SECONDS
 
 
 def patient(wait: str = "600000", state: str = "DOWN") -> bytes:
-    """The question of a HAProxy that can wait so many milliseconds for the answer."""
+    """Build an HAProxy check that allows the response to be delayed by `wait` milliseconds."""
     return f"GET /leader?wait_ms={wait} HTTP/1.1\r\nX-Haproxy-Server-State: {state}; x=y\r\n\r\n".encode()
 
 
-def test_a_balancer_that_has_this_server_down_hears_the_first_yes_at_once(long: None) -> None:
-    """A no is kept back for as long as it can wait, and nobody waits for the next beat."""
+def test_long_poll_returns_as_soon_as_the_server_leads(long: None) -> None:
+    """The 503 is withheld for as long as the balancer allows, and the 200 does not wait for the next tick."""
     served = Served(beat=600.0)
     with served.open() as line:
         line.sendall(patient())
@@ -263,7 +263,7 @@ def test_a_balancer_that_has_this_server_down_hears_the_first_yes_at_once(long: 
 
 
 @pytest.mark.parametrize(("wait", "least", "most"), [("300", 0.2, 0.8), ("9" * 400, 0.9, 1.5)])
-def test_a_no_is_kept_back_for_a_while_and_no_longer(served: Served, wait: str, least: float, most: float) -> None:
+def test_long_poll_ends_after_requested_or_maximum_wait(served: Served, wait: str, least: float, most: float) -> None:
     def kept() -> float:
         started = time.monotonic()
         with served.open() as line:
@@ -277,16 +277,16 @@ def test_a_no_is_kept_back_for_a_while_and_no_longer(served: Served, wait: str, 
 @pytest.mark.parametrize(
     "request_", [patient(state="UP"), patient(state="UP 1/2"), patient("0"), patient("-5"), patient("²"), patient("")]
 )
-def test_a_balancer_that_leads_users_here_hears_a_no_at_once(served: Served, long: None, request_: bytes) -> None:
-    """So does one that does not say how long it can wait."""
+def test_balancer_that_has_the_server_up_gets_503_immediately(served: Served, long: None, request_: bytes) -> None:
+    """So does a balancer that sends no valid wait time."""
     with served.open() as line:
         line.settimeout(AT_ONCE)
         line.sendall(request_)
         assert b" 503 " in answer(line)
 
 
-def test_who_goes_on_talking_does_not_wait(served: Served, long: None) -> None:
-    """Or what he says would pile up; who goes away is forgotten."""
+def test_pipelined_request_ends_a_long_poll(served: Served, long: None) -> None:
+    """Otherwise the client's requests would pile up. A client that disconnects is removed from the waiting list."""
     with served.open() as line:
         line.sendall(patient())
         assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n")
@@ -297,7 +297,7 @@ def test_who_goes_on_talking_does_not_wait(served: Served, long: None) -> None:
     wait_for("nobody waits", lambda: not served.server._waiting, AT_ONCE)
 
 
-def test_a_balancer_relies_on_the_last_yes_that_it_heard() -> None:
+def test_server_is_considered_up_until_last_200_expires_or_503_follows() -> None:
     served = Served()
     served.leads = True
     for wait in ("1", "2"):
@@ -309,7 +309,7 @@ def test_a_balancer_relies_on_the_last_yes_that_it_heard() -> None:
     assert not served.server.is_considered_up(time.monotonic())
 
 
-# Calls that are under way
+# Calls in progress
 
 ADDRESSES = st.tuples(st.integers(0, 2**32 - 1), st.integers(1, 65535)).map(lambda at: f"{at[0]:08X}:{at[1]:04X}")
 STATES = st.sampled_from(["01", "06", "08", "0A"])
@@ -326,10 +326,10 @@ def kernel_table(rows: Sequence[tuple[str, str, str, int]]) -> str:
 
 @examples(max_examples=200)
 @given(ROWS, st.integers(0, 5), st.integers(0, 5))
-def test_calls_under_way_are_counted_whatever_else_there_is(
+def test_open_call_count_ignores_unrelated_and_agent_connections(
     others: list[tuple[str, str, str, int]], users: int, asked: int
 ) -> None:
-    """Both ends of a connection within the machine are in the table."""
+    """The kernel's table lists both ends of a local connection."""
     port, own, agent = 2633, "0100007F:0A49", 7
     rest_ = [row for row in others if not any(place.endswith(":0A49") for place in row[:2])]
     clients = [(f"0200000A:{40000 + number:04X}", 0) for number in range(users)]
@@ -339,7 +339,7 @@ def test_calls_under_way_are_counted_whatever_else_there_is(
     assert count(kernel_table([*rest_, *ends]), port, agent) == users
 
 
-def test_connections_of_this_machine_are_seen() -> None:
+def test_open_calls_are_read_from_the_kernel() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
         assert calls(port, except_uid=-1) == 0
@@ -351,7 +351,7 @@ def test_connections_of_this_machine_are_seen() -> None:
 # The connection to a peer's agent
 
 
-def test_a_kept_connection_that_was_closed_is_made_anew(served: Served) -> None:
+def test_closed_peer_connection_is_reopened(served: Served) -> None:
     line = AgentConnection("127.0.0.1", served.port, 2.0)
     assert line.get("/a") == served.body
     assert line._socket is not None
@@ -361,7 +361,7 @@ def test_a_kept_connection_that_was_closed_is_made_anew(served: Served) -> None:
         line.get("/b")
 
 
-def test_a_peer_that_is_silent_takes_its_time_and_no_more() -> None:
+def test_peer_timeout_and_refusal_are_reported() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         line = AgentConnection("127.0.0.1", listener.getsockname()[1], 0.3)
         with pytest.raises(PeerError, match=r"did not respond within 0\.3 s") as caught:
@@ -373,11 +373,11 @@ def test_a_peer_that_is_silent_takes_its_time_and_no_more() -> None:
 
 
 @pytest.mark.parametrize("head", ["Content-Length: 99999999", "X: y", "Content-Length: -1"])
-def test_a_peer_that_answers_without_end_is_left(head: str) -> None:
+def test_peer_response_with_invalid_length_is_rejected(head: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def serve() -> None:
-            # The listener goes before it has heard a second question.
+            # The listener may be closed before a second request arrives.
             with contextlib.suppress(OSError):
                 for _ in range(2):
                     line, _place = listener.accept()
@@ -425,17 +425,17 @@ def told(before: PeerStatus = UNKNOWN, asked: float = 100.0, **changes: Any) -> 
     return parse_peer_status(text, PEER, asked, before, 1.5)
 
 
-def test_a_peers_word_is_as_old_as_its_question_and_the_age_it_tells() -> None:
+def test_peer_status_is_dated_by_request_time_minus_reported_age() -> None:
     found = told()
     assert (found.view.seen, found.asked, found.heard) == (99.75, 99.75, 100.0)
     assert found.answer == Answer(PEER.endpoint, found.view.raft)
     assert found.view.raft is not None
     assert found.view.raft.state is ServerState.FOLLOWER
-    # It cannot make itself newer than the question
+    # A negative age cannot make the status newer than the request.
     assert told(age=-5.0).view.seen == 100.0
 
 
-def test_a_peer_whose_oned_fails_is_known_as_it_was() -> None:
+def test_last_raft_status_is_kept_when_peers_oned_fails() -> None:
     before = told()
     refused = {"kind": "refused", "detail": "connection refused", "errno": None}
     failed = told(before, 101.0, raft=None, failure=refused)
@@ -444,22 +444,22 @@ def test_a_peer_whose_oned_fails_is_known_as_it_was() -> None:
     assert failed.answer.raft is None
 
 
-def test_since_when_a_peer_answers_begins_anew_after_a_silence() -> None:
+def test_responsive_since_resets_after_a_gap() -> None:
     first = told()
     second = told(first, 101.0)
     assert (second.heard, second.since) == (101.0, 100.0)
-    # One question that got lost is no silence.
+    # A single lost request is not a gap.
     assert told(dataclasses.replace(second, machine=None), 102.0).since == 100.0
     assert told(second, 103.0).since == 103.0
 
 
 @pytest.mark.parametrize("text", [b"", b"[]", b"\xff", b'{"name": "x"}', json.dumps(STATUS | {"raft": {}}).encode()])
-def test_what_is_no_status_is_refused(text: bytes) -> None:
+def test_invalid_peer_status_is_rejected(text: bytes) -> None:
     with pytest.raises(PeerError):
         parse_peer_status(text, PEER, 100.0, UNKNOWN, 1.5)
 
 
-# The file for services
+# The leader file, which activates the leader's services
 
 LIMITS = Limits()
 
@@ -468,7 +468,7 @@ def word(role: Role, term: int | None = 5, confirmed: float = NEVER) -> Leadersh
     return Leadership(role, "", term, confirmed)
 
 
-def test_the_file_follows_the_leader(tmp_path: Path) -> None:
+def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
     path = tmp_path / "leads"
     leads = LeaderFile(str(path), 0.0)
 
@@ -481,7 +481,7 @@ def test_the_file_follows_the_leader(tmp_path: Path) -> None:
         return text
 
     follow.before = ""  # type: ignore[attr-defined]
-    # Unconfirmed, nothing begins, however lately it was confirmed
+    # An unconfirmed leader does not create the file, however recent its last confirmation.
     assert follow(Role.UNCONFIRMED, 0.0, confirmed=0.0) == ""
     assert follow(Role.LEADS, 1.0, confirmed=0.8) == "5\n"
     assert follow(Role.LEADS, 2.0, confirmed=1.8) == "5\n"
@@ -489,7 +489,7 @@ def test_the_file_follows_the_leader(tmp_path: Path) -> None:
     assert follow(Role.UNCONFIRMED, 11.9) == ""
     assert follow(Role.UNCONFIRMED, 12.0) == ""
     assert follow(Role.LEADS, 13.0, term=6, confirmed=13.0) == "6\n"
-    # A new term that nobody confirmed yet is not written
+    # A new term is not written until it is confirmed.
     assert follow(Role.UNCONFIRMED, 14.0, term=7) == "6\n"
     assert follow(Role.LEADS, 14.5, term=7, confirmed=14.5) == "7\n"
     assert follow(Role.FOLLOWS, 14.6, term=8) == ""
@@ -497,8 +497,8 @@ def test_the_file_follows_the_leader(tmp_path: Path) -> None:
     assert follow(Role.GONE, 15.1) == ""
 
 
-def test_each_change_of_the_file_is_told_once_more(tmp_path: Path) -> None:
-    """By its folder, which systemd watches as well: it can miss the first time."""
+def test_directory_is_touched_again_after_each_leader_file_change(tmp_path: Path) -> None:
+    """systemd also watches the directory, and can miss the first event."""
     leads = LeaderFile(str(tmp_path / "leads"), 0.0)
 
     def told(role: Role, now: float) -> bool:
@@ -511,7 +511,7 @@ def test_each_change_of_the_file_is_told_once_more(tmp_path: Path) -> None:
         assert [later for later in (0.0, 0.9, 1.0, 1.1, 5.0) if told(role, begun + later)] == [1.0]
 
 
-def test_an_agent_that_starts_again_takes_the_file_over(tmp_path: Path) -> None:
+def test_restarted_agent_adopts_the_leader_file(tmp_path: Path) -> None:
     path = tmp_path / "leads"
     path.write_text("5\n")
     leads = LeaderFile(str(path), 100.0)
@@ -521,8 +521,8 @@ def test_an_agent_that_starts_again_takes_the_file_over(tmp_path: Path) -> None:
     assert not path.exists()
 
 
-def test_a_start_of_oned_is_not_remembered(tmp_path: Path) -> None:
-    """Or else the next one would be ended in place of it."""
+def test_oned_start_id_is_not_cached(tmp_path: Path) -> None:
+    """Otherwise the next oned would be stopped in place of the previous one."""
     link = tmp_path / "start"
     agent = AgentState(parse(settings(start_link=str(link)), ""), 0.0)
     assert agent.start == ""
@@ -532,7 +532,7 @@ def test_a_start_of_oned_is_not_remembered(tmp_path: Path) -> None:
         link.unlink()
 
 
-def test_a_silent_leader_is_named_unless_that_is_switched_off(tmp_path: Path) -> None:
+def test_unresponsive_leader_is_written_to_fence_file_unless_disabled(tmp_path: Path) -> None:
     places = [{"name": name, "endpoint": f"http://{name}:2633/RPC2", "address": name, "port": 1} for name in ("b", "c")]
     now = time.monotonic()
     for file, named in (("", []), (str(tmp_path / "fence"), ["b"])):
@@ -568,7 +568,7 @@ def settings(**changes: Any) -> str:
     return json.dumps(values | changes)
 
 
-def test_settings_are_read() -> None:
+def test_settings_are_parsed() -> None:
     config = parse(settings(intervals={"oned": 0.5}, limits={"services": 7}), "/cred/one_auth")
     assert (config.intervals.oned, config.intervals.peers, config.limits.services) == (0.5, 0.25, 7)
     assert config.session_file == "/cred/one_auth"
@@ -587,7 +587,7 @@ def test_settings_are_read() -> None:
         (settings(allowed=["one1"]), "'one1' in 'allowed' is not an IP address"),
     ],
 )
-def test_settings_that_cannot_be_used_are_named(text: str, said: str) -> None:
+def test_invalid_setting_is_named_in_the_error(text: str, said: str) -> None:
     with pytest.raises(ConfigError, match=r".*") as caught:
         parse(text, "")
     assert said in str(caught.value)
@@ -606,20 +606,20 @@ def test_settings_that_cannot_be_used_are_named(text: str, said: str) -> None:
         ("fe80::1%eth0", False),
     ],
 )
-def test_addresses_and_networks(address: str, inside: bool) -> None:
+def test_allowlist_matches_addresses_and_networks(address: str, inside: bool) -> None:
     assert (address in Allowed(["10.0.0.7", "192.0.2.0/24", "2001:db8::/32"])) is inside
     assert address in Allowed(["0.0.0.0/0", "::/0"])
     assert address not in Allowed([])
 
 
-def test_a_digest_tells_credentials_apart_and_zones(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_credential_digest_depends_on_password_and_zone(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     assert digest("oneadmin:a", "one") == digest("oneadmin:a", "one")
     assert len({digest("oneadmin:a", "one"), digest("oneadmin:b", "one"), digest("oneadmin:a", "two")}) == 3
 
 
-def test_a_digest_follows_the_zones_name(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Else an agent that starts after the zone was renamed would tell other credentials than those that ran on."""
+def test_credential_digest_is_updated_after_zone_rename(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Otherwise an agent started after the rename would report other credentials than those already running."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     oned = FakeOned("one1", 0, free_port())
     answer = oned.answer
@@ -633,11 +633,11 @@ def test_a_digest_follows_the_zones_name(monkeypatch: pytest.MonkeyPatch) -> Non
     oned.stop()
 
 
-# The log's table
+# The Raft log table
 
 
 class Log:
-    """A table of a real MariaDB, and what was asked of it."""
+    """A Raft log table in a real MariaDB, with a record of the queries sent to it."""
 
     def __init__(self, database: Database, name: str) -> None:
         self.name = name
@@ -657,7 +657,7 @@ class Log:
 
     def query(self, text: str) -> Sequence[Sequence[Any]]:
         self.asked.append(text)
-        # This machine may do much else: what the bound does has tests of its own
+        # Raise the statement timeout, because the host may be busy. The timeout has tests of its own.
         return self.sql(text.replace("{log}", "logdb").replace(f"= {agent_database.CHUNK_SECONDS:g} FOR", "= 60 FOR"))
 
     def records(self, first: int, last: int, waiting: str = "0") -> None:
@@ -675,10 +675,10 @@ def log(databases: list[Database], folder: Path) -> Iterator[Log]:
     found.close()
 
 
-def test_oned_is_asked_for_its_state_when_that_may_have_changed(
+def test_raft_status_is_requested_only_when_it_may_have_changed(
     databases: list[Database], log: Log, tmp_path: Path
 ) -> None:
-    """Else it only shows that it answers, which leaves no line in its log."""
+    """At other times the agent only checks that oned responds, which adds no line to oned's log."""
     log.sql("CREATE TABLE system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)")
     oned = FakeOned("one1", 0, free_port())
     text = settings(
@@ -716,7 +716,7 @@ def test_oned_is_asked_for_its_state_when_that_may_have_changed(
     oned.stop()
 
 
-def test_a_vote_is_read_without_a_look_at_the_whole_log(databases: list[Database], log: Log) -> None:
+def test_vote_is_read_without_a_full_log_scan(databases: list[Database], log: Log) -> None:
     log.sql("CREATE TABLE system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)")
     log.sql("INSERT INTO system_attributes VALUES ('RAFT_STATE', 'one'), ('USER_QUOTAS', 'two')")
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
@@ -743,14 +743,14 @@ def swept(sweep: LogScanner, term: int = 5) -> LogFacts | None:
     return sweep.facts()
 
 
-def test_an_empty_log_and_its_first_record(log: Log) -> None:
+def test_scan_of_empty_log_and_first_record(log: Log) -> None:
     sweep = LogScanner(log.query)
     assert swept(sweep) is None
     log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), (18446744073709551615, 0, 'state', 0, 0, 0)")
     assert swept(sweep) == LogFacts(0, 0, 0, terms=((0, 0),))
 
 
-def test_what_waits_above_the_newest_applied_record_was_not_skipped(log: Log) -> None:
+def test_unapplied_tail_does_not_count_as_skipped(log: Log) -> None:
     log.records(0, 60, "30, 58, 59, 60")
     assert swept(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
 
@@ -765,14 +765,14 @@ def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> N
     assert facts.skipped == (39_999,), "the tail is looked at first"
     facts = swept(sweep)
     assert facts == LogFacts(1, 40_000, 40_000, (5, *range(20_000, 20_019)), 52, ((1, 5),))
-    # No question is about the whole table
+    # No query scans the whole table.
     for text in log.asked:
         assert "LIMIT 1" in text or "SET STATEMENT max_statement_time = 0.05 FOR SELECT" in text
     pieces = [text for text in log.asked if "applied = 0" in text]
     assert len(pieces) >= 40_000 // agent_database.CHUNK_MAX
 
 
-def test_a_record_that_was_replaced_after_it_was_looked_at_is_found(log: Log) -> None:
+def test_record_replaced_after_the_scan_is_found(log: Log) -> None:
     log.records(1, 20_000)
     sweep = LogScanner(log.query)
     assert swept(sweep) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
@@ -781,20 +781,20 @@ def test_a_record_that_was_replaced_after_it_was_looked_at_is_found(log: Log) ->
     facts = sweep.facts()
     assert facts is not None
     assert facts.skipped == (19_000,)
-    # It happens when the leader changes: then all is looked at again
+    # Records are replaced when the leader changes, so a new term triggers a full rescan.
     found = swept(sweep, term=6)
     assert found is not None
     assert found.skipped == (100, 19_000)
 
 
-def test_a_record_that_took_the_place_of_an_applied_one_shows_though_it_is_the_last(log: Log) -> None:
+def test_committed_but_unapplied_tail_counts_as_skipped(log: Log) -> None:
     log.records(1, 60, "59, 60")
     sweep = LogScanner(log.query)
     sweep.look(5, 60)
     assert skipped(sweep) == (), "it may be applied at this moment"
     sweep.look(5, 60)
     assert skipped(sweep) == (59, 60)
-    # What waits for its commit is in order, and so is what was applied late.
+    # Records that await their commit are not skipped, nor are those that were applied late.
     sweep.look(5, 58)
     sweep.look(5, 58)
     assert skipped(sweep) == ()
@@ -810,7 +810,7 @@ def skipped(sweep: LogScanner) -> tuple[int, ...]:
     return facts.skipped
 
 
-def test_where_terms_begin(log: Log) -> None:
+def test_term_boundaries_are_found(log: Log) -> None:
     log.sql(
         "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
     )
@@ -819,7 +819,7 @@ def test_where_terms_begin(log: Log) -> None:
     facts = sweep.facts()
     assert facts is not None
     assert facts.terms == ((0, 1), (11, 2), (12, 4), (901, 5))
-    # They are looked for again when the newest changes, and not before.
+    # The boundaries are searched again only when the newest term changes.
     count = len(log.asked)
     sweep.read_bounds()
     assert len(log.asked) - count == 2
@@ -831,7 +831,7 @@ def test_where_terms_begin(log: Log) -> None:
     assert facts.terms == ((0, 1), (11, 2), (12, 7))
 
 
-def test_a_database_that_was_rebuilt_or_purged_is_believed(log: Log) -> None:
+def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
     log.records(1, 9000, "50, 8000")
     sweep = LogScanner(log.query)
     found = swept(sweep)
@@ -839,7 +839,7 @@ def test_a_database_that_was_rebuilt_or_purged_is_believed(log: Log) -> None:
     assert found.skipped == (50, 8000)
     log.sql("DELETE FROM logdb WHERE log_index <= 1000")
     log.sql("UPDATE logdb SET applied = 1")
-    # A busy machine may take too long for a piece, which the next look tries smaller.
+    # On a busy host a chunk may time out. The next pass retries with a smaller one.
     for _ in range(20):
         sweep.look(5)
         if sweep.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
@@ -852,8 +852,8 @@ def test_a_database_that_was_rebuilt_or_purged_is_believed(log: Log) -> None:
     assert swept(sweep) is None
 
 
-def test_a_skipped_record_deep_in_the_log_is_forgotten_with_the_database_that_had_it(log: Log) -> None:
-    """A server gets a copy of the leader's database in the same term, and its agent goes on."""
+def test_old_skipped_record_is_forgotten_after_database_replacement(log: Log) -> None:
+    """The server gets a copy of the leader's database within one term, while its agent keeps running."""
     log.records(1, 20_000, "50, 60, 9000")
     sweep = LogScanner(log.query)
     found = swept(sweep)
@@ -866,7 +866,7 @@ def test_a_skipped_record_deep_in_the_log_is_forgotten_with_the_database_that_ha
     assert skipped(sweep) == (60,)
 
 
-def test_a_piece_that_takes_too_long_is_tried_smaller(log: Log) -> None:
+def test_chunk_that_times_out_is_retried_smaller(log: Log) -> None:
     log.records(1, 30_000, "3, 20000")
 
     def query(text: str) -> Sequence[Sequence[Any]]:
@@ -886,7 +886,7 @@ def test_a_piece_that_takes_too_long_is_tried_smaller(log: Log) -> None:
             break
     assert facts is not None
     assert (facts.skipped_count, facts.applied) == (2, 30_000)
-    # Without an answer to what is the newest applied one, the last answer stands
+    # If the query for the newest applied record times out, the previous result is kept.
     log.records(30_001, 30_010)
 
     def later(text: str) -> Sequence[Sequence[Any]]:
@@ -901,8 +901,8 @@ def test_a_piece_that_takes_too_long_is_tried_smaller(log: Log) -> None:
     assert (facts.newest, facts.applied) == (30_010, 30_000)
 
 
-def test_a_write_that_mariadb_gives_up_is_refused_and_ends_no_agent(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A person may have set max_statement_time for all."""
+def test_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An operator may have set max_statement_time globally."""
 
     def query(_connection: object, _text: str) -> Sequence[Sequence[Any]]:
         raise pymysql.OperationalError(agent_database.STATEMENT_TIMEOUT, "max_statement_time exceeded")
@@ -916,8 +916,8 @@ def test_a_write_that_mariadb_gives_up_is_refused_and_ends_no_agent(monkeypatch:
     )
 
 
-def test_nothing_is_said_of_a_log_before_it_is_known_what_was_applied(log: Log) -> None:
-    """Records that count would pass for such that a returning server alone has."""
+def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
+    """Otherwise committed records would be mistaken for a rejoining server's uncommitted ones."""
     log.records(1, 10)
 
     def query(text: str) -> Sequence[Sequence[Any]]:
@@ -929,8 +929,8 @@ def test_nothing_is_said_of_a_log_before_it_is_known_what_was_applied(log: Log) 
         LogScanner(query).look(5)
 
 
-def test_mariadb_ends_a_question_that_takes_too_long(databases: list[Database], log: Log, folder: Path) -> None:
-    """The bound is the server's: the agent hears of it as Slow, and goes on with the same connection."""
+def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, folder: Path) -> None:
+    """MariaDB enforces the limit, and the agent sees a QueryTimeout."""
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
     probe = agent_database.DatabaseProbe(
         AgentState(parse(settings(database=where, timeouts={"database": 60}), ""), 0.0)
@@ -946,8 +946,8 @@ def test_mariadb_ends_a_question_that_takes_too_long(databases: list[Database], 
     connection.close()
 
 
-def test_the_kernel_takes_the_rules_against_a_silent_leader(tmp_path: Path) -> None:
-    """In a network of its own; without anybody to keep out the table is gone."""
+def test_kernel_accepts_the_fence_rules(tmp_path: Path) -> None:
+    """The test runs in its own network namespace. With no peer to block, the table is deleted."""
     (tmp_path / "both").write_text(rules([("192.0.2.1", 2633), ("2001:db8::1", 2634)]))
     (tmp_path / "none").write_text(rules([]))
     script = "nft -f both; nft -f both; nft list table inet nebula_ha_fence; nft -f none; echo then; nft list tables"
@@ -962,7 +962,7 @@ def test_the_kernel_takes_the_rules_against_a_silent_leader(tmp_path: Path) -> N
     assert left == ""
 
 
-# Prints who reaches the port of oned, from where and where to.
+# Print the source and target addresses of the connections that reach oned's port.
 CALLS = """
 import socket
 for source, target in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1"), ("127.0.0.3", "127.0.0.1")):
@@ -982,11 +982,11 @@ for source, target in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1"), (
     [
         ([], ONEADMIN, ["127.0.0.1 127.0.0.2", "127.0.0.2 127.0.0.1", "127.0.0.3 127.0.0.1"]),
         (["127.0.0.2"], ONEADMIN, ["127.0.0.3 127.0.0.1"]),
-        # A balancer may ask the silent one; nobody takes anything from it.
+        # A balancer may still connect to the fenced leader, but no connection from that leader is accepted.
         (["127.0.0.2"], 0, ["127.0.0.1 127.0.0.2", "127.0.0.3 127.0.0.1"]),
     ],
 )
-def test_oned_and_a_silent_leader_hear_nothing_of_each_other(
+def test_fence_blocks_oned_traffic_in_both_directions(
     tmp_path: Path, silent: list[str], user: int, through: list[str]
 ) -> None:
     (tmp_path / "rules").write_text(rules([(address, 2633) for address in silent]))
@@ -1002,8 +1002,8 @@ def test_oned_and_a_silent_leader_hear_nothing_of_each_other(
     assert done.stdout.splitlines() == through
 
 
-def test_only_servers_of_the_configuration_are_kept_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Root reads a file that somebody else writes: a name counts if the configuration has it."""
+def test_only_configured_peers_are_fenced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Root reads a file that another user writes, so it accepts only names from the configuration."""
     peers = [
         {"name": f"one{number}", "address": f"192.0.2.{number}", "endpoint": f"http://192.0.2.{number}:2633/RPC2"}
         for number in (1, 2)

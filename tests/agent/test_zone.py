@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Agents as they run, and what hangs, ends or is cut off behind them: they say the right thing, in time and at once."""
+"""Running agents report correctly and promptly while oned, MariaDB or a peer hangs, stops or is partitioned."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def refuses(agent: Agent, path: str, words: str) -> bool:
 
 
 def gaps(agent: Agent, since: float) -> list[float]:
-    """Seconds from one look at its oned's state to the next."""
+    """Return the seconds between consecutive polls of the agent's oned."""
     others = ("one.zone.info", "one.system.version")
     looks = [moment for moment, method in list(agent.oned.calls) if moment > since and method not in others]
     return [later - earlier for earlier, later in itertools.pairwise(looks)]
@@ -53,13 +53,13 @@ def stopped(database: Database) -> Iterator[None]:
         wait_for("the database", lambda: database.query("SELECT 1"))
 
 
-def test_a_healthy_zone(folder: Path, databases: list[Database]) -> None:
+def test_healthy_zone_status_health_and_metrics(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         _one, two, three = agents
         wait_for("one leader", lambda: [agent.says("/leader") for agent in agents] == [LEADS, NOT, NOT])
         assert refuses(two, "/leader", "one2 is follower in term 5")
         assert [term(agent) for agent in agents] == ["5", "", ""]
-        # What the log's tail shows
+        # Facts about the Raft log.
         schema = three.config["database"]["zone_schema"]
         three.database.query(
             "INSERT INTO logdb SELECT seq, 5, 'x', 0, 0, seq NOT IN (7, 9, 40) FROM seq_3_to_40", schema
@@ -80,12 +80,12 @@ def test_a_healthy_zone(folder: Path, databases: list[Database]) -> None:
         assert status["raft"]["state"] == "follower"
         assert [server["name"] for server in status["zone"]["servers"]] == ["one1", "one2", "one3"]
         assert status["machine"]["database"] == "ok"
-        # One credential, one digest, and nothing of it in clear
+        # Equal credentials give equal digests, and the password is not exposed.
         digests = {agent.get("/status").value["machine"]["credentials"] for agent in agents}
         assert len(digests) == 1
         assert len(str(digests.pop())) == 64
         assert "secret" not in str(status)
-        # Every agent has the same verdict, from the others' words
+        # Every agent derives the same health from its peers' statuses.
 
         def verdict(agent: Agent) -> tuple[object, object]:
             health = agent.get("/health").value
@@ -99,12 +99,12 @@ def test_a_healthy_zone(folder: Path, databases: list[Database]) -> None:
             wait_for(line, lambda line=line: f"\n{line}\n" in three.get("/metrics").value["text"])  # type: ignore[misc]
 
 
-def test_a_balancer_that_waits_for_a_leader_hears_of_it_at_once(folder: Path, databases: list[Database]) -> None:
-    """Its question lies there when this server is elected."""
+def test_long_poll_is_answered_promptly_after_an_election(folder: Path, databases: list[Database]) -> None:
+    """The balancer's request is already pending when the server is elected."""
     with zone(folder, databases) as agents, ThreadPoolExecutor(1) as balancer:
 
         def elected(turn: int) -> float:
-            """After how many seconds the next leader said so, to a question that it has for one second."""
+            """Return the seconds until the next leader answers a one-second long poll with 200."""
             old, new = agents[turn % 3], agents[(turn + 1) % 3]
             wait_for("the last leader", lambda: [agent.says("/leader") for agent in (old, new)] == [LEADS, NOT])
             asked = balancer.submit(new.get, "/leader?wait_ms=1000", state="DOWN")
@@ -120,8 +120,8 @@ def test_a_balancer_that_waits_for_a_leader_hears_of_it_at_once(folder: Path, da
         assert quickest(lambda: elected(next(turns)), 0.7) < 0.7
 
 
-def test_an_agent_ends_when_its_balancers_know_and_no_call_needs_it(folder: Path, databases: list[Database]) -> None:
-    """Or they would end the call, as that of a machine that is gone."""
+def test_stopping_agent_waits_until_balancers_have_drained_it(folder: Path, databases: list[Database]) -> None:
+    """Otherwise the balancers would abort open calls, as they do for a failed host."""
     with zone(folder, databases) as agents:
         one = agents[0]
         assert one.process is not None
@@ -137,8 +137,8 @@ def test_an_agent_ends_when_its_balancers_know_and_no_call_needs_it(folder: Path
         wait_for("its end", ended)
 
 
-def test_the_majority_that_elected_a_leader_confirms_it_for_a_while(folder: Path, databases: list[Database]) -> None:
-    """Nobody has been seen to follow it yet."""
+def test_election_confirms_a_new_leader_temporarily(folder: Path, databases: list[Database]) -> None:
+    """No peer has been seen to follow the new leader yet."""
     with zone(folder, databases) as agents:
         one, two, _three = agents
         one.oned.state = "follower"
@@ -148,7 +148,7 @@ def test_the_majority_that_elected_a_leader_confirms_it_for_a_while(folder: Path
         wait_for("its end", lambda: refuses(two, "/leader", "only 1 of 3 servers"))
 
 
-def test_a_leader_that_is_cut_off_says_so_and_its_services_stay_for_a_while(
+def test_partitioned_leader_refuses_calls_but_keeps_services_for_a_grace_period(
     folder: Path, databases: list[Database]
 ) -> None:
     with zone(folder, databases) as agents:
@@ -159,15 +159,15 @@ def test_a_leader_that_is_cut_off_says_so_and_its_services_stay_for_a_while(
             stays = beside.submit(wait_for, "the end of its services", lambda: term(one) == "")
             wait_for("the refusal", lambda: refuses(one, "/leader", "only 1 of 3 servers"))
             wait_for("no majority", lambda: refuses(one, "/server", "only 1 of 3 servers"))
-            # The others elect another meanwhile; the one that was cut off does not hear of it
+            # Meanwhile the peers elect a new leader, unknown to the partitioned one.
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
             wait_for("the new leader", lambda: two.says("/leader") == LEADS)
             wait_for("its services", lambda: term(two) == "6")
-            # Three seconds in these tests, since the others were asked what they answered last: 1.2 s before the cut at
-            # most, or it would not have led
+            # The grace period is 3 s in these tests. It starts at the last poll that the peers answered, at most 1.2 s
+            # before the partition, or the server would not have been leading.
             assert stays.result() > 1.5, "a short gap moves no services"
         watch.prompt()
-        # Healed, it hears of the other and is what its oned says
+        # After the partition heals, the agent learns of the new leader and reports its oned's state.
         one.oned.state, one.oned.term = "follower", 6
         for agent in agents:
             for cable in agent.cables:
@@ -176,7 +176,7 @@ def test_a_leader_that_is_cut_off_says_so_and_its_services_stay_for_a_while(
         wait_for("reads", lambda: one.says("/server") == LEADS)
 
 
-def test_a_black_holed_peer_hinders_nobody(folder: Path, databases: list[Database]) -> None:
+def test_black_holed_peer_does_not_affect_the_others(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, three = agents
         with Watch(one) as watch:
@@ -188,7 +188,7 @@ def test_a_black_holed_peer_hinders_nobody(folder: Path, databases: list[Databas
         assert term(one) == "5"
 
 
-def test_a_hung_oned(folder: Path, databases: list[Database]) -> None:
+def test_hung_oned_is_reported_and_polled_one_call_at_a_time(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, three = agents
         one.oned.most_in_flight = 0
@@ -197,22 +197,22 @@ def test_a_hung_oned(folder: Path, databases: list[Database]) -> None:
             hung = time.monotonic()
             wait_for("the refusal", lambda: refuses(one, "/leader", "last reported its state"))
             wait_for("no reads", lambda: refuses(one, "/server", "last reported its state"))
-            # The others elect another
+            # The peers elect a new leader.
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
             wait_for("the new leader", lambda: two.says("/leader") == LEADS)
-            wait_for("the end of its services", lambda: term(one) == "")  # it sees that another leads
+            wait_for("the end of its services", lambda: term(one) == "")  # one1 sees the new leader
             time.sleep(max(hung + 4.5 - time.monotonic(), 0))
         watch.prompt()
         assert one.oned.most_in_flight == 1, "one question in flight at most"
         assert len([moment for moment, _method in one.oned.calls if hung < moment < hung + 4.5]) <= 4
-        # It thaws, and its oned does not know better yet
+        # oned resumes, and still claims to be the leader.
         one.oned.silent.clear()
         holds(lambda: one.says("/leader") == NOT, 1)
         one.oned.state, one.oned.term = "follower", 6
         wait_for("reads", lambda: one.says("/server") == LEADS)
 
 
-def test_an_oned_that_has_ended(folder: Path, databases: list[Database]) -> None:
+def test_stopped_oned_is_reported_and_peers_poll_faster(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, three = agents
         with Watch(one) as watch:
@@ -220,7 +220,7 @@ def test_an_oned_that_has_ended(folder: Path, databases: list[Database]) -> None
             wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
             wait_for("no reads", lambda: refuses(one, "/server", "oned is not running on one1"))
             wait_for("the end of its services", lambda: term(one) == "")
-            # Nobody leads: they look more often than every quarter of a second, so that the next one is found soon
+            # Without a leader, the agents poll faster than every 0.25 s, to find the next one quickly.
             since = time.monotonic()
             wait_for("looks in a hurry", lambda: sum(gap < 0.2 for gap in gaps(two, since)) >= 8)
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
@@ -232,10 +232,8 @@ def test_an_oned_that_has_ended(folder: Path, databases: list[Database]) -> None
         assert "server_unreachable" in two.get("/health").value["codes"]
 
 
-def test_an_oned_that_starts_again_does_not_lead_on_what_it_said_before(
-    folder: Path, databases: list[Database]
-) -> None:
-    """The others follow it still, and its machine is silent where it refused a moment ago."""
+def test_restarting_oned_does_not_lead_on_its_previous_status(folder: Path, databases: list[Database]) -> None:
+    """The peers still follow the server, and its port now times out where it refused connections a moment ago."""
     with zone(folder, databases) as agents:
         one = agents[0]
         one.oned.stop()
@@ -245,8 +243,8 @@ def test_an_oned_that_starts_again_does_not_lead_on_what_it_said_before(
             assert one.says("/leader") == NOT
 
 
-def test_an_oned_that_ends_while_it_is_asked(folder: Path, databases: list[Database]) -> None:
-    """Its machine drops what would tell the caller: the call hangs, and only another one learns the truth."""
+def test_oned_exit_during_a_poll_is_detected(folder: Path, databases: list[Database]) -> None:
+    """The host drops the reset, so the open call hangs and only a new one detects the exit."""
     with zone(folder, databases) as agents:
         one = agents[0]
         one.oned.silent.set()
@@ -255,12 +253,12 @@ def test_an_oned_that_ends_while_it_is_asked(folder: Path, databases: list[Datab
         wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
 
 
-def test_a_stopped_database(folder: Path, databases: list[Database]) -> None:
+def test_frozen_database_blocks_writes_but_not_reads(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, _three = agents
         with stopped(one.database), Watch(one) as watch:
             wait_for("the refusal", lambda: refuses(one, "/leader", "database"))
-            # Its oned answers from memory here, and nothing else waits
+            # The fake oned responds from memory, and no other probe waits for the database.
             assert one.says("/server") == LEADS
             wait_for("a fresh answer", lambda: one.get("/status").value["age"] < 1)
             wait_for("the word", lambda: one.get("/status").value["machine"]["database"] == "dead")
@@ -270,7 +268,9 @@ def test_a_stopped_database(folder: Path, databases: list[Database]) -> None:
         wait_for("writes again", lambda: one.says("/leader") == LEADS)
 
 
-def test_a_dead_database_and_one_that_refuses(folder: Path, tmp_path: Path, databases: list[Database]) -> None:
+def test_dead_database_is_distinguished_from_one_that_rejects_writes(
+    folder: Path, tmp_path: Path, databases: list[Database]
+) -> None:
     own = Database(tmp_path)
     try:
         with zone(folder, [own, databases[0]]) as agents:
@@ -299,7 +299,7 @@ def test_a_dead_database_and_one_that_refuses(folder: Path, tmp_path: Path, data
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="a file system of its own needs root")
-def test_a_full_disk(folder: Path, databases: list[Database]) -> None:
+def test_full_disk_blocks_writes_until_space_is_freed(folder: Path, databases: list[Database]) -> None:
     disk = folder / "disk"
     disk.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "nebula-test", str(disk)], check=True)
@@ -318,13 +318,13 @@ def test_a_full_disk(folder: Path, databases: list[Database]) -> None:
         subprocess.run(["umount", "--lazy", str(disk)], check=True)
 
 
-def test_an_agent_that_slept_never_says_that_it_leads(folder: Path, databases: list[Database]) -> None:
+def test_thawed_agent_never_reports_stale_leadership(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one, two, three = agents
         one.freeze()
         two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
         wait_for("the new leader", lambda: two.says("/leader") == LEADS)
-        # A cable that was pulled as well: nobody tells it at first
+        # The agent is also partitioned, so at first it cannot learn of the new leader.
         for place in (1, 2):
             one.cables[place].pull()
         time.sleep(1.5)
@@ -336,7 +336,7 @@ def test_an_agent_that_slept_never_says_that_it_leads(folder: Path, databases: l
         assert term(one) == ""
 
 
-def test_an_agent_that_starts_again_moves_no_services(folder: Path, databases: list[Database]) -> None:
+def test_agent_restart_does_not_move_leader_services(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = agents[0]
         written = one.leads.stat().st_mtime_ns
@@ -345,14 +345,14 @@ def test_an_agent_that_starts_again_moves_no_services(folder: Path, databases: l
         one.start()
         wait_for("it leads", lambda: one.says("/leader") == LEADS)
         assert one.leads.stat().st_mtime_ns == written
-        # And what it finds is no word for ever: nobody confirms it
+        # An adopted leader file expires if no peer confirms the leadership.
         one.stop()
         cut(agents, one)
         one.start()
         wait_for("the end of its services", lambda: term(one) == "")
 
 
-def test_a_credential_that_is_refused_is_taken_anew(folder: Path, databases: list[Database]) -> None:
+def test_agent_exits_to_reload_rejected_credentials(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = agents[0]
         assert one.process is not None
@@ -360,7 +360,7 @@ def test_a_credential_that_is_refused_is_taken_anew(folder: Path, databases: lis
         wait_for("the failure", lambda: (one.get("/status").value["failure"] or {}).get("kind") == "credentials")
         wait_for("the refusal", lambda: one.says("/leader") == NOT)
         assert one.says("/server") == NOT
-        # Longer than this test waits: it goes on, and says why
+        # The default timeout is longer than this test, so the agent keeps running and reports the cause.
         assert one.process.poll() is None
         one.stop()
         one.config["timeouts"] = {"refused": 0.5}
@@ -373,7 +373,7 @@ def test_a_credential_that_is_refused_is_taken_anew(folder: Path, databases: lis
         assert one.process.poll() is None
 
 
-def test_systemd_hears_when_it_is_ready_and_that_it_lives(folder: Path, databases: list[Database]) -> None:
+def test_agent_notifies_systemd_of_readiness_and_liveness(folder: Path, databases: list[Database]) -> None:
     with (
         zone(folder, databases) as agents,
         socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd,
@@ -384,7 +384,7 @@ def test_systemd_hears_when_it_is_ready_and_that_it_lives(folder: Path, database
         one.stop()
         one.start(notify=folder / "notify")
         assert systemd.recv(1000) == b"READY=1"
-        # Whoever waited for it gets the right word from then on
+        # Units that waited for READY=1 get a correct status from now on.
         wait_for("it leads", lambda: one.says("/leader") == LEADS)
         heard: set[bytes] = set()
 
@@ -393,7 +393,7 @@ def test_systemd_hears_when_it_is_ready_and_that_it_lives(folder: Path, database
             return heard.issuperset(words)
 
         wait_for("its words", lambda: told(b"WATCHDOG=1", b"STATUS=one1 is the leader in term 5"))
-        # Its words end with its life
+        # The watchdog notifications stop when the agent hangs.
         one.freeze()
         systemd.setblocking(False)
         with contextlib.suppress(BlockingIOError):
@@ -405,7 +405,7 @@ def test_systemd_hears_when_it_is_ready_and_that_it_lives(folder: Path, database
 
 
 @pytest.mark.parametrize("wrong", [{"allowed": ["nobody"]}, {"session_file": "/nowhere"}])
-def test_settings_that_cannot_be_used_end_it(
+def test_agent_exits_on_invalid_settings(
     folder: Path, databases: list[Database], wrong: dict[str, object], capfd: pytest.CaptureFixture[str]
 ) -> None:
     with zone(folder, databases, size=1) as agents:
@@ -418,15 +418,15 @@ def test_settings_that_cannot_be_used_end_it(
         assert f"{one.name}.json: " in capfd.readouterr().err
 
 
-def test_what_an_agent_costs(folder: Path, databases: list[Database]) -> None:
-    """The best of three: what else this machine does costs caches."""
+def test_agent_resource_usage_is_within_limits(folder: Path, databases: list[Database]) -> None:
+    """Take the best of three measurements, because other load on the host evicts CPU caches."""
     with zone(folder, databases, production=True) as agents:
         one = settled(agents)
         costs = [(measure(one, 4), slowness()) for _ in range(3)]
     best, slower = min(costs, key=lambda found: found[0].core / found[1])
-    # The bar is 2 % (python -m tests.agent.cost); a busy machine takes half as much again for the same code.
+    # The target is 2% (python -m tests.agent.cost). On a busy host the same code takes 50% more CPU time.
     assert best.core < 0.03 * slower, (best, slower)
     assert best.megabytes < 40, best
     assert best.oned < 7, best
-    # Of 260 bytes each in oned.log
+    # Each logged call adds 260 bytes to oned.log.
     assert sum(cost.logged for cost, _slower in costs) / len(costs) < 1, costs

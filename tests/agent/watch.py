@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Asks an agent all the time, in a process of its own: python -m tests.agent.watch PORT PID
+"""Poll an agent continuously and time its responses: python -m tests.agent.watch PORT PID
 
-Prints a line when it has the first answer. Ends when its input does, but not before it has ENOUGH, and prints what each
-took as a list of [path, seconds, seconds without waiting]. The second leaves out how long the agent's threads and this
-process stood in line for a processor, which is no fault of the agent's: whatever else it may wait for stays in it.
+Prints a line after the first response. Exits when stdin closes and at least ENOUGH responses have arrived, and prints a
+list of [path, seconds, net seconds]. The net time excludes how long the agent's threads and this process waited for a
+CPU, which is not the agent's fault. It includes all other waits.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ STOOD_IN_LINE = 1
 
 
 def scheduled(pid: int, what: int) -> dict[str, float]:
-    """By thread, the seconds that it ran or stood in line for a processor; one that ends meanwhile is passed over."""
+    """Return each thread's seconds on a CPU or in the run queue. Threads that exit meanwhile are skipped."""
     found = {}
     for task in Path(f"/proc/{pid}/task").iterdir():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
