@@ -1,1 +1,1 @@
-"""What the proxies do with calls: the roles' own templates, HAProxy itself, front-ends that are made up."""
+"""Request routing tests with the roles' own templates, a real HAProxy and fake front-ends."""

@@ -21,7 +21,7 @@ INTERVAL_MS = 100
 
 @dataclass(frozen=True)
 class Said:
-    """What a client was told; status 0 is no answer at all."""
+    """The response that a client received. Status 0 means no response."""
 
     status: int
     body: str = ""
@@ -29,10 +29,9 @@ class Said:
 
 
 class Balancer:
-    """The way in."""
+    """An HAProxy with the balancer role's configuration, and a client for its ports."""
 
     def __init__(self, folder: Path, zone: Zone, **settings: object) -> None:
-        """Render its settings."""
         self.zone = zone
         self.ports = {name: free_port(ADDRESS) for name in ("web", "redirect", "api", "api_read", "flow", "gate")}
         admin = folder / "admin.sock"
@@ -69,7 +68,7 @@ class Balancer:
         self.clients = ThreadPoolExecutor(60)
 
     def ask(self, name: str, body: str = "", timeout: float = 60.0) -> Said:
-        """One call, never repeated."""
+        """Send one request, without retries."""
         if name == "gate":
             connection = http.client.HTTPConnection(ADDRESS, self.ports[name], timeout=timeout)
         else:
@@ -86,17 +85,17 @@ class Balancer:
             connection.close()
 
     def begin(self, name: str, body: str) -> Future[Said]:
-        """A call that goes on meanwhile."""
+        """Send a request in the background."""
         return self.clients.submit(self.ask, name, body)
 
     def settled(self, *names: str) -> None:
-        """Its checks have seen these lead, and longer ago than a start excuses."""
+        """Wait until HAProxy's checks show exactly these servers as leaders, not just its initial all-up state."""
         wait_until(f"{names} are up in api", lambda: self.proxy.up("api") == list(names))
 
 
 @contextmanager
 def balanced(folder: Path, oned_port: int = 0, **settings: object) -> Iterator[Balancer]:
-    """Everything runs while the block runs."""
+    """Run a balancer and its three front-ends for the duration of the block."""
     ports = {name: free_port("127.0.7.1") for name in ("agent", "oned", "flow", "gate")}
     zone = Zone(ports | ({"oned": oned_port} if oned_port else {}))
     try:
@@ -113,6 +112,6 @@ Start = Callable[..., Balancer]
 
 @pytest.fixture
 def balancer(tmp_path: Path) -> Iterator[Balancer]:
-    """fe1 leads, all answer reads."""
+    """Yield a balancer whose zone is led by fe1, with all servers serving reads."""
     with balanced(tmp_path) as running:
         yield running

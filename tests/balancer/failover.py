@@ -1,7 +1,7 @@
-"""Masses of clients give up while the zone elects again and again: `python -m tests.balancer.failover FOLDER`.
+"""Abort many calls during repeated elections: `python -m tests.balancer.failover DIRECTORY PORT`.
 
-In a network of its own, which whoever calls has made, with the front-ends' rule against resets in it or not. Prints how
-many calls reached each oned, and whether it ended.
+The caller provides a network namespace, with or without the front-ends' reset guard rule. Prints how many calls reached
+each oned, and whether that oned crashed.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ AT_ONCE = 6
 
 
 def main(folder: Path, port: int, aborts: int, seconds: float) -> None:
-    """Elections, clients that wait for their answers, and clients that do not, until these have done enough."""
+    """Run elections and well-behaved clients until the aborting clients reach their count or time limit."""
     with balanced(folder, oned_port=port) as balancer:
         for server in balancer.zone:
             server.oned.pause = 0.05

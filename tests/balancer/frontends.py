@@ -1,6 +1,6 @@
-"""Front-ends without OpenNebula: an agent that says what it is told to, and an oned that counts what reaches it.
+"""Fake front-ends: a health agent with configurable responses, and an oned that records its requests.
 
-This oned ends as the real one does: by a connection that is reset before it was taken.
+Like the real oned, the fake one crashes on a connection that is reset before it is accepted.
 """
 
 from __future__ import annotations
@@ -19,16 +19,15 @@ Manner = Literal["answer", "close", "reset", "hang", "late"]
 
 ANSWER = b"<?xml version='1.0'?><methodResponse><params/></methodResponse>"
 RESET = struct.pack("ii", 1, 0)
-LONG = 120.0  # seconds: nobody waits for the end of it
+LONG = 120.0  # seconds; longer than any test waits
 
 
 class Listener:
-    """A port of a front-end; connections are taken one by one, as many at once as there is room for."""
+    """A fake service on a front-end's port that accepts up to ROOM concurrent connections."""
 
     ROOM = 200
 
     def __init__(self, address: str, port: int, name: str) -> None:
-        """Listen."""
         self.address, self.port, self.name = address, port, name
         self.manner: Manner = "answer"
         self.received: list[str] = []
@@ -48,7 +47,7 @@ class Listener:
         return listening
 
     def close(self) -> None:
-        """Refuse from now on."""
+        """Refuse all further connections."""
         with contextlib.suppress(OSError):
             self.socket.shutdown(socket.SHUT_RDWR)
         self.socket.close()
@@ -76,7 +75,7 @@ class Listener:
             if request is None:
                 self.halves += 1
             else:
-                # Whoever sees the request may change the manner of the next
+                # Read the behavior first: a test may change it as soon as it sees the request.
                 manner = self.manner
                 self.received.append(request)
                 self._say(connection, manner)
@@ -108,13 +107,12 @@ class Listener:
 
 
 class Agent:
-    """Says whether this server leads, and whether it answers reads."""
+    """A fake health agent that reports whether its server leads and whether it serves reads."""
 
     def __init__(self, address: str, port: int) -> None:
-        """Listen."""
         self.leads = threading.Event()
         self.serves, self.silent, self.leaves = True, False, False
-        # How often whether it leads
+        # The number of requests for /leader.
         self.asked = 0
         self._end = threading.Event()
         agent = self
@@ -127,7 +125,7 @@ class Agent:
                 if path == "/leader":
                     agent.asked += 1
                     if query and self.headers["X-Haproxy-Server-State"].startswith("DOWN"):
-                        # As the real one, which keeps a no back from a balancer that can wait
+                        # Like the real agent, withhold the 503 from a balancer that can wait.
                         agent.leads.wait(int(query.removeprefix("wait_ms=")) / 1000)
                 good = {"/leader": agent.leads.is_set(), "/server": agent.serves}[path]
                 body = b"{}" if good else b'{"reason": "another leads"}'
@@ -136,26 +134,26 @@ class Agent:
                 self.end_headers()
                 self.wfile.write(body)
 
-            def log_message(self, format: str, *args: object) -> None:  # noqa: A002  # as the base names it
+            def log_message(self, format: str, *args: object) -> None:  # noqa: A002  # the base class's name
                 pass
 
         self._server = http.server.ThreadingHTTPServer((address, port), Handler)
-        # HAProxy ends its checks with a reset
+        # HAProxy closes its check connections with a reset.
         self._server.handle_error = lambda request, client_address: None  # type: ignore[method-assign]
         threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
 
     def close(self) -> None:
-        """Answer nobody from now on."""
+        """Stop the agent."""
         self._end.set()
         self._server.shutdown()
         self._server.server_close()
 
 
 class FrontEnd:
-    """One machine of the zone."""
+    """A fake front-end with a health agent, oned, OneFlow and OneGate."""
 
     def __init__(self, name: str, address: str, ports: dict[str, int]) -> None:
-        """Everything listens; it follows."""
+        """Start all services, as a follower."""
         self.name, self.address, self.ports = name, address, ports
         self.agent = Agent(address, ports["agent"])
         self.oned = Listener(address, ports["oned"], name)
@@ -163,7 +161,7 @@ class FrontEnd:
         self.gate = Listener(address, ports["gate"], name)
 
     def close(self) -> None:
-        """Go away."""
+        """Stop all services."""
         for part in (self.agent, self.oned, self.flow, self.gate):
             part.close()
 
@@ -172,7 +170,7 @@ class Zone:
     """Three front-ends, of which at most one leads."""
 
     def __init__(self, ports: dict[str, int], base: str = "127.0.7.") -> None:
-        """The first leads."""
+        """Start the front-ends, with fe1 as the leader."""
         self.ports = ports
         self.servers = [FrontEnd(f"fe{n}", f"{base}{n}", ports) for n in (1, 2, 3)]
         self.lead("fe1")
@@ -184,7 +182,7 @@ class Zone:
         return iter(self.servers)
 
     def lead(self, *names: str) -> None:
-        """These say that they lead."""
+        """Make exactly these servers claim leadership."""
         for server in self.servers:
             if server.name in names:
                 server.agent.leads.set()
@@ -192,10 +190,10 @@ class Zone:
                 server.agent.leads.clear()
 
     def received(self, part: str = "oned") -> list[tuple[str, str]]:
-        """Whole requests: who got them, and what they were."""
+        """Return the server name and body of each complete request."""
         return [(server.name, body) for server in self for body in getattr(server, part).received]
 
     def close(self) -> None:
-        """The end of the test."""
+        """Stop all front-ends."""
         for server in self.servers:
             server.close()

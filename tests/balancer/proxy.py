@@ -1,4 +1,4 @@
-"""The roles' HAProxy as it is deployed: their own templates with values of the loopback, run by Debian's program."""
+"""Run Debian's HAProxy with the roles' own templates, rendered for the loopback interface."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from plugins.module_utils.cloud.checks.balancer import haproxy_servers
 
 ROOT = Path(__file__).resolve().parents[2]
 HAPROXY = ROOT / ".cache/haproxy/usr/sbin/haproxy"
-# What a process of somebody else needs, and a test has not
+# Directives that drop privileges, which only a deployed HAProxy needs.
 DEPLOYED_ONLY = ("chroot ", "user ", "group ")
 
 
 def wait_until(what: str, seen: Callable[[], bool], seconds: float = 30.0) -> float:
-    """Wait for a condition, for less than a call that nobody answers lasts; gives the seconds that it took."""
+    """Wait for a condition and return the elapsed seconds. The timeout is shorter than that of a hung call."""
     start = time.monotonic()
     while not seen():
         assert time.monotonic() - start < seconds, f"after {seconds:g} s it is not true that {what}"
@@ -41,12 +41,12 @@ def wait_until(what: str, seen: Callable[[], bool], seconds: float = 30.0) -> fl
 
 
 def rendered(role: str, template: str, given: Mapping[str, Any]) -> str:
-    """A role's template with its defaults and the values of a test; every other variable is an error."""
+    """Render a role's template with its defaults and the given values. Any other variable is an error."""
     folder = ROOT / "roles" / role
     known: dict[str, Any] = {}
     for path in (folder / "defaults/main.yml", folder / "vars/main.yml"):
         known |= yaml.safe_load(path.read_text()) if path.exists() else {}
-    environment = jinja2.Environment(  # noqa: S701  # no page, a configuration
+    environment = jinja2.Environment(  # noqa: S701  # renders a configuration, not HTML
         loader=jinja2.FileSystemLoader(folder / "templates"),
         trim_blocks=True,
         keep_trailing_newline=True,
@@ -54,7 +54,7 @@ def rendered(role: str, template: str, given: Mapping[str, Any]) -> str:
     )
     environment.filters["nebula.ha.host_address"] = lambda host, hostvars: hostvars[host]["one_address"]
 
-    # What a template imports reads variables, too
+    # Imported templates also read variables.
     parts = [path.read_text() for path in (folder / "templates").glob("*/*.j2")]
 
     def filled(source: str, *imported: str) -> str:
@@ -69,7 +69,7 @@ def rendered(role: str, template: str, given: Mapping[str, Any]) -> str:
 
 
 def certify(path: Path, address: str) -> None:
-    """A key and a certificate that vouches for itself, as HAProxy looks for them."""
+    """Write a self-signed certificate and its key to the paths that HAProxy expects."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "balancer")])
     now = datetime.datetime.now(datetime.UTC)
@@ -91,10 +91,10 @@ def certify(path: Path, address: str) -> None:
 
 
 class Proxy:
-    """HAProxy with a configuration, and what it says of its servers."""
+    """An HAProxy process and its runtime API."""
 
     def __init__(self, folder: Path, text: str, admin: Path) -> None:
-        """Nothing runs yet."""
+        """Write the configuration without starting HAProxy."""
         self.config, self.admin = folder / "haproxy.cfg", admin
         self.log = folder / "haproxy.log"
         self.config.write_text(text)
@@ -103,7 +103,7 @@ class Proxy:
 
     @contextlib.contextmanager
     def running(self) -> Iterator[Proxy]:
-        """Run it while the block runs."""
+        """Run HAProxy for the duration of the block."""
         done = subprocess.run([HAPROXY, "-c", "-q", "-f", self.config], capture_output=True, text=True, check=False)
         assert done.returncode == 0 and not done.stderr, done.stderr + self.config.read_text()
         with (
@@ -124,30 +124,30 @@ class Proxy:
             return False
 
     def reload(self) -> None:
-        """Have it read its settings again, and wait for the process that has."""
+        """Reload HAProxy, and wait for the new worker process."""
         assert self._master is not None
-        # A master that has just begun does not hear it
+        # A master process that has just started ignores the signal.
         wait_until("it is older than a second", lambda: self.age() > 1)
         old = self._told("Pid")
         self._master.send_signal(signal.SIGUSR2)
         wait_until("another process answers", lambda: self._told("Pid") != old)
 
     def sleep(self, seconds: float) -> None:
-        """Stop it for a while, as a virtual machine is when it is moved or saved: its clock has jumped afterwards."""
+        """Freeze HAProxy for a while, so that its clock jumps as in a VM that is migrated or saved."""
         process = int(self._told("Pid"))
         os.kill(process, signal.SIGSTOP)
         time.sleep(seconds)
         os.kill(process, signal.SIGCONT)
 
     def age(self) -> int:
-        """Seconds since the process that answers has begun."""
+        """Return the uptime of the current worker process in seconds."""
         return int(self._told("Uptime_sec"))
 
     def _told(self, name: str) -> str:
         return dict(line.split(": ", 1) for line in self.say("show info").splitlines() if ": " in line)[name]
 
     def say(self, command: str) -> str:
-        """Ask its runtime interface."""
+        """Send a command to the runtime API."""
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
             connection.settimeout(5)
             connection.connect(str(self.admin))
@@ -155,13 +155,13 @@ class Proxy:
             return b"".join(iter(lambda: connection.recv(65536), b"")).decode()
 
     def servers(self) -> list[dict[str, str]]:
-        """Every server as the verdict of a cloud reads it."""
+        """Return all backend servers, parsed as by the health check."""
         return haproxy_servers(self.say("show stat"))
 
     def up(self, backend: str) -> list[str]:
-        """Those that it would send to."""
+        """Return the names of the backend's servers that are up."""
         return [item["server"] for item in self.servers() if item["backend"] == backend and item["state"] == "up"]
 
     def context(self) -> ssl.SSLContext:
-        """What a client trusts."""
+        """Return a client TLS context that trusts the balancer's certificate."""
         return ssl.create_default_context(cafile=str(self.certificate))

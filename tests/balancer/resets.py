@@ -1,6 +1,6 @@
-"""Reset connections that oned has not taken yet, and say what became of it: `python -m tests.balancer.resets PORT`.
+"""Reset connections that oned has not accepted yet, and print its state: `python -m tests.balancer.resets PORT`.
 
-In a network of its own, which whoever calls has made, with the front-ends' rule against resets in it or not.
+The caller provides a network namespace, with or without the front-ends' reset guard rule.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ RESETS = 20
 
 
 class Busy(Listener):
-    """An oned whose connections are all in use: what comes waits."""
+    """A fake oned at its connection limit, so new connections wait in the listen queue."""
 
     ROOM = 0
 
     def make_room(self, connections: int) -> None:
-        """Take so many."""
+        """Let the server accept this many connections."""
         self._room.release(connections)
 
 
 def main(port: int) -> str:
-    """Reset a few connections while they wait, then make room and call."""
+    """Reset some queued connections, let oned accept them, and then try a call."""
     oned = Busy(ADDRESS, port, "busy")
     for _ in range(RESETS):
         with socket.create_connection((ADDRESS, port), 5) as connection:

@@ -1,4 +1,4 @@
-"""Web machines with the role's own routes, and a browser that uploads to them."""
+"""Web hosts that run the sunstone role's own routes, and a browser that uploads to them."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ EDGE = "a-piece-ends-here"
 
 @contextlib.contextmanager
 def sunstone(folder: Path, address: str, port: int) -> Iterator[subprocess.Popen[bytes]]:
-    """One web machine, which keeps pieces in this folder."""
+    """Run a web host that stores upload chunks in the given directory."""
     folder.mkdir(exist_ok=True)
     command = ["ruby", str(Path(__file__).with_name("sunstone.rb")), address, str(port), *map(str, ROUTES)]
     environment = {"PATH": "/usr/bin:/bin", "TMPDIR": str(folder), "LANG": "C.UTF-8"}
@@ -34,7 +34,7 @@ def sunstone(folder: Path, address: str, port: int) -> Iterator[subprocess.Popen
 
 
 def answers(process: subprocess.Popen[bytes], browser: Browser) -> None:
-    """Wait for a web machine."""
+    """Wait until a web host responds."""
 
     def said() -> bool:
         assert process.poll() is None, f"Sinatra ended with {process.returncode}"
@@ -48,7 +48,7 @@ def answers(process: subprocess.Popen[bytes], browser: Browser) -> None:
 
 @dataclass
 class Browser:
-    """A user who is logged in, and uploads as Sunstone's page does."""
+    """A logged-in user who uploads files as Sunstone's page does."""
 
     connect: Callable[[], http.client.HTTPConnection]
     login: str = "token"
@@ -72,7 +72,7 @@ class Browser:
             return answer.status, answer.read().decode()
 
     def send(self, content: bytes, number: int) -> tuple[int, str]:
-        """One piece, counted from 1; the last one takes what is left, as with Resumable.js."""
+        """Send one chunk, numbered from 1. As in Resumable.js, the last chunk includes the remainder."""
         count = max(len(content) // PIECE, 1)
         piece = content[(number - 1) * PIECE : number * PIECE if number < count else None]
         sizes = {"ChunkNumber": number, "ChunkSize": PIECE, "CurrentChunkSize": len(piece), "TotalSize": len(content)}
@@ -80,12 +80,12 @@ class Browser:
         return self.post("/upload_chunk", {**fields, "resumableIdentifier": self.file}, piece)
 
     def send_all(self, content: bytes, numbers: list[int]) -> None:
-        """These pieces, three at a time."""
+        """Send the given chunks, three at a time."""
         with ThreadPoolExecutor(3) as pool:
             assert set(pool.map(lambda number: self.send(content, number), numbers)) == {(200, "")}
 
     def image(self, name: str = "good") -> tuple[int, dict[str, Any]]:
-        """Ask for the image of what was sent."""
+        """Request an image from the uploaded chunks."""
         template = json.dumps({"image": {"NAME": name}, "ds_id": "1"})
         status, text = self.post("/upload", {"tempfile": self.file, "img": template})
         said = json.loads(text)
@@ -93,5 +93,5 @@ class Browser:
 
 
 def whole(content: bytes) -> tuple[int, dict[str, Any]]:
-    """What is answered when the image is the file."""
+    """Return the expected response for an image with exactly this content."""
     return 201, {"STATE": "1", "SIZE": len(content), "SHA256": hashlib.sha256(content).hexdigest()}

@@ -1,4 +1,4 @@
-"""Calls go to whom the agents name, once, and whoever breaks one off ends nobody."""
+"""The balancer routes calls by the agents' checks, never sends one twice, and shields oned from aborted calls."""
 
 from __future__ import annotations
 
@@ -30,26 +30,26 @@ def numbered(name: str, calls: int) -> list[str]:
 
 
 @pytest.mark.parametrize("name", LEADERS)
-def test_calls_go_to_the_leader_alone(balancer: Balancer, name: str) -> None:
+def test_calls_go_only_to_the_leader(balancer: Balancer, name: str) -> None:
     said = [balancer.ask(name, body) for body in numbered(name, 12)]
     assert {(one.status, one.server) for one in said} == {(200, "fe1")}
     assert balancer.zone.received(PARTS[name]) == [("fe1", body) for body in numbered(name, 12)]
 
 
-def test_reads_are_shared_by_all_that_can_serve_them(balancer: Balancer) -> None:
-    # Equal parts, but for a call whose end HAProxy has not seen when the next one comes
+def test_reads_are_balanced_across_serving_servers(balancer: Balancer) -> None:
+    # Shares are equal, except when a call arrives before HAProxy has seen the previous one end.
     said = Counter(balancer.ask("api_read", body).server for body in numbered("read", 30))
     assert said.keys() == {"fe1", "fe2", "fe3"} and min(said.values()) >= 5, said
     balancer.zone["fe2"].agent.serves = False
     wait_until("fe2 is out of the reads", lambda: balancer.proxy.up("api_read") == ["fe1", "fe3"])
     said = Counter(balancer.ask("api_read", body).server for body in numbered("again", 20))
     assert said.keys() == {"fe1", "fe3"} and min(said.values()) >= 5, said
-    # It may still lead: the other question is another
+    # The leader check is independent of the read check.
     assert balancer.proxy.up("api") == ["fe1"]
 
 
 def under_way(balancer: Balancer, name: str, body: str, manner: Manner) -> tuple[Future[Said], str]:
-    """A call that a front-end has and does not answer yet, and which one that is; the next ones are answered."""
+    """Start a call that a front-end holds open, and return it with that front-end's name. Later calls succeed."""
     part = PARTS[name]
     for server in balancer.zone:
         getattr(server, part).manner = manner
@@ -61,7 +61,7 @@ def under_way(balancer: Balancer, name: str, body: str, manner: Manner) -> tuple
 
 
 @pytest.mark.parametrize("name", LEADERS)
-def test_the_next_call_goes_to_the_new_leader_and_an_open_one_is_cut(balancer: Balancer, name: str) -> None:
+def test_leader_change_aborts_open_call_and_reroutes_new_ones(balancer: Balancer, name: str) -> None:
     part = PARTS[name]
     hanging, leader = under_way(balancer, name, "hangs", "hang")
     assert leader == "fe1"
@@ -69,13 +69,13 @@ def test_the_next_call_goes_to_the_new_leader_and_an_open_one_is_cut(balancer: B
     wait_until("the call is cut", hanging.done)
     assert hanging.result().status in (0, 502)
     wait_until("another answers", lambda: balancer.ask(name, "next").server == "fe3")
-    # The call that was cut is nobody else's
+    # The aborted call is not sent to another server.
     assert balancer.zone.received(part).count(("fe1", "hangs")) == 1
     assert [who for who, body in balancer.zone.received(part) if body == "hangs"] == ["fe1"]
 
 
 @pytest.mark.parametrize("name", PARTS)
-def test_a_front_end_that_ends_in_order_answers_what_it_has_and_gets_nothing_new(balancer: Balancer, name: str) -> None:
+def test_gracefully_stopping_frontend_finishes_open_calls_and_gets_no_new_ones(balancer: Balancer, name: str) -> None:
     part = PARTS[name]
     open_, ends = under_way(balancer, name, "open", "late")
     balancer.zone[ends].agent.leaves = True
@@ -92,14 +92,14 @@ def test_a_front_end_that_ends_in_order_answers_what_it_has_and_gets_nothing_new
     wait_until("it is back", lambda: ends in balancer.proxy.up(name))
 
 
-def test_whoever_does_not_lead_is_asked_seldom_and_found_at_once(balancer: Balancer) -> None:
-    """Users wait for the leader that is elected: its agent answers the question that it has."""
+def test_followers_are_polled_slowly_but_a_new_leader_is_found_at_once(balancer: Balancer) -> None:
+    """Users wait for the new leader, so its agent answers the pending long poll immediately."""
     follower = balancer.zone["fe2"].agent
     before = follower.asked
     assert wait_until("it is asked five times more", lambda: follower.asked >= before + 5, 5) > 5 / 3
 
     def found() -> float:
-        """The slower of two: one may be asked anew at the right moment."""
+        """Return the slower of two detections, because one may coincide with a new check by chance."""
         took = []
         for name in ("fe2", "fe3"):
             balancer.zone.lead()
@@ -113,22 +113,22 @@ def test_whoever_does_not_lead_is_asked_seldom_and_found_at_once(balancer: Balan
     assert quickest(found, 0.25) < 0.25
 
 
-def test_an_agent_that_is_gone_says_no(balancer: Balancer) -> None:
+def test_server_with_stopped_agent_is_marked_down(balancer: Balancer) -> None:
     balancer.zone["fe1"].agent.close()
     wait_until("fe1 is out", lambda: balancer.proxy.up("api") == [])
     wait_until("others are read", lambda: balancer.proxy.up("api_read") == ["fe2", "fe3"])
 
 
-def test_an_agent_that_is_silent_says_no(balancer: Balancer) -> None:
-    """A frozen machine: its kernel takes connections, and nobody says a word."""
+def test_server_with_unresponsive_agent_is_marked_down(balancer: Balancer) -> None:
+    """On a frozen host, the kernel accepts connections but the agent never responds."""
     balancer.zone["fe1"].agent.silent = True
     wait_until("fe1 is out", lambda: balancer.proxy.up("api") == [])
 
 
 @pytest.mark.parametrize("manner", ["close", "reset"])
 @pytest.mark.parametrize("name", PARTS)
-def test_a_call_that_may_have_been_carried_out_is_not_sent_again(balancer: Balancer, name: str, manner: Manner) -> None:
-    """It was read, and the connection ended without an answer; two others would take it."""
+def test_possibly_executed_call_is_not_retried(balancer: Balancer, name: str, manner: Manner) -> None:
+    """The server read the request and closed the connection without a response. Two other servers are available."""
     for server in balancer.zone:
         getattr(server, PARTS[name]).manner = manner
     assert balancer.ask(name, "once").status == 502
@@ -136,8 +136,8 @@ def test_a_call_that_may_have_been_carried_out_is_not_sent_again(balancer: Balan
     assert [body for _, body in balancer.zone.received(PARTS[name])] == ["once"]
 
 
-def test_a_call_that_was_refused_is_sent_to_another_once(balancer: Balancer) -> None:
-    """Nothing was sent before, so nothing is sent twice."""
+def test_refused_read_is_retried_on_another_server(balancer: Balancer) -> None:
+    """A refused connection carried no request, so the retry cannot duplicate it."""
     balancer.zone["fe2"].oned.close()
     said = [balancer.ask("api_read", body) for body in numbered("read", 9)]
     assert {one.status for one in said} == {200}
@@ -145,8 +145,8 @@ def test_a_call_that_was_refused_is_sent_to_another_once(balancer: Balancer) -> 
     assert sorted(body for _, body in balancer.zone.received()) == numbered("read", 9)
 
 
-def test_a_leader_that_refuses_is_not_replaced_by_a_follower(balancer: Balancer) -> None:
-    """One more try at the leader, and a word that says that nobody has the call."""
+def test_call_refused_by_the_leader_is_not_sent_to_a_follower(balancer: Balancer) -> None:
+    """The balancer tries the leader once more, and then reports that the call was not forwarded."""
     balancer.zone["fe1"].oned.close()
     said = balancer.ask("api", "refused")
     assert (said.status, "was not forwarded" in said.body) == (503, True)
@@ -154,7 +154,7 @@ def test_a_leader_that_refuses_is_not_replaced_by_a_follower(balancer: Balancer)
 
 
 @pytest.mark.parametrize("name", LEADERS)
-def test_with_nobody_leading_a_client_hears_so(balancer: Balancer, name: str) -> None:
+def test_client_gets_503_without_a_leader(balancer: Balancer, name: str) -> None:
     balancer.zone.lead()
     balancer.settled()
     said = balancer.ask(name, "x")
@@ -163,8 +163,8 @@ def test_with_nobody_leading_a_client_hears_so(balancer: Balancer, name: str) ->
 
 
 @pytest.mark.parametrize("name", LEADERS)
-def test_of_two_that_say_they_lead_neither_gets_a_call(balancer: Balancer, name: str) -> None:
-    """A stale one would take a write that nobody else ever sees."""
+def test_no_call_is_forwarded_while_two_servers_claim_to_lead(balancer: Balancer, name: str) -> None:
+    """A stale leader would accept a write that no other server ever sees."""
     balancer.zone.lead("fe1", "fe2")
     balancer.settled("fe1", "fe2")
     wait_until("calls are refused", lambda: balancer.ask(name, "early").status == 503)
@@ -176,13 +176,13 @@ def test_of_two_that_say_they_lead_neither_gets_a_call(balancer: Balancer, name:
     assert balancer.ask(name, "after").server == "fe2"
 
 
-def test_a_start_loses_no_call(tmp_path: Path) -> None:
-    """Every server counts as up until it was checked: a call that comes before waits for the one that leads."""
+def test_balancer_start_loses_no_call(tmp_path: Path) -> None:
+    """All servers count as up until their first check, so an early call must wait for the real leader."""
     zone = Zone({name: free_port("127.0.7.1") for name in ("agent", "oned", "flow", "gate")})
     balancer = Balancer(tmp_path, zone, balancer_patience_s=10)
 
     def call(body: str) -> Said:
-        """Ask until HAProxy listens."""
+        """Retry until HAProxy listens."""
         for _ in range(400):
             said = balancer.ask("api", body, 20)
             if said.status:
@@ -199,8 +199,8 @@ def test_a_start_loses_no_call(tmp_path: Path) -> None:
         zone.close()
 
 
-def test_a_reload_loses_no_call(balancer: Balancer) -> None:
-    """As systemd does it: the new process takes the sockets over, the old one ends with its last call."""
+def test_reload_loses_no_call(balancer: Balancer) -> None:
+    """As under systemd, the new process takes over the sockets and the old one exits after its last call."""
     for server in balancer.zone:
         server.oned.pause = 0.01
     over = threading.Event()
@@ -220,8 +220,8 @@ def test_a_reload_loses_no_call(balancer: Balancer) -> None:
     assert len(statuses) > 20
 
 
-def test_a_browser_that_keeps_its_connection_is_answered_after_a_reload(balancer: Balancer) -> None:
-    """Closed between two pages, it would lose the next form that is sent over it."""
+def test_keep_alive_connection_survives_a_reload(balancer: Balancer) -> None:
+    """If the idle connection were closed, the browser would lose the next form that it sends on it."""
     page = http.client.HTTPSConnection(ADDRESS, balancer.ports["web"], timeout=5, context=balancer.proxy.context())
     with contextlib.closing(page):
 
@@ -240,7 +240,7 @@ def test_a_browser_that_keeps_its_connection_is_answered_after_a_reload(balancer
     assert (after.status, after.headers["Connection"]) == (before.status, "close")
 
 
-def test_half_a_call_reaches_nobody(balancer: Balancer) -> None:
+def test_incomplete_request_is_not_forwarded(balancer: Balancer) -> None:
     counts = abort(f"https://{ADDRESS}:{balancer.ports['api']}/RPC2", ca(balancer), 60, 20, ["half", "headers"])
     assert counts == {"half": 30, "headers": 30}
     assert balancer.ask("api", "whole").status == 200
@@ -253,9 +253,9 @@ def ca(balancer: Balancer) -> str:
 
 
 @pytest.mark.parametrize("name", ["api", "api_read"])
-def test_masses_of_clients_that_give_up_end_no_oned(tmp_path: Path, name: str) -> None:
-    """Each oned ends by a connection that is reset before it was taken, and meets none."""
-    # A machine with much else to do may not be taken for an agent that is silent
+def test_mass_client_aborts_crash_no_oned(tmp_path: Path, name: str) -> None:
+    """The fake oned crashes on a connection that is reset before it is accepted. None may reach it."""
+    # A long check interval keeps a busy test host from looking like an unresponsive agent.
     with balanced(tmp_path, balancer_check_interval_ms=1000) as balancer:
         for server in balancer.zone:
             server.oned.pause = 0.02
@@ -266,16 +266,16 @@ def test_masses_of_clients_that_give_up_end_no_oned(tmp_path: Path, name: str) -
         assert balancer.ask(name, "alive").status == 200
 
 
-def test_this_oned_does_end_of_a_client_that_reaches_it() -> None:
-    """What the test above would see: it takes their connections when all of them have been reset."""
+def test_fake_oned_crashes_on_direct_client_aborts() -> None:
+    """Control for the previous test: oned accepts the connections only after all of them were reset."""
     oned = Busy("127.0.0.1", free_port(), "busy")
     assert abort(f"http://127.0.0.1:{oned.port}/RPC2", "", 20, 20, ["connect"]) == {"connect": 20}
     oned.make_room(20)
     wait_until("it has ended", lambda: oned.ended)
 
 
-def test_a_drained_machine_is_out_of_every_way(balancer: Balancer) -> None:
-    """What tasks/drain.yml says to HAProxy for api covers the ways that follow it."""
+def test_drained_server_is_removed_from_all_backends(balancer: Balancer) -> None:
+    """The command that tasks/drain.yml sends for the backend api also covers the backends that track it."""
     balancer.proxy.say("set server api/fe1 state maint")
     balancer.proxy.say("set server api_read/fe1 state maint")
     states = {(item["backend"], item["state"]) for item in balancer.proxy.servers() if item["server"] == "fe1"}

@@ -1,4 +1,4 @@
-"""Clients give up in masses during failovers, and the role reset_guard stands before oned, or does not."""
+"""Mass client aborts during failovers, with and without the reset_guard role's rule in front of oned."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ import pytest
 
 from tests.balancer.proxy import ROOT, rendered
 
-PORT = 26330  # in a network of its own
+PORT = 26330  # in a private network namespace
 COUNTED = "echo 1 > /proc/sys/net/netfilter/nf_conntrack_acct"
 
 
 def alone(prepared: str, *script: str) -> str:
-    """What this script prints in a network of its own, in which that was done before."""
+    """Run a script in a new network namespace after the command `prepared`, and return its last line of output."""
     done = subprocess.run(
         ["unshare", "--net", "sh", "-ec", f'ip link set lo up; {prepared}; exec "$@"', "sh"]
         + [sys.executable, "-m", *script, str(PORT)],
@@ -32,7 +32,7 @@ def alone(prepared: str, *script: str) -> str:
 
 @pytest.fixture
 def guarded(tmp_path: Path) -> str:
-    """The command that puts the rule in place."""
+    """Return the command that loads the reset guard rule."""
     rules = tmp_path / "reset-guard.nft"
     guard = rendered("reset_guard", "rules.nft.j2", {"reset_guard_port": PORT})
     told = {"nft_table_name": "reset_guard", "nft_table_priority": "filter - 10", "nft_table_rules": guard}
@@ -40,15 +40,17 @@ def guarded(tmp_path: Path) -> str:
     return f"nft --file {rules}; {COUNTED}"
 
 
-def test_no_oned_ends_of_masses_of_aborts_during_failovers(tmp_path: Path, guarded: str) -> None:
-    """A server that is marked down has its connections reset, some before it has taken them: the rule drops those."""
+def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, guarded: str) -> None:
+    """HAProxy resets the connections of a server that goes down, some before oned accepts them. The rule drops those
+    resets.
+    """
     said = json.loads(alone(guarded, "tests.balancer.failover", str(tmp_path)))
     assert said["aborted"] > 1000
     assert [name for name, (_, gone) in said["zone"].items() if gone] == []
     assert all(calls for calls, _ in said["zone"].values()), said
 
 
-def test_a_reset_before_it_was_taken_ends_an_oned_without_the_rule(guarded: str) -> None:
-    """What the test above would see by luck, in a case in which it cannot be missed."""
+def test_reset_before_accept_crashes_oned_only_without_the_guard(guarded: str) -> None:
+    """A deterministic version of the race that the previous test hits only by chance."""
     assert alone("true", "tests.balancer.resets") == "ended"
     assert alone(guarded, "tests.balancer.resets") == "answers"

@@ -1,4 +1,4 @@
-"""In front of FireEdge a browser stays at one web machine, goes on when that dies, and sends nothing twice."""
+"""Balancing FireEdge: a browser sticks to one web host, fails over when it dies, and no change is sent twice."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ CONSOLES = ("/fireedge/guacamole", "/fireedge/external-guacamole", "/fireedge/we
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
-    """FireEdge as far as a balancer can tell."""
+    """A fake FireEdge, with only the behavior that a balancer sees."""
 
     protocol_version = "HTTP/1.1"
     server: Machine
@@ -71,7 +71,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Machine(http.server.ThreadingHTTPServer):
-    """A web machine; with it end all of its connections."""
+    """A fake web host that closes all of its connections when it dies."""
 
     daemon_threads = True
 
@@ -92,7 +92,7 @@ class Machine(http.server.ThreadingHTTPServer):
         super().shutdown_request(request)
 
     def handle_error(self, request: object, client_address: object) -> None:
-        """HAProxy ends its checks with a reset."""
+        """Ignore errors, because HAProxy closes its check connections with a reset."""
 
     def die(self) -> None:
         self.shutdown()
@@ -103,14 +103,14 @@ class Machine(http.server.ThreadingHTTPServer):
 
 
 class Web:
-    """Three web machines behind a balancer."""
+    """Three web hosts behind a balancer."""
 
     def __init__(self, balancer: Balancer, machines: list[Machine]) -> None:
         self.balancer = balancer
         self.machines = {machine.name: machine for machine in machines}
 
     def settled(self) -> None:
-        """All are there, and none does anything odd."""
+        """Reset all web hosts to normal behavior, and wait until they are up."""
         for name, machine in self.machines.items():
             machine.pause, machine.breaks, machine.bytes = 0.0, False, 0
             machine.asked.clear()
@@ -119,12 +119,12 @@ class Web:
             wait_until(f"all serve {backend}", lambda: self.balancer.proxy.up(backend) == list(NAMES))  # noqa: B023
 
     def asked(self, path: str) -> int:
-        """How often any of them was asked for it."""
+        """Count the requests for a path on all web hosts."""
         return sum(machine.asked.count(path) for machine in self.machines.values())
 
 
 class Browser:
-    """Has cookies, and one connection for all of its requests."""
+    """A client that keeps cookies and sends all requests on one connection."""
 
     def __init__(self, web: Web) -> None:
         balancer = web.balancer
@@ -141,10 +141,10 @@ class Browser:
         return self.ask("GET", path)[:2]
 
     def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, str, str]:
-        """Status, the machine that answered, and what it said."""
+        """Send a request, and return the status, the responding host and the body."""
         wire = self.connection.sock
         if wire is not None and select.select([wire], [], [], 0)[0]:
-            # The balancer has ended it: here even one that is only idle lasts no longer than a request may
+            # The balancer closed the connection: in these tests, the idle timeout equals the request timeout.
             self.connection.close()
         self.connection.request(method, path, body, {"Cookie": self.cookie(), **headers})
         answer = self.connection.getresponse()
@@ -154,14 +154,14 @@ class Browser:
 
     @property
     def home(self) -> str:
-        """The machine at which it is."""
+        """The web host that the browser's cookie selects."""
         return self.cookies[COOKIE].value
 
 
 @pytest.fixture(scope="module")
 def everything(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Web]:
     port = free_port("127.0.7.1")
-    # Before the balancer, which has a server that refuses its first check down
+    # Start the web hosts first: the balancer marks a server down if it refuses the first check.
     machines = [Machine(name, port) for name in NAMES]
     with balanced(
         tmp_path_factory.mktemp("web"),
@@ -182,7 +182,7 @@ def web(everything: Web) -> Web:
     return everything
 
 
-def test_all_of_a_browser_goes_to_one_machine_and_browsers_to_all(web: Web) -> None:
+def test_browsers_are_sticky_and_spread_over_all_hosts(web: Web) -> None:
     homes = set()
     for _ in range(9):
         browser = Browser(web)
@@ -190,14 +190,14 @@ def test_all_of_a_browser_goes_to_one_machine_and_browsers_to_all(web: Web) -> N
         homes.add(home)
         assert browser.get() == (200, home)
         for path in (CHANGE, UPLOAD):
-            # The cookie is between browser and balancer
+            # The balancer does not forward its cookie to the web host.
             assert browser.ask("POST", path, b"x") == (200, home, "")
         with contextlib.closing(browser.connection):
             assert opened(browser.connection, CONSOLES[0], browser.cookie()).recv(3).decode() == home
     assert homes == set(NAMES)
 
 
-def test_the_first_page_is_fireedges_own_and_the_cookie_is_for_nobody_else(web: Web) -> None:
+def test_root_redirect_passes_through_with_a_secure_sticky_cookie(web: Web) -> None:
     with contextlib.closing(Browser(web).connection) as connection:
         connection.request("GET", "/")
         answer = connection.getresponse()
@@ -208,11 +208,11 @@ def test_the_first_page_is_fireedges_own_and_the_cookie_is_for_nobody_else(web: 
 
 
 @pytest.mark.parametrize(("method", "path"), [("GET", PAGE), ("POST", CHANGE), ("POST", UPLOAD)])
-def test_a_browser_goes_on_at_once_when_its_machine_dies(web: Web, method: str, path: str) -> None:
+def test_browser_fails_over_immediately_when_its_host_dies(web: Web, method: str, path: str) -> None:
     browser = Browser(web)
 
     def moved() -> float:
-        """Seconds until another machine has answered, at which it stays."""
+        """Kill the browser's host, and return the seconds until another responds. The browser must stay there."""
         home = browser.home
         web.machines[home].die()
         began = time.monotonic()
@@ -224,11 +224,11 @@ def test_a_browser_goes_on_at_once_when_its_machine_dies(web: Web, method: str, 
         assert browser.get() == (200, other)
         return took
 
-    # HAProxy waits for a second before it tries the same machine again
+    # A retry on the same host would take a second, because HAProxy pauses before it.
     assert quickest(moved, 0.5) < 0.5
 
 
-def test_a_page_that_breaks_off_comes_from_another_machine(web: Web) -> None:
+def test_aborted_get_is_retried_on_another_host(web: Web) -> None:
     browser = Browser(web)
     web.machines[browser.home].breaks = True
     assert browser.get("/fireedge/api/vmpool/info")[0] == 200
@@ -236,8 +236,8 @@ def test_a_page_that_breaks_off_comes_from_another_machine(web: Web) -> None:
 
 
 @pytest.mark.parametrize("path", [CHANGE, UPLOAD])
-def test_nobody_repeats_what_a_machine_may_have_done(web: Web, path: str) -> None:
-    """A browser sends again what it gets no answer to over a connection that it has used before."""
+def test_possibly_executed_post_is_not_retried(web: Web, path: str) -> None:
+    """The balancer must respond, because a browser resends a request that gets no response on a reused connection."""
     browser = Browser(web)
     for machine in web.machines.values():
         machine.breaks = True
@@ -246,7 +246,7 @@ def test_nobody_repeats_what_a_machine_may_have_done(web: Web, path: str) -> Non
     assert web.asked(path) == 1
 
 
-def test_a_file_is_on_its_way_before_it_is_whole_and_its_answer_may_be_late(web: Web) -> None:
+def test_upload_is_streamed_and_has_a_long_timeout(web: Web) -> None:
     browser = Browser(web)
     machine = web.machines[browser.home]
     machine.pause = 1.5
@@ -264,7 +264,7 @@ def test_a_file_is_on_its_way_before_it_is_whole_and_its_answer_may_be_late(web:
     assert (status, "timed out" in said) == (503, True)
 
 
-def test_quiet_consoles_outlive_the_limit_of_requests_and_a_reload(web: Web) -> None:
+def test_idle_consoles_survive_request_timeout_and_reload(web: Web) -> None:
     wires = []
     for path in CONSOLES:
         browser = Browser(web)
@@ -278,7 +278,7 @@ def test_quiet_consoles_outlive_the_limit_of_requests_and_a_reload(web: Web) -> 
         wire.close()
 
 
-def test_browsers_leave_a_machine_that_is_drained(web: Web) -> None:
+def test_browser_leaves_a_drained_host(web: Web) -> None:
     browser = Browser(web)
     home = browser.home
     web.balancer.proxy.say(f"set server web/{home} state drain")

@@ -1,4 +1,4 @@
-"""What Sunstone finds on its loopback address: an oned that can serve it, its own first, and the leader's OneFlow."""
+"""Sunstone's loopback proxy: it routes to a working oned, preferably the local one, and to the leader's OneFlow."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ NAMES = ["fe1", "fe2", "fe3"]
 
 
 class Web:
-    """A web machine and its proxy."""
+    """A web host and its loopback proxy."""
 
     def __init__(self, folder: Path, name: str, zone: Zone) -> None:
-        """Render its settings."""
         self.zone = zone
         self.ports = {"oned": free_port(), "flow": free_port(), "own": free_port()}
         self.admin = folder / "admin.sock"
@@ -46,7 +45,7 @@ class Web:
         self.proxy = Proxy(folder, text.replace("/run/nebula-loopback/admin.sock", str(self.admin)), self.admin)
 
     def ask(self, name: str, body: str = "x") -> tuple[int, str]:
-        """One call: the status, 0 for none, and who answered."""
+        """Send one request, and return the status (0 for no response) and the responding server."""
         connection = http.client.HTTPConnection("127.0.0.1", self.ports[name], timeout=10)
         try:
             connection.request("POST", "/RPC2", body)
@@ -61,7 +60,7 @@ class Web:
 
 @contextmanager
 def serving(folder: Path, name: str) -> Iterator[Web]:
-    """A web machine that is one of the front-ends, or none."""
+    """Run the proxy of the named web host, which may or may not be a front-end."""
     zone = Zone({part: free_port("127.0.7.1") for part in ("agent", "oned", "flow", "gate")})
     try:
         web = Web(folder, name, zone)
@@ -72,10 +71,10 @@ def serving(folder: Path, name: str) -> Iterator[Web]:
         zone.close()
 
 
-def test_its_own_oned_serves_it_and_another_when_that_one_cannot(tmp_path: Path) -> None:
+def test_local_oned_is_preferred_with_fallback_to_another(tmp_path: Path) -> None:
     with serving(tmp_path, "fe2") as web:
         assert {web.ask("oned") for _ in range(6)} == {(200, "fe2")}
-        # No call meanwhile: one that ends before oned has taken it ends oned (role reset_guard).
+        # Send no call during the switch: a connection reset before oned accepts it crashes oned (see reset_guard).
         web.zone["fe2"].agent.serves = False
         wait_until("its own is out", lambda: "fe2" not in web.proxy.up("oned"))
         assert web.ask("oned") == (200, "fe1")
@@ -84,14 +83,14 @@ def test_its_own_oned_serves_it_and_another_when_that_one_cannot(tmp_path: Path)
         assert web.ask("oned") == (200, "fe2")
 
 
-def test_a_machine_of_the_web_tier_alone_has_the_first(tmp_path: Path) -> None:
+def test_dedicated_web_host_uses_the_first_available_frontend(tmp_path: Path) -> None:
     with serving(tmp_path, "web1") as web:
         assert web.ask("oned") == (200, "fe1")
         web.zone["fe1"].agent.close()
         wait_until("another serves", lambda: web.ask("oned") == (200, "fe2"))
 
 
-def test_oneflow_is_the_leaders(tmp_path: Path) -> None:
+def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
     with serving(tmp_path, "fe2") as web:
         assert {web.ask("flow") for _ in range(4)} == {(200, "fe1")}
         web.zone.lead("fe3")
@@ -109,8 +108,8 @@ def test_a_call_is_not_sent_twice(tmp_path: Path, manner: str) -> None:
         assert web.zone.received() == [("fe2", "once")]
 
 
-def test_before_the_agents_are_there_nothing_answers_and_then_all(tmp_path: Path) -> None:
-    """The first deployment: the proxy runs long before what is behind it."""
+def test_proxy_started_before_the_agents_serves_once_they_appear(tmp_path: Path) -> None:
+    """In a first deployment, the proxy starts long before its backends."""
     zone = Zone({part: free_port("127.0.7.1") for part in ("agent", "oned", "flow", "gate")})
     ports = zone.ports
     zone.close()

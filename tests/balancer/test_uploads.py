@@ -1,4 +1,4 @@
-"""The role's own routes of Sunstone, in Sinatra: a file arrives whole, or no image is made of it."""
+"""The sunstone role's upload routes, run in Sinatra: an image is created only from a complete file."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.ports import free_port
 
 @dataclass
 class Machine:
-    """A web machine without a balancer."""
+    """A web host without a balancer."""
 
     folder: Path
     port: int
@@ -29,7 +29,7 @@ class Machine:
         return Browser(lambda: http.client.HTTPConnection("127.0.0.1", self.port, timeout=30), login, file)
 
     def left(self) -> list[str]:
-        """Files of uploads that are still there, also those in which Rack received a piece."""
+        """List the leftover upload files, including Rack's temporary files for chunks."""
         return [path.name for path in self.folder.iterdir()]
 
 
@@ -41,8 +41,8 @@ def machine(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machine]:
         yield found
 
 
-def test_pieces_in_any_order_and_at_once_make_the_file(machine: Machine) -> None:
-    """Two users at a time, whose files have one size and one name; some pieces come twice."""
+def test_concurrent_chunks_in_any_order_are_assembled(machine: Machine) -> None:
+    """Two users upload files of the same name and size at the same time. Some chunks arrive twice."""
     dice = random.Random(7)
     files = {user: dice.randbytes(12 * PIECE + 5) for user in ("one", "two")}
     pieces = [(user, number) for user in files for number in (*range(1, 13), 3, 12)]
@@ -56,8 +56,8 @@ def test_pieces_in_any_order_and_at_once_make_the_file(machine: Machine) -> None
 
 
 @pytest.mark.parametrize("missing", [1, 2, 4])
-def test_a_file_with_a_hole_becomes_no_image(machine: Machine, missing: int) -> None:
-    """Its size is right unless the last piece is missing. What is there counts no more for the next try."""
+def test_upload_with_missing_chunk_creates_no_image(machine: Machine, missing: int) -> None:
+    """The size is correct unless the last chunk is missing. The chunks received do not count for the next attempt."""
     browser, content = machine.browser(), bytes(4 * PIECE)
     browser.send_all(content, [number for number in (1, 2, 3, 4) if number != missing])
     status, error = browser.image()
@@ -67,21 +67,21 @@ def test_a_file_with_a_hole_becomes_no_image(machine: Machine, missing: int) -> 
     assert machine.left() == []
 
 
-def test_an_image_that_opennebula_gave_up_is_an_error(machine: Machine) -> None:
+def test_failed_image_copy_is_reported(machine: Machine) -> None:
     browser = machine.browser()
     browser.send(b"small", 1)
     assert browser.image("bad") == (500, {"message": "OpenNebula could not copy the file into image 12: no room"})
     assert machine.left() == []
 
 
-def test_an_image_that_was_lost_with_its_leader_is_made_anew(machine: Machine) -> None:
+def test_image_lost_in_a_leader_change_is_recreated(machine: Machine) -> None:
     browser = machine.browser()
     browser.send(b"small", 1)
     assert browser.image("lost") == whole(b"small")
 
 
 @pytest.mark.parametrize(("name", "said"), [("deleted", "Error getting image"), ("taken", "already taken")])
-def test_an_image_that_the_same_leader_refuses_is_not_made_anew(machine: Machine, name: str, said: str) -> None:
+def test_image_rejected_by_the_same_leader_is_not_recreated(machine: Machine, name: str, said: str) -> None:
     browser = machine.browser()
     browser.send(b"small", 1)
     status, error = browser.image(name)
@@ -90,12 +90,12 @@ def test_an_image_that_the_same_leader_refuses_is_not_made_anew(machine: Machine
 
 
 def numbers(**wrong: str) -> dict[str, str]:
-    """The numbers of a piece of five bytes."""
+    """Return the form fields of a five-byte chunk."""
     sizes = {"ChunkNumber": "1", "ChunkSize": "5", "CurrentChunkSize": "5", "TotalSize": "5", "Identifier": "disk"}
     return {f"resumable{name}": value for name, value in (sizes | wrong).items()}
 
 
-def test_a_file_for_which_there_is_no_room_is_dropped_and_the_end_says_so(machine: Machine) -> None:
+def test_upload_larger_than_free_space_is_discarded_and_reported(machine: Machine) -> None:
     browser = machine.browser()
     assert browser.post("/upload_chunk", numbers(TotalSize=str(2**60)), b"small") == (200, "")
     assert machine.left() == []
@@ -106,16 +106,16 @@ def test_a_file_for_which_there_is_no_room_is_dropped_and_the_end_says_so(machin
     "wrong",
     [{"ChunkNumber": "0"}, {"CurrentChunkSize": "4"}, {"TotalSize": "4"}, {"ChunkSize": "x"}, {"ChunkNumber": "2"}],
 )
-def test_what_is_no_piece_is_refused(machine: Machine, wrong: dict[str, str]) -> None:
+def test_chunk_with_invalid_fields_is_rejected(machine: Machine, wrong: dict[str, str]) -> None:
     assert machine.browser().post("/upload_chunk", numbers(**wrong), b"small")[0] == 400
     assert machine.left() == []
 
 
-def test_a_piece_without_a_file_is_refused(machine: Machine) -> None:
+def test_chunk_without_a_file_is_rejected(machine: Machine) -> None:
     assert [machine.browser().post("/upload_chunk", numbers() | more)[0] for more in ({}, {"file": "x"})] == [400, 400]
 
 
-def test_files_for_opennebulas_support_are_found_by_its_own_route(machine: Machine) -> None:
+def test_support_upload_route_finds_the_uploaded_file(machine: Machine) -> None:
     browser = machine.browser(file="5-log")
     browser.send(b"a log", 1)
     assert browser.post("/support/request/3/upload", {"tempfile": "5-log"}) == (200, "5")
@@ -123,14 +123,14 @@ def test_files_for_opennebulas_support_are_found_by_its_own_route(machine: Machi
     assert browser.post("/support/request/3/upload", {"tempfile": "../5-log"})[0] == 400
 
 
-def test_a_console_opens_where_nobody_loaded_the_main_page(machine: Machine) -> None:
+def test_console_opens_on_a_host_that_never_served_the_main_page(machine: Machine) -> None:
     with contextlib.closing(machine.browser().connect()) as connection:
         connection.request("GET", "/vnc?csrftoken=token")
         assert connection.getresponse().read() == b"as from the main page"
 
 
-def test_a_file_through_the_balancer_is_whole_or_refused(tmp_path: Path) -> None:
-    """Three web machines, of which none sees what another has; one dies in the middle of its uploads."""
+def test_upload_through_balancer_is_complete_or_rejected(tmp_path: Path) -> None:
+    """Three web hosts share no upload storage, and one dies in the middle of its uploads."""
     port, content = free_port("127.0.7.1"), random.Random(8).randbytes(12 * PIECE + 5)
     with contextlib.ExitStack() as stack:
         machines = {n: stack.enter_context(sunstone(tmp_path / f"fe{n}", f"127.0.7.{n}", port)) for n in (1, 2, 3)}

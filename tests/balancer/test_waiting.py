@@ -1,4 +1,4 @@
-"""A call that reached nobody waits for the next leader, and is sent to that one alone."""
+"""A call that reached no server waits for the next leader, and is sent only to that leader."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ SLEPT = 4.0
 
 @pytest.fixture
 def patient(tmp_path: Path) -> Iterator[Balancer]:
-    """A balancer whose users wait as long as in a new cloud."""
+    """Yield a balancer that holds calls for as long as in a default deployment."""
     with balanced(tmp_path, balancer_patience_s=PATIENCE) as running:
         yield running
 
 
 def told(balancer: Balancer, line: str, column: str) -> int:
-    """A number of HAProxy's table, by the begin of its line."""
+    """Return a column of HAProxy's statistics, from the row that starts with `line`."""
     head, *rest = balancer.proxy.say("show stat").lstrip("# ").splitlines()
     return int(next(found for found in rest if found.startswith(line)).split(",")[head.split(",").index(column)])
 
 
 def held(balancer: Balancer, name: str) -> int:
-    """How many calls wait, or are under way, behind a port."""
+    """Count the calls that are waiting or in progress on a port."""
     return told(balancer, f"{name}_waits,F", "scur")
 
 
@@ -51,8 +51,8 @@ def test_a_call_waits_for_the_next_leader(patient: Balancer, name: str) -> None:
 
 
 @pytest.mark.parametrize("size", [10, 10_000])
-def test_a_call_that_was_refused_waits_as_well(patient: Balancer, size: int) -> None:
-    """The leader's oned ended, and its agent has not noticed."""
+def test_refused_call_waits_for_the_next_leader(patient: Balancer, size: int) -> None:
+    """The leader's oned has exited, and its agent has not noticed yet."""
     patient.zone["fe1"].oned.close()
     waiting = [patient.begin("api", body.ljust(size)) for body in numbered("refused", 5)]
     time.sleep(0.5)
@@ -63,7 +63,7 @@ def test_a_call_that_was_refused_waits_as_well(patient: Balancer, size: int) -> 
 
 
 @pytest.mark.parametrize("refused", [False, True])
-def test_the_call_of_a_client_that_gave_up_reaches_nobody(patient: Balancer, refused: bool) -> None:
+def test_abandoned_call_is_not_forwarded(patient: Balancer, refused: bool) -> None:
     if refused:
         patient.zone["fe1"].oned.close()
     else:
@@ -78,7 +78,7 @@ def test_the_call_of_a_client_that_gave_up_reaches_nobody(patient: Balancer, ref
     assert patient.zone.received() == [("fe2", "stays")]
 
 
-def test_a_zone_without_a_majority_says_so_within_seconds(patient: Balancer) -> None:
+def test_call_fails_early_without_a_quorum(patient: Balancer) -> None:
     patient.zone.lead()
     for server in patient.zone:
         server.agent.serves = False
@@ -89,7 +89,7 @@ def test_a_zone_without_a_majority_says_so_within_seconds(patient: Balancer) -> 
     assert 2 < time.monotonic() - began < PATIENCE - 1
 
 
-def test_a_new_leader_gets_no_more_at_once_than_it_takes(tmp_path: Path) -> None:
+def test_held_calls_respect_the_new_leaders_connection_limit(tmp_path: Path) -> None:
     with balanced(tmp_path, balancer_patience_s=PATIENCE, balancer_api_connections=4) as balancer:
         most = Most(balancer.zone["fe2"].oned)
         balancer.zone.lead()
@@ -101,18 +101,18 @@ def test_a_new_leader_gets_no_more_at_once_than_it_takes(tmp_path: Path) -> None
         balancer.zone.lead("fe2")
         assert Counter(call.result().status for call in waiting) == {200: 30}
         assert 2 <= most.seen <= 4
-        # Who came first is served first
+        # Calls are served in order of arrival.
         order = [int(body) for _, body in balancer.zone.received()]
         assert sorted(order) == list(range(30))
-        # One that its oned is slow to note is overtaken by many; without an order all would be ten places off
+        # A call that oned is slow to record is overtaken by many. In random order, the mean offset would be 10.
         assert sum(abs(place - number) for place, number in enumerate(order)) <= 4 * len(order), order
 
 
 class Most:
-    """How many calls an oned had at the same time."""
+    """Track the peak number of concurrent calls on a fake oned."""
 
     def __init__(self, oned: Listener) -> None:
-        """Each takes a moment."""
+        """Delay each response briefly, so that calls overlap."""
         self.seen = 0
         self._now = 0
         self._lock = threading.Lock()
@@ -130,20 +130,20 @@ class Most:
         oned._say = counted  # type: ignore[method-assign]
 
 
-def test_those_that_are_too_many_hear_so_at_once(tmp_path: Path) -> None:
+def test_calls_beyond_the_waiting_limit_are_rejected_immediately(tmp_path: Path) -> None:
     with balanced(tmp_path, balancer_patience_s=PATIENCE, balancer_waiting_calls=3) as balancer:
         balancer.zone.lead()
         balancer.settled()
         waiting = [balancer.begin("api", body) for body in numbered("waits", 3)]
         wait_until("three are held", lambda: held(balancer, "api") == 3)
-        # None of them leaves its place to one who comes
+        # A new call never displaces a waiting one.
         assert [balancer.ask("api", "too many", PATIENCE - 2).status for _ in range(20)] == [503] * 20
         balancer.zone.lead("fe1")
         assert [call.result().status for call in waiting] == [200] * 3
 
 
-def test_a_reload_moves_those_that_wait_to_the_next_process(patient: Balancer) -> None:
-    """The old one checks nobody any more."""
+def test_reload_hands_waiting_calls_to_the_new_process(patient: Balancer) -> None:
+    """The old process no longer runs health checks."""
     patient.zone.lead()
     patient.settled()
     waiting = [patient.begin("api", body) for body in numbered("waits", 5)]
@@ -155,8 +155,8 @@ def test_a_reload_moves_those_that_wait_to_the_next_process(patient: Balancer) -
     assert sorted(patient.zone.received()) == [("fe2", body) for body in numbered("waits", 5)]
 
 
-def test_a_balancer_that_slept_holds_no_call_longer(patient: Balancer) -> None:
-    """HAProxy's own clock does not go on meanwhile, and the machine's does."""
+def test_clock_jump_does_not_extend_the_wait(patient: Balancer) -> None:
+    """While HAProxy is frozen, its internal clock stops and the host's clock advances."""
     patient.proxy.sleep(SLEPT)
     patient.settled("fe1")
     patient.zone["fe1"].oned.close()
@@ -173,8 +173,8 @@ def test_a_balancer_that_slept_holds_no_call_longer(patient: Balancer) -> None:
     assert PATIENCE - 2 < time.monotonic() - began < PATIENCE + SLEPT - 0.5
 
 
-def test_without_the_waiting_a_client_hears_at_once(tmp_path: Path) -> None:
-    """Its program is broken: calls go on as if there were none."""
+def test_broken_lua_script_only_disables_waiting(tmp_path: Path) -> None:
+    """Calls are handled as if there were no script."""
     broken = tmp_path / "broken.lua"
     broken.write_text('core.register_action("wait_for_leader", { "http-req" }, function(txn) error("broken") end, 3)\n')
     with balanced(tmp_path, balancer_patience_s=PATIENCE, __balancer_lua=str(broken)) as balancer:
@@ -186,8 +186,8 @@ def test_without_the_waiting_a_client_hears_at_once(tmp_path: Path) -> None:
         assert time.monotonic() - began < PATIENCE - 2
 
 
-def test_a_call_too_large_to_be_kept_waits_for_a_leader(patient: Balancer) -> None:
-    """HAProxy has one buffer for each; the rest follows when somebody takes it."""
+def test_call_larger_than_the_buffer_waits_for_a_leader(patient: Balancer) -> None:
+    """HAProxy keeps one buffer per call, and reads the rest once a server accepts the call."""
     patient.zone.lead()
     patient.settled()
     waiting = patient.begin("api", "x" * 200_000)
@@ -197,7 +197,7 @@ def test_a_call_too_large_to_be_kept_waits_for_a_leader(patient: Balancer) -> No
     assert [len(body) for _, body in patient.zone.received()] == [200_000]
 
 
-def test_a_refused_call_too_large_to_be_kept_is_told_so(patient: Balancer) -> None:
+def test_refused_call_larger_than_the_buffer_gets_503(patient: Balancer) -> None:
     patient.zone["fe1"].oned.close()
     said = patient.ask("api", "x" * 200_000)
     assert (said.status, "was not forwarded" in said.body) == (503, True)

@@ -1,4 +1,4 @@
-"""A session keeps its web machine, uploads wait for it, and consoles go through the port of the web."""
+"""Balancing Sunstone: a session sticks to its web host, uploads wait for that host, and consoles use the web port."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.ports import free_port
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
-    """Sunstone as far as a balancer can tell, and a console that repeats what it hears."""
+    """A fake Sunstone with only the behavior that a balancer sees, and a console that echoes its input."""
 
     protocol_version = "HTTP/1.1"
     server: Machine
@@ -50,7 +50,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Machine(http.server.ThreadingHTTPServer):
-    """A port of a web machine."""
+    """A fake service on one port of a web host."""
 
     daemon_threads = True
 
@@ -60,7 +60,7 @@ class Machine(http.server.ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
 
     def handle_error(self, request: object, client_address: object) -> None:
-        """HAProxy ends its checks with a reset."""
+        """Ignore errors, because HAProxy closes its check connections with a reset."""
 
     def close(self) -> None:
         self.shutdown()
@@ -68,7 +68,7 @@ class Machine(http.server.ThreadingHTTPServer):
 
 
 class Web:
-    """Three web machines behind a balancer."""
+    """Three web hosts behind a balancer."""
 
     def __init__(self, balancer: Balancer, machines: list[Machine]) -> None:
         self.balancer = balancer
@@ -79,7 +79,7 @@ class Web:
         return http.client.HTTPSConnection(ADDRESS, self.balancer.ports["web"], timeout=10, context=context)
 
     def ask(self, session: str, path: str = "/", body: bytes | None = None) -> tuple[int, str]:
-        """Which machine answers a session."""
+        """Send a request in a session, and return the status and the responding host."""
         with contextlib.closing(self.connect()) as connection:
             headers = {"Cookie": f"lang=en; rack.session={session}"}
             connection.request("GET" if body is None else "POST", path, body, headers)
@@ -105,7 +105,7 @@ def web(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Web]:
         machine.close()
 
 
-def test_all_of_a_session_goes_to_one_machine_and_sessions_to_all(web: Web) -> None:
+def test_sessions_are_sticky_and_spread_over_all_hosts(web: Web) -> None:
     sessions = [hashlib.sha256(bytes([number])).hexdigest() for number in range(60)]
     homes = {session: web.ask(session)[1] for session in sessions}
     shares = Counter(homes.values())
@@ -116,8 +116,8 @@ def test_all_of_a_session_goes_to_one_machine_and_sessions_to_all(web: Web) -> N
         assert console(web, session)[0] == homes[session]
 
 
-def test_nobody_repeats_what_a_machine_may_have_done(web: Web) -> None:
-    """A browser sends again what it gets no answer to over a connection that it has used before."""
+def test_possibly_executed_post_is_not_retried(web: Web) -> None:
+    """The balancer must respond, because a browser resends a request that gets no response on a reused connection."""
     with contextlib.closing(web.connect()) as connection:
         for path, status in (("/login", 200), ("/breaks", 502)):
             connection.request("POST", path, b"x", {"Cookie": "rack.session=a"})
@@ -128,7 +128,7 @@ def test_nobody_repeats_what_a_machine_may_have_done(web: Web) -> None:
 
 
 def console(web: Web, session: str, silent: float = 0.0) -> tuple[str, str]:
-    """Open a console as the page does; who greets, and what comes back after a silence."""
+    """Open a console as the page does. Return the greeting host, and the echo after `silent` idle seconds."""
     with contextlib.closing(web.connect()) as connection:
         wire = opened(connection, "/?port=443&encrypt=yes&token=abc", f"rack.session={session}")
         greeting = wire.recv(3).decode()
@@ -137,7 +137,7 @@ def console(web: Web, session: str, silent: float = 0.0) -> tuple[str, str]:
         return greeting, wire.recv(1).decode()
 
 
-def test_a_quiet_console_and_the_end_of_an_upload_outlive_the_limit_of_other_requests(web: Web) -> None:
+def test_idle_console_and_final_upload_request_survive_request_timeout(web: Web) -> None:
     home = web.ask("a")[1]
     machine = web.machines[home]
     machine.pause = 1.5
@@ -150,7 +150,7 @@ def test_a_quiet_console_and_the_end_of_an_upload_outlive_the_limit_of_other_req
     machine.pause = 0.0
 
 
-def test_pieces_wait_for_their_machine_while_pages_come_from_another(web: Web) -> None:
+def test_upload_chunks_wait_for_their_host_while_pages_fail_over(web: Web) -> None:
     home = web.ask("a")[1]
     web.machines[home].close()
     web.up(*(name for name in web.machines if name != home))
@@ -163,15 +163,15 @@ def test_pieces_wait_for_their_machine_while_pages_come_from_another(web: Web) -
     web.up("fe1", "fe2", "fe3")
 
 
-def test_pieces_go_elsewhere_when_their_machine_stays_away(web: Web) -> None:
+def test_upload_chunks_fail_over_if_their_host_stays_down(web: Web) -> None:
     home = web.ask("a")[1]
-    # Not only marked as down: its next check would find it up
+    # Use maintenance mode: a server that is only marked down would pass its next check.
     web.balancer.proxy.say(f"set server uploads/{home} state maint")
     status, other = web.ask("a", "/upload_chunk", b"piece")
     assert (status, other != home) == (200, True)
 
 
-def test_an_upload_that_no_machine_takes_is_refused_as_the_page_reads_it(web: Web) -> None:
+def test_upload_without_a_host_gets_a_json_error(web: Web) -> None:
     for name in web.machines:
         web.balancer.proxy.say(f"set server uploads/{name} state maint")
     with contextlib.closing(web.connect()) as connection:

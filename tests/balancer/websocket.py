@@ -1,4 +1,4 @@
-"""Both ends of a websocket, as far as a balancer can tell: it repeats what it hears."""
+"""A minimal WebSocket client and echo server, with only the behavior that a balancer sees."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
 
 def repeat(handler: http.server.BaseHTTPRequestHandler, greeting: str) -> None:
-    """Answer a request that asks for a websocket, and give everything back until the other end closes."""
+    """Accept a WebSocket upgrade, and echo all data until the client closes the connection."""
     key = hashlib.sha1(f"{handler.headers['Sec-WebSocket-Key']}{GUID}".encode()).digest()  # noqa: S324
     handler.send_response_only(101)
     handler.send_header("Upgrade", "websocket")
@@ -26,7 +26,7 @@ def repeat(handler: http.server.BaseHTTPRequestHandler, greeting: str) -> None:
 
 
 def opened(connection: http.client.HTTPConnection, path: str, cookie: str) -> socket.socket:
-    """Ask for a websocket as a page does; what follows on the wire is its own."""
+    """Request a WebSocket upgrade as a browser does, and return the raw socket."""
     connection.putrequest("GET", path)
     for name, value in {
         "Upgrade": "websocket",
