@@ -1,1 +1,1 @@
-"""The client outside: it writes to and reads from a zone while a fault happens, and judges what it saw."""
+"""An external load client that writes to and reads from a zone during a fault, and the evaluation of its log."""

@@ -10,7 +10,7 @@ from tests.client.run import Client, Plan
 
 
 def main() -> int:
-    """Read the arguments, run to the end, and say where the log is."""
+    """Parse the arguments and run the client."""
     parser = argparse.ArgumentParser(prog="python -m tests.client", description=__doc__)
     parser.add_argument("--server", required=True, metavar="URL", help="endpoint of the API")
     parser.add_argument("--auth-file", type=Path, required=True, help="file with user:password (never an argument)")
@@ -38,7 +38,7 @@ def main() -> int:
         read_server=options.read_server,
         read_interval=options.read_interval,
     )
-    # "x": names are unique within a run only, so two runs must never share a log.
+    # Mode "x": document names are unique only within a run, so two runs must never share a log.
     with options.log.open("x") as log:
         Client(plan, log).run()
     return 0

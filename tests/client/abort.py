@@ -25,17 +25,17 @@ from tests.client.rpc import must_be_next_door
 MOST = 5000
 LONGEST = 60.0
 AT_ONCE = 40
-PATIENCE = 5.0  # for a connection, and for TLS
-LATE = 0.02  # after which a call has been passed on
-# With this a socket that is closed sends a reset instead of a farewell
+PATIENCE = 5.0  # timeout for connecting and for the TLS handshake
+LATE = 0.02  # seconds after which the balancer has forwarded a call
+# With this SO_LINGER value, closing a socket sends RST instead of FIN.
 LINGER_NOT = struct.pack("ii", 1, 0)
 
 
 class Target:
-    """Where to go, and the harmless call that is broken off there: it needs no session and changes nothing."""
+    """An endpoint and the harmless call to abort there, which needs no session and changes nothing."""
 
     def __init__(self, url: str, ca: str = "") -> None:
-        """Refuse an address that is not of a lab of this machine."""
+        """Reject an address that is not in a lab on this host."""
         parts = urllib.parse.urlsplit(url)
         self.host, self.port = parts.hostname or "", parts.port or 443
         must_be_next_door(self.host)
@@ -46,7 +46,7 @@ class Target:
 
     @contextlib.contextmanager
     def connected(self) -> Iterator[socket.socket]:
-        """A connection that ends with a reset."""
+        """Open a connection that is closed with a reset."""
         with socket.create_connection((self.host, self.port), PATIENCE) as connection:
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, LINGER_NOT)
@@ -54,7 +54,7 @@ class Target:
 
     @contextlib.contextmanager
     def greeted(self) -> Iterator[socket.socket]:
-        """The same, with TLS where there is TLS."""
+        """Open a connection like `connected`, and complete the TLS handshake if the URL is https."""
         with self.connected() as connection:
             if self._context is None:
                 yield connection
@@ -64,13 +64,13 @@ class Target:
 
 
 def connect(target: Target) -> None:
-    """Reset what has just been made."""
+    """Reset right after the TCP handshake."""
     with target.connected():
         pass
 
 
 def handshake(target: Target) -> None:
-    """Reset right after TLS."""
+    """Reset right after the TLS handshake."""
     with target.greeted():
         pass
 
@@ -88,13 +88,13 @@ def headers(target: Target) -> None:
 
 
 def whole(target: Target) -> None:
-    """Reset right behind a whole call."""
+    """Reset right after a complete request."""
     with target.greeted() as connection:
         connection.sendall(target.call)
 
 
 def late(target: Target) -> None:
-    """Reset while a whole call is being passed on or answered."""
+    """Reset while a complete request is being forwarded or answered."""
     with target.greeted() as connection:
         connection.sendall(target.call)
         time.sleep(LATE)
@@ -108,7 +108,7 @@ KINDS: dict[str, Callable[[Target], None]] = {
 def abort(
     url: str, ca: str = "", count: int = 600, seconds: float = 20.0, kinds: Sequence[str] = tuple(KINDS)
 ) -> Counter[str]:
-    """Break off so many, or as many as the time allows; gives how many of each kind, and `refused` connections."""
+    """Abort `count` calls, or as many as fit in `seconds`. Return the counts by kind, with failures as `refused`."""
     if not 0 < count <= MOST or not 0 < seconds <= LONGEST:
         raise ValueError(f"{count} aborts in {seconds:g} s: up to {MOST} in {LONGEST:g} s may be made")
     target = Target(url, ca)
@@ -137,7 +137,7 @@ def abort(
 
 
 def main() -> int:
-    """Read the arguments, do it, and say what was done."""
+    """Parse the arguments, run the aborts and print the counts."""
     parser = argparse.ArgumentParser(prog="python -m tests.client.abort", description=__doc__)
     parser.add_argument("--url", required=True, help="endpoint of the API, at a lab's address")
     parser.add_argument("--ca", default="", help="file with the certificate that vouches for https")

@@ -1,4 +1,4 @@
-"""A person at a page, in Chromium."""
+"""A user of the web interface, driven through Chromium."""
 
 from __future__ import annotations
 
@@ -13,25 +13,25 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
-# No proxy, and none of a browser's own errands.
+# Disable proxies and the browser's own background traffic.
 SWITCHES = (
     "--headless=new",
-    "--no-sandbox",  # there is none for root
+    "--no-sandbox",  # the sandbox does not work as root
     "--no-proxy-server",
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-dev-shm-usage",
     "--no-first-run",
 )
-PATIENCE = 60.0  # for a page on a busy machine
+PATIENCE = 60.0  # page timeout, generous for a busy host
 FINDS_LOGIN = (By.ID, "login_form")
 
 
 class Visitor:
-    """A browser of one person, with all that it logged and asked for."""
+    """One user's browser, with its console log and its requests."""
 
     def __init__(self, home: Path, address: str, ca: str | None) -> None:
-        """Start with a home of its own, where the CA is trusted if given; it gets to this address and no other."""
+        """Start Chromium with its own home directory, trusting `ca` if given. It can reach only `address`."""
         authorities = home / ".pki" / "nssdb"
         authorities.mkdir(parents=True)
         certutil("-N", "--empty-password", store=authorities)
@@ -49,19 +49,19 @@ class Visitor:
         self.driver.set_page_load_timeout(PATIENCE)
 
     def close(self) -> None:
-        """End the browser and its driver."""
+        """Quit the browser and its driver."""
         self.driver.quit()
 
     def wait_for(self, *where: str) -> Any:
-        """Give the element when it is there."""
+        """Wait for an element and return it."""
         return WebDriverWait(self.driver, PATIENCE).until(lambda driver: driver.find_element(*where))
 
     def wait_until(self, condition: str) -> None:
-        """Wait for an expression of the page to be true."""
+        """Wait until a JavaScript expression is true."""
         WebDriverWait(self.driver, PATIENCE).until(lambda driver: driver.execute_script(f"return {condition}"))
 
     def log_in(self, user: str, password: str) -> None:
-        """Fill the form and send it."""
+        """Fill in and submit the login form."""
         self.wait_for(*FINDS_LOGIN)
         for field, text in (("username", user), ("password", password)):
             self.driver.find_element(By.ID, field).send_keys(text)
@@ -71,15 +71,15 @@ class Visitor:
         return list(self.driver.get_log(name))  # type: ignore[no-untyped-call]
 
     def errors(self) -> list[str]:
-        """Give what the console complained of since it was last asked."""
+        """Return the console errors since the previous call."""
         return [entry["message"] for entry in self._log("browser") if entry["level"] == "SEVERE"]
 
     def asked(self) -> list[str]:
-        """Give every address that was asked for since this was last asked."""
+        """Return the URLs requested since the previous call."""
         events = (json.loads(entry["message"])["message"] for entry in self._log("performance"))
         return [event["params"]["request"]["url"] for event in events if event["method"] == "Network.requestWillBeSent"]
 
 
 def certutil(*arguments: str, store: Path) -> None:
-    """Edit the store of certificates that Chromium reads in a person's home."""
+    """Edit the certificate store that Chromium reads from the home directory."""
     subprocess.run(["certutil", "-d", f"sql:{store}", *arguments], check=True, capture_output=True, text=True)

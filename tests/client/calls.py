@@ -1,4 +1,4 @@
-"""What one call of the client was, and its line in the log."""
+"""The record of one client call, and its format in the log."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ import json
 from collections.abc import Iterable
 from typing import Literal
 
-# page: the page behind the login, with the session of the login before it.
+# page: a request for the page that requires a login, in the session of the preceding login.
 Kind = Literal["write", "read", "login", "page"]
-# unknown: the call may have been carried out although no answer came. failed: the cloud said no, or was never reached.
-# logged out: the login page where the page behind it was asked for.
+# unknown: no response arrived, but the call may have been executed. failed: it was rejected or never sent.
+# logged out: the login page was returned in place of the requested page.
 Outcome = Literal["acknowledged", "failed", "unknown", "logged out"]
 
 
@@ -26,14 +26,14 @@ class Call:
     outcome: Outcome
     document: int | None = None
     reason: str = ""
-    served_by: str = ""  # which machine answered, as the balancer's header says
-    balanced_by: str = ""  # which balancer passed it on
+    served_by: str = ""  # the responding host, from the balancer's header
+    balanced_by: str = ""  # the balancer that forwarded the call
 
     def to_line(self) -> str:
-        """Give the call as one line of the log."""
+        """Serialize the call as one line of the log."""
         return json.dumps(dataclasses.asdict(self), sort_keys=True)
 
 
 def from_lines(lines: Iterable[str]) -> list[Call]:
-    """Read the log back; a line that is not a call is an error, not something to skip."""
+    """Parse a log. A line that is not a call raises an error instead of being skipped."""
     return [Call(**json.loads(line)) for line in lines if line.strip()]

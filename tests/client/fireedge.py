@@ -1,4 +1,4 @@
-"""A person at the web interface of OpenNebula 7.4: logs in, looks, uploads a file, logs out."""
+"""A user of FireEdge, the web interface of OpenNebula 7.4, who logs in, reads, uploads a file and logs out."""
 
 from __future__ import annotations
 
@@ -9,36 +9,36 @@ from typing import Any
 from tests.client.rpc import SERVED_BY, Response, request
 
 API = "/fireedge/api/"
-LOGIN = "FireedgeToken"  # the cookie by which FireEdge knows who asks
+LOGIN = "FireedgeToken"  # FireEdge's session cookie
 
 
 class Person:
-    """One browser; it keeps its cookies."""
+    """One browser with its cookies."""
 
     def __init__(self, base: str, ca: str = "", cookies: dict[str, str] | None = None) -> None:
-        """Take the address of the web interface, and the cookies of another browser."""
+        """Take the URL of the web interface, and optionally the cookies of another browser."""
         self._base, self._ca = base.rstrip("/"), ca
         self.cookies = dict(cookies or {})
         self.served_by = ""
 
     def login(self, session: str) -> int:
-        """Log in with `user:password`; gives the HTTP status."""
+        """Log in with `user:password`, and return the HTTP status."""
         user, _, password = session.partition(":")
         return self._send("auth", json.dumps({"user": user, "token": password}).encode()).status
 
     def look(self, timeout: float = 5) -> int:
-        """Ask for what only those see who are logged in; gives the HTTP status."""
+        """Request a resource that requires a login, and return the HTTP status."""
         return self._ask("GET", "zonepool/info", timeout=timeout).status
 
     def logout(self) -> int:
-        """Log out, and keep the cookie that the page would drop; gives the HTTP status."""
+        """Log out but keep the cookie, which a real page would drop. Return the HTTP status."""
         kept = dict(self.cookies)
         status = self._send("auth/logout", b"{}").status
         self.cookies = kept
         return status
 
     def upload(self, name: str, data: bytes) -> str:
-        """Upload a file; gives the path at which OpenNebula is to find it."""
+        """Upload a file, and return the path at which OpenNebula will read it."""
         head = f'--drill\r\nContent-Disposition: form-data; name="files"; filename="{name}"\r\n'
         body = f"{head}Content-Type: application/octet-stream\r\n\r\n".encode() + data + b"\r\n--drill--\r\n"
         response = self._ask("POST", "image/upload", body, "multipart/form-data; boundary=drill", 60)

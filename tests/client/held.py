@@ -1,4 +1,4 @@
-"""Connections that stay open while something changes: one between two pages, others in the middle of a call."""
+"""Connections that stay open during a change: one idle between two pages, and others in the middle of a call."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from contextlib import closing, contextmanager
 from tests.client.rpc import Connection, must_be_next_door
 
 CALLS = 3
-PAUSE = 1.5  # seconds between two pages, and between the halves of a call: one half is always under way
+PAUSE = 1.5  # seconds between pages, and between the halves of a call, so that a call is always in progress
 
 Wait = Callable[[float], bool]
 
 
 @contextmanager
 def held(web: str, api: str, ca: str) -> Iterator[Counter[str]]:
-    """Hold them while the block runs; what came of each request is counted by then."""
+    """Keep the connections busy during the block. The outcomes of all requests are counted when it ends."""
     over, told = threading.Event(), Counter[str]()
 
     def count(kind: str, ask: Callable[[], int]) -> None:
@@ -64,13 +64,13 @@ def _status(connection: Connection) -> int:
 
 
 def _page(connection: Connection, path: str) -> int:
-    """Ask over the connection of the page before, unless its answer said that it was the last."""
+    """Request a page on the previous page's connection, unless the server announced that it would close it."""
     connection.request("GET", path)
     return _status(connection)
 
 
 def _call(connection: Connection, wait: Wait) -> int:
-    """Send half of a call now and the rest later."""
+    """Send the start of a request, pause, and send the rest."""
     body = xmlrpc.client.dumps(("nobody:nothing",), methodname="one.zone.raftstatus").encode()
     connection.putrequest("POST", "/RPC2")
     connection.putheader("Content-Length", str(len(body)))

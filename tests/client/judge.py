@@ -1,4 +1,4 @@
-"""The judgement over a client's log and what the databases hold: pure, no input or output."""
+"""Evaluate a client's log against a fault and the contents of the databases. No I/O."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.client.calls import Call, Kind, Outcome
 
 @dataclasses.dataclass(frozen=True)
 class Fault:
-    """Two moments of the controller's clock: before the fault was ordered, and after it had hit."""
+    """Two times on the controller's clock: just before the fault was triggered, and just after it took effect."""
 
     ordered: float
     hit: float
@@ -20,29 +20,29 @@ class Fault:
 
 @dataclasses.dataclass(frozen=True)
 class Service:
-    """What a client had of one kind of call after a fault."""
+    """The availability of one kind of call after a fault."""
 
     kind: Kind
-    outage: float | None  # seconds from the order of the fault to the first success of a call sent after the hit
-    longest_gap: float  # longest time without a success, from the order of the fault to the end of the log
-    watched: float  # seconds the client went on after the hit
-    before: int  # successes before the fault was ordered
+    outage: float | None  # seconds from the trigger to the first success of a call sent after the fault took effect
+    longest_gap: float  # longest time without a success, from the trigger to the end of the log
+    watched: float  # seconds that the client ran after the fault took effect
+    before: int  # successes before the fault was triggered
     counts: Mapping[Outcome, int]
 
 
 @dataclasses.dataclass(frozen=True)
 class Ledger:
-    """Which writes of a client are in which database."""
+    """A comparison of a client's writes with the contents of each database."""
 
     acknowledged: frozenset[str]
     missing: Mapping[str, frozenset[str]]  # database -> acknowledged names that it does not hold
     repeated: Mapping[str, frozenset[str]]  # database -> names that it holds more than once
-    foreign: Mapping[str, frozenset[str]]  # database -> names with the client's prefix that it never wrote
-    applied_unacknowledged: frozenset[str]  # unknown or failed for the client, and in a database all the same
+    foreign: Mapping[str, frozenset[str]]  # database -> names with the client's prefix that the client never wrote
+    applied_unacknowledged: frozenset[str]  # in a database, although the client saw unknown or failed
 
     @property
     def sound(self) -> bool:
-        """Say whether nothing acknowledged is missing and nothing is there twice or unasked."""
+        """Whether no acknowledged write is missing, and no write is duplicated or foreign."""
         return not any(names for table in (self.missing, self.repeated, self.foreign) for names in table.values())
 
 
@@ -65,25 +65,25 @@ def judge_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
 
 @dataclasses.dataclass(frozen=True)
 class Pause:
-    """How long one kind of call was away after a fault.
+    """The outage of one kind of call after a fault.
 
-    The three differ by what the order itself took, and by calls that end in another order than they were sent in.
+    The three durations differ by the time that triggering the fault took, and by calls that complete out of order.
     """
 
-    failing: float | None  # longest time from the first of some that failed (its sending) to the next success; 0: none
-    back: float | None  # from the order of the fault to the success that ended that time
-    gap: float  # longest time without a success, as of Service
-    failed: int  # calls without a success
+    failing: float | None  # longest time from sending the first of a run of failed calls to the next success; 0 if none
+    back: float | None  # seconds from the trigger to the success that ended that run
+    gap: float  # longest time without a success, as in Service
+    failed: int  # number of unsuccessful calls
 
 
-# Seconds of failures at the very end of a log that are no outage: the last call of a busy machine may be late.
+# Failures in the last TAIL seconds of a log are not an outage: on a busy host the last call may be late.
 TAIL = 2.0
 
 
 def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
-    """Follow the calls by their sending: each run of failures lasts until the next success.
+    """Measure the longest run of failures, in sending order. A run lasts until the next success.
 
-    The longest one counts, not the first: a server that stops in order still answers some calls among those that fail.
+    The first run is not enough, because a server that stops gracefully still answers some calls between failures.
     """
     mine = sorted(
         (call for call in calls if call.kind == kind and call.done >= fault.ordered), key=lambda call: call.sent
@@ -104,15 +104,15 @@ def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
     return Pause(None, None, gap, failed) if lasting else Pause(failing, back, gap, failed)
 
 
-# Seconds after which no balancer sends a call to a server that is gone.
+# Seconds after which no balancer routes calls to a failed server.
 NO_TRAFFIC_AFTER = 2.0
 
 
 def judge_patience(calls: Sequence[Call], fault: Fault | None = None) -> list[Call]:
-    """Name the writes of a patient client that failed and should not have.
+    """Return the writes of a long-timeout client that failed but should not have.
 
-    A struck server may take calls with it that it had: nobody knows whether they were carried out. One that reached
-    nobody (503, or no connection) has to wait.
+    Calls in progress on the failed server may be lost, with an unknown outcome. A call that reached no server (503, or
+    no connection) should have waited instead.
     """
     failed = [call for call in calls if call.kind == "write" and call.outcome != "acknowledged"]
     if fault is None:
@@ -127,14 +127,14 @@ def judge_patience(calls: Sequence[Call], fault: Fault | None = None) -> list[Ca
 
 @dataclasses.dataclass(frozen=True)
 class Sessions:
-    """What became of the one person at the web interface."""
+    """The effect of a fault on the web interface user's sessions."""
 
-    lost: int  # sessions that were gone
-    holds_after: float | None  # seconds from the fault until a session held that lasted to the end; 0: it never went
+    lost: int  # number of sessions lost
+    holds_after: float | None  # seconds from the fault to a session that lasted until the end; 0 if none was lost
 
 
 def judge_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
-    """Follow the session from the fault on: a login counts from the first page behind it, to the end of the log."""
+    """Count the sessions lost after the fault. A new session counts from its first successful page."""
     pages = sorted(
         (call for call in calls if call.kind == "page" and call.done >= fault.ordered), key=lambda call: call.sent
     )
@@ -149,7 +149,7 @@ def judge_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
 
 @dataclasses.dataclass(frozen=True)
 class Turn:
-    """A stretch of answers by one balancer."""
+    """A period of consecutive responses from one balancer."""
 
     balancer: str
     first: float
@@ -157,9 +157,9 @@ class Turn:
 
 
 def turns(calls: Iterable[Call]) -> list[Turn]:
-    """Which balancer answered when; the same one twice in the list means that two answered by turns.
+    """Return which balancer responded when. A balancer that appears twice means that two alternated.
 
-    An answer belongs to the moment in which it was sent: one that had begun may end after the next one's.
+    Calls are ordered by sending time, because an earlier call may complete after a later one.
     """
     found: list[Turn] = []
     for call in sorted((call for call in calls if call.balanced_by), key=lambda call: call.sent):
@@ -171,7 +171,7 @@ def turns(calls: Iterable[Call]) -> list[Turn]:
 
 
 def judge_ledger(calls: Iterable[Call], databases: Mapping[str, Sequence[str]], prefix: str) -> Ledger:
-    """Compare what the client wrote with the names each database holds, one per row; other prefixes do not count."""
+    """Compare the client's writes with each database's names, one per row. Names with other prefixes are ignored."""
     written: dict[str, Outcome] = {}
     for call in calls:
         if call.kind != "write":

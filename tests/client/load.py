@@ -1,4 +1,4 @@
-"""Web requests at a steady pace from outside, whatever the answers do: bounded in rate and time."""
+"""External web requests at a constant rate, independent of the responses, and bounded in rate and time."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ LONGEST = 600.0
 
 @dataclasses.dataclass(frozen=True)
 class Asked:
-    """One request: when it was sent, who served it, and what went wrong (empty: nothing)."""
+    """One request: its send time and duration, the responding host, and the error (empty on success)."""
 
     sent: float
     seconds: float
@@ -27,10 +27,10 @@ class Asked:
 
 
 class Load:
-    """What was asked so far."""
+    """A load generator and the results of its requests."""
 
     def __init__(self, url: str, ca: str, per_second: int, timeout: float) -> None:
-        """Refuse a pace that is no longer a test."""
+        """Reject a rate outside the limit for tests."""
         if not 0 < per_second <= MOST_PER_SECOND:
             raise ValueError(f"{per_second} requests a second: from 1 to {MOST_PER_SECOND} may be asked")
         self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
@@ -38,7 +38,7 @@ class Load:
         self._under_way: list[Future[Asked]] = []
 
     def ask(self) -> Asked:
-        """Ask once; an answer is good when it is whole and says 200."""
+        """Send one request. Only a complete response with status 200 is a success."""
         sent = time.time()
         try:
             response = request("GET", self._url, self._timeout, ca=self._ca)
@@ -48,7 +48,7 @@ class Load:
         return Asked(sent, time.time() - sent, response.headers.get(SERVED_BY, ""), wrong)
 
     def pace(self) -> None:
-        """Send one request after each pause until stopped, waiting for none."""
+        """Send requests at the fixed rate until stopped, without waiting for responses."""
         start = time.monotonic()
         with ThreadPoolExecutor(AT_ONCE) as pool:
             while not self._stop.is_set() and time.monotonic() - start < LONGEST:
@@ -56,27 +56,27 @@ class Load:
                 self._stop.wait(max(0.0, start + len(self._under_way) * self._pause - time.monotonic()))
 
     def stop(self) -> None:
-        """Send no more."""
+        """Stop sending requests."""
         self._stop.set()
 
     @property
     def asked(self) -> list[Asked]:
-        """All requests that have ended."""
+        """All completed requests."""
         return [one.result() for one in self._under_way if one.done()]
 
     @property
     def wrong(self) -> list[Asked]:
-        """Those that failed."""
+        """The failed requests."""
         return [one for one in self.asked if one.wrong]
 
     def served(self, since: float = 0.0) -> set[str]:
-        """Who served requests that were sent since then."""
+        """Return the hosts that served the requests sent at or after `since`."""
         return {one.served_by for one in self.asked if one.sent >= since and one.served_by}
 
 
 @contextlib.contextmanager
 def load(url: str, ca: str, per_second: int, timeout: float = 10.0) -> Iterator[Load]:
-    """Keep asking while the block runs; afterwards every request has ended."""
+    """Send requests for the duration of the block. All have completed when it exits."""
     asking = Load(url, ca, per_second, timeout)
     thread = threading.Thread(target=asking.pace)
     thread.start()

@@ -1,4 +1,4 @@
-"""One request under one deadline, never repeated, with an honest outcome."""
+"""Single requests with one deadline and no retries, which distinguish a failure from an unknown outcome."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SERVED_BY, BALANCED_BY = "X-Served-By", "X-Balanced-By"
 
 
 class Answer(NamedTuple):
-    """What came of a call: the payload only if it was acknowledged."""
+    """The result of a call. The payload is set only if the call was acknowledged."""
 
     outcome: Outcome
     payload: object = None
@@ -29,7 +29,7 @@ class Answer(NamedTuple):
 
 
 class Response(NamedTuple):
-    """A whole HTTP response."""
+    """A complete HTTP response."""
 
     status: int
     headers: http.client.HTTPMessage
@@ -37,24 +37,24 @@ class Response(NamedTuple):
 
 
 class NotReachedError(OSError):
-    """No connection: nothing was sent."""
+    """The connection failed, so nothing was sent."""
 
 
 class NotAnsweredError(OSError):
-    """Sent, and no whole answer."""
+    """The request was sent, but no complete response arrived."""
 
 
 def must_be_next_door(host: str) -> None:
-    """Refuse an address that no link of this machine leads to: without its bridge, packets for a lab would leave."""
+    """Reject an address that is not on a local link. Without a lab's bridge, its packets would leave this host."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        probe.connect((host, 9))  # sends nothing: the kernel only chooses the way
+        probe.connect((host, 9))  # sends nothing: the kernel only selects a route
         own = probe.getsockname()[0]
     if ipaddress.ip_address(socket.gethostbyname(host)) not in ipaddress.ip_network(f"{own}/24", strict=False):
         raise NotReachedError(f"no link of this machine leads to {host}: the lab is gone")
 
 
 class Connection(http.client.HTTPConnection):
-    """One connection under one deadline; with a CA it is TLS, and the server has to prove its name by it."""
+    """An HTTP or HTTPS connection with one timeout. With TLS, the server's name is verified against the CA."""
 
     def __init__(self, url: urllib.parse.SplitResult, timeout: float, ca: str | None) -> None:
         secure = url.scheme == "https"
@@ -71,7 +71,7 @@ class Connection(http.client.HTTPConnection):
 def request(
     method: str, url: str, timeout: float, body: bytes = b"", headers: Mapping[str, str] | None = None, ca: str = ""
 ) -> Response:
-    """Ask once."""
+    """Send one request, without retries."""
     deadline = time.monotonic() + timeout
     parts = urllib.parse.urlsplit(url)
     connection = Connection(parts, timeout, ca or None)
@@ -94,7 +94,7 @@ def request(
 
 
 def call(endpoint: str, method: str, arguments: tuple[object, ...], timeout: float, ca: str = "") -> Answer:
-    """Call once. Not reached or refused: failed. Sent without a whole answer: unknown, it may have been carried out."""
+    """Call once. The outcome is "failed" if unsent or rejected, and "unknown" if sent without a complete response."""
     body = xmlrpc.client.dumps(arguments, methodname=method).encode()  # type: ignore[arg-type]
     try:
         response = request("POST", endpoint, timeout, body, {"Content-Type": "text/xml"}, ca)

@@ -1,4 +1,4 @@
-"""The loops of the client, side by side, bounded in count and time: one writes, one reads, one is at the web."""
+"""The client's parallel loops for writes, reads and the web interface, bounded in count and time."""
 
 from __future__ import annotations
 
@@ -17,27 +17,27 @@ from tests.client.web import open_browser
 
 DOCUMENT_TYPE = 4200
 REPLICATES_WITHIN = 1.0
-AT_ONCE = 10  # calls of one kind at least: one that hangs must not keep the next from being made
+AT_ONCE = 10  # minimum concurrency per kind of call, so that a hung call does not delay the next
 
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """What a client does: whom it asks, as whom, how often and how long."""
+    """The client's endpoints, credentials, rates and duration."""
 
-    server: str  # endpoint of the API
+    server: str  # API endpoint
     session: str = dataclasses.field(repr=False)
     prefix: str
-    interval: float = 0.2  # of writes, the finest figure that an outage can have
+    interval: float = 0.2  # seconds between writes, and so the resolution of a measured outage
     timeout: float = 1.5
     seconds: float = 120.0
-    stop_file: Path | None = None  # holds the epoch second at which to end, once somebody knows it
-    web: str = ""  # address of the web interface; empty: only the API is asked
-    ca: str = ""  # file with the certificate that vouches for https
-    read_server: str = ""  # endpoint that is read from; empty: the one that is written to
-    read_interval: float = 0.0  # of reads and looks; 0: as writes
+    stop_file: Path | None = None  # holds the epoch time at which to stop, once that is known
+    web: str = ""  # URL of the web interface; empty to use only the API
+    ca: str = ""  # CA certificate file for https
+    read_server: str = ""  # endpoint for reads; empty to use `server`
+    read_interval: float = 0.0  # seconds between reads and between web requests; 0 to use `interval`
 
     def __post_init__(self) -> None:
-        """Refuse a plan without an end or a pause."""
+        """Reject a plan without a server, a time limit or a minimum interval."""
         if not self.server or min(self.interval, self.read_pace) < 0.02 or not 0 < self.seconds <= 600:
             raise ValueError("the client wants a server, intervals of 0.02 s or more and an end within 600 s")
 
@@ -47,26 +47,26 @@ class Plan:
         return self.read_interval or self.interval
 
     def at_once(self, interval: float) -> int:
-        """How many calls of one kind may hang before the next one's time is lost."""
+        """Return the concurrency needed to keep the interval while calls hang until their timeout."""
         return max(AT_ONCE, math.ceil(self.timeout / interval) + 1)
 
 
 class Client:
-    """Writes documents, reads one back, looks at the web interface: each at its own pace, no call ever repeated."""
+    """Write documents, read one back and poll the web interface, each at its own rate and without retries."""
 
     def __init__(self, plan: Plan, log: TextIO) -> None:
-        """Keep the plan; calls go to the log as they end."""
+        """Calls are written to `log` as they complete."""
         self._plan = plan
         self._log = log
         self._lock = threading.Lock()
-        self._first: tuple[float, int] | None = None  # when acknowledged, which document
+        self._first: tuple[float, int] | None = None  # acknowledgment time and ID of the first document
         self._browser = open_browser(plan.web, plan.session, plan.ca, plan.timeout) if plan.web else None
         self._inside = False
-        self._sessions = 0  # pages of a session that is gone may still be under way when the next is there
+        self._sessions = 0  # a lost session's requests may still be in progress when the next one starts
         self._logging_in = threading.Lock()
 
     def run(self) -> None:
-        """Write, read and look until the end."""
+        """Run all loops until the end of the plan."""
         plan, end = self._plan, time.time() + self._plan.seconds
         steps: list[tuple[Callable[[int], None], float]] = [(self._write, plan.interval), (self._read, plan.read_pace)]
         steps += [(self._look, plan.read_pace)] * bool(plan.web)
@@ -77,7 +77,7 @@ class Client:
             thread.join()
 
     def _ticks(self, interval: float, end: float) -> Iterator[int]:
-        """Count moments, `interval` apart."""
+        """Yield a counter every `interval` seconds."""
         start = time.monotonic()
         tick = 0
         while time.time() < min(end, self._asked_to_end()):
@@ -106,7 +106,7 @@ class Client:
         self._note("write", name, self._plan.server, sent, answer, document)
 
     def _read(self, tick: int) -> None:
-        """Read the run's first document, which every server has: a refusal means no service, not a server behind."""
+        """Read the run's first document. Every server has it, so an error means an outage and not replication lag."""
         with self._lock:
             since, document = self._first or (float("inf"), -1)
         if since <= time.time() - REPLICATES_WITHIN:
@@ -114,7 +114,7 @@ class Client:
             self._note("read", f"read {tick}", server, sent, self._ask(server, "one.document.info", document, False))
 
     def _look(self, _tick: int) -> None:
-        """See the page behind the login; a new login only where the session is gone, and one at a time."""
+        """Request the page that requires a login. Log in again only if the session is lost, one login at a time."""
         sent = time.time()
         session = self._sessions
         if self._inside:

@@ -1,4 +1,4 @@
-"""The clients that give up: whom they may meet, how many they are, and that each ends with a reset."""
+"""The aborting client: its allowed targets, its limits, and that every connection ends with a reset."""
 
 from __future__ import annotations
 
@@ -12,22 +12,21 @@ from tests.client.rpc import NotReachedError
 
 
 @pytest.mark.parametrize(("count", "seconds"), [(0, 1), (5001, 1), (1, 0), (1, 61)])
-def test_what_is_no_test_any_more_is_refused(count: int, seconds: float) -> None:
-    """Masses, and no more."""
+def test_count_or_duration_out_of_bounds_is_rejected(count: int, seconds: float) -> None:
     with pytest.raises(ValueError, match="may be made"):
         abort("http://127.0.0.1:1/RPC2", count=count, seconds=seconds)
 
 
-def test_an_address_that_no_link_leads_to_is_never_asked(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The bridge of a lab is gone, and the default route is not."""
+def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """When a lab's bridge is gone, the default route would still carry its traffic."""
     monkeypatch.setattr("socket.create_connection", lambda *_: pytest.fail("it was asked"))
     with pytest.raises(NotReachedError, match="the lab is gone"):
         abort("https://198.51.100.10:2633/RPC2")
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_each_ends_with_a_reset(kind: str) -> None:
-    """As the server sees it, without TLS; half a call is less than a whole one."""
+def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
+    """Observed on the server side, without TLS."""
     ends: list[str] = []
     with socket.create_server(("127.0.0.1", 0)) as server:
 
@@ -48,8 +47,7 @@ def test_each_ends_with_a_reset(kind: str) -> None:
     assert ends == ["a reset"]
 
 
-def test_the_time_ends_it_and_refusals_are_counted() -> None:
-    """Nobody listens: that is said, too."""
+def test_refused_connections_are_counted() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=30) == {"refused": 50}

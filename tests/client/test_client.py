@@ -1,4 +1,4 @@
-"""The client against servers that answer, refuse, hang and vanish."""
+"""The load client against servers that respond, reject, hang and disappear."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Behaviour = Callable[[str, list[object]], object]
 
 @contextmanager
 def serve(behave: Behaviour) -> Iterator[str]:
-    """Serve XML-RPC; `behave` gives the answer, or None to close without one."""
+    """Serve XML-RPC. `behave` returns the response, or None to close the connection without one."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -43,16 +43,16 @@ def serve(behave: Behaviour) -> Iterator[str]:
 
 
 class Zone:
-    """A zone of one that counts what it was asked to write."""
+    """A fake single-server zone that records its writes and reads."""
 
     def __init__(self, enough: Path | None = None) -> None:
-        """Start empty; with the third read this file tells the client to end."""
+        """If `enough` is given, the third read writes that stop file, which ends the client."""
         self.names: list[str] = []
         self.reads: list[str] = []
         self._enough = enough
 
     def __call__(self, method: str, arguments: list[object]) -> object:
-        """Answer as oned does."""
+        """Respond as oned does."""
         if method == "one.document.allocate":
             self.names.append(str(arguments[1]).split('"')[1])
             return [True, len(self.names), 0]
@@ -65,14 +65,13 @@ class Zone:
 
 
 def run(server: str, seconds: float = 1.6, timeout: float = 0.3, stop_file: Path | None = None) -> list[Call]:
-    """Run a client and give its log."""
+    """Run a client and return its log."""
     log = io.StringIO()
     Client(Plan(server, "oneadmin:secret-of-the-test", "p-", 0.1, timeout, seconds, stop_file), log).run()
     return from_lines(log.getvalue().splitlines())
 
 
 def test_every_acknowledged_write_reached_the_zone_once(tmp_path: Path) -> None:
-    """Names are unique, and what is acknowledged is what was written."""
     zone = Zone(tmp_path / "enough")
     with serve(zone) as endpoint:
         calls = run(endpoint, 60, 20, tmp_path / "enough")
@@ -82,8 +81,7 @@ def test_every_acknowledged_write_reached_the_zone_once(tmp_path: Path) -> None:
     assert [entry.outcome for entry in calls if entry.kind == "read"].count("acknowledged") >= 3
 
 
-def test_a_hanging_write_is_unknown_is_not_repeated_and_does_not_keep_the_next_from_its_time() -> None:
-    """The first write hangs: it is unknown at its deadline, and the others went on meanwhile."""
+def test_hung_write_is_unknown_not_retried_and_does_not_delay_others() -> None:
     zone, over = Zone(), threading.Event()
 
     def hang_once(method: str, arguments: list[object]) -> object:
@@ -103,35 +101,34 @@ def test_a_hanging_write_is_unknown_is_not_repeated_and_does_not_keep_the_next_f
     assert [entry for entry in writes if entry.outcome == "acknowledged" and entry.done < hung.done]
 
 
-def test_a_dead_server_is_failed() -> None:
+def test_write_to_a_dead_server_is_a_definite_failure() -> None:
     """Nothing was sent, so the outcome is certain."""
     writes = [entry for entry in run(f"http://127.0.0.1:{free_port()}/RPC2", seconds=0.5) if entry.kind == "write"]
     assert {entry.outcome for entry in writes} == {"failed"}
     assert all("not reached" in entry.reason for entry in writes)
 
 
-def test_an_address_that_no_link_leads_to_is_never_asked(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A lab that is gone, with its bridge, while the client goes on: nothing leaves this machine."""
+def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If a lab and its bridge are removed while the client runs, no packet may leave this host."""
     monkeypatch.setattr("http.client.HTTPConnection.connect", lambda self: pytest.fail(f"{self.host} was asked"))
     assert call("http://198.51.100.10:2633/RPC2", "system.listMethods", (), 1).outcome == "failed"
 
 
-def test_an_answer_cut_short_is_unknown() -> None:
-    """The connection ends without an answer: the write may be there."""
+def test_closed_connection_gives_unknown_outcome() -> None:
+    """The write may have been applied although no response arrived."""
     with serve(lambda *_: None) as endpoint:
         assert call(endpoint, "one.document.allocate", ("s", "t", 1), 10).outcome == "unknown"
 
 
-def test_a_refusal_is_failed_with_the_zones_words() -> None:
-    """An error is an answer."""
+def test_rejected_call_fails_with_oneds_message() -> None:
     with serve(lambda *_: [False, "oned cluster in election mode", 8192]) as endpoint:
         answer = call(endpoint, "one.document.allocate", ("s", "t", 1), 10)
     assert answer.outcome == "failed"
     assert "election mode" in answer.reason
 
 
-def test_the_stop_file_ends_the_run_and_the_limit_ends_it_anyway(tmp_path: Path) -> None:
-    """Whoever knows when the fault hit says when to stop; nobody saying it is not forever."""
+def test_run_ends_by_stop_file_or_time_limit(tmp_path: Path) -> None:
+    """The test that injects the fault sets the stop time. Without it, the time limit applies."""
     stop = tmp_path / "stop"
     stop.write_text(f"{time.time() + 0.5}")
     with ExitStack() as stack:
@@ -144,15 +141,13 @@ def test_the_stop_file_ends_the_run_and_the_limit_ends_it_anyway(tmp_path: Path)
         assert time.monotonic() - started < 15
 
 
-def test_the_credentials_are_not_in_the_log_nor_in_the_plans_text() -> None:
-    """What is printed or kept tells no password."""
+def test_credentials_are_not_in_log_or_plan_repr() -> None:
     with serve(lambda *_: [False, "no", 256]) as endpoint:
         assert "secret-of-the-test" not in "".join(entry.to_line() for entry in run(endpoint, seconds=0.5))
     assert "secret-of-the-test" not in repr(Plan("x", "oneadmin:secret-of-the-test", "p-"))
 
 
-def test_reads_go_where_they_are_sent_at_their_own_pace(tmp_path: Path) -> None:
-    """Another endpoint gets all reads and no write; each loop has its own interval."""
+def test_reads_use_their_own_endpoint_and_interval(tmp_path: Path) -> None:
     enough = tmp_path / "enough"
     zone, reads = Zone(), Zone(enough)
     started = time.monotonic()
@@ -172,7 +167,7 @@ def test_reads_go_where_they_are_sent_at_their_own_pace(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "broken", [{"seconds": 0}, {"seconds": 601}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
 )
-def test_a_plan_without_an_end_or_a_pause_is_refused(broken: dict[str, object]) -> None:
+def test_unbounded_plan_is_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""
     with pytest.raises(ValueError, match="wants a server"):
         Plan(**{"server": "x", "session": "s", "prefix": "p-", **broken})  # type: ignore[arg-type]

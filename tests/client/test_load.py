@@ -1,4 +1,4 @@
-"""The load is steady whatever the answers do, and says what failed and who served."""
+"""The load generator keeps its rate regardless of the responses, and reports failures and the serving hosts."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from tests.client.load import Load, load
 from tests.client.served import served
 
 
-def test_slow_answers_do_not_slow_the_pace_and_bad_ones_are_counted() -> None:
-    """Twenty a second although each takes a fifth of a second; the 503s are what is wrong."""
+def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
+    """The rate stays at 20 per second although each request takes 0.2 s."""
     status = [200]
 
     class Handler(BaseHTTPRequestHandler):
@@ -30,7 +30,7 @@ def test_slow_answers_do_not_slow_the_pace_and_bad_ones_are_counted() -> None:
             turned = time.time()
             time.sleep(1)
             asked = time.monotonic() - began
-    # One after the other they would be five a second
+    # Sequential requests would reach only five per second.
     assert 10 * asked < len(asking.asked) <= 20 * (time.monotonic() - began) + 1
     assert asking.wrong
     assert {one.wrong for one in asking.wrong} == {"HTTP 503"}
@@ -41,7 +41,6 @@ def test_slow_answers_do_not_slow_the_pace_and_bad_ones_are_counted() -> None:
 
 
 @pytest.mark.parametrize("pace", [0, 51])
-def test_a_pace_beyond_a_test_is_refused(pace: int) -> None:
-    """Load is bounded."""
+def test_rate_out_of_bounds_is_rejected(pace: int) -> None:
     with pytest.raises(ValueError, match="requests a second"):
         Load("http://127.0.0.1:1", "", pace, 1)

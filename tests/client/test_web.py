@@ -1,4 +1,4 @@
-"""The person at the web interface, and what is said of the session and of who answered."""
+"""The web interface client, and the evaluation of its sessions and of the responding balancers."""
 
 from __future__ import annotations
 
@@ -18,15 +18,14 @@ LOGIN, INSIDE = b"<form id='login_form'>", b"<script>var csrftoken = 'abc';</scr
 
 
 class Site:
-    """A web interface that knows one user, and its sessions by their cookie."""
+    """A fake web interface with one user and cookie-based sessions."""
 
     def __init__(self) -> None:
-        """Start with nobody inside."""
         self.sessions: set[str] = set()
         self.status = 200
 
     def served(self) -> AbstractContextManager[str]:
-        """Answer on a port of the loopback."""
+        """Serve on a free loopback port."""
         site = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -53,8 +52,7 @@ class Site:
         return served(Handler)
 
 
-def test_a_session_holds_until_it_is_gone_and_a_new_login_brings_another() -> None:
-    """The page behind the login, the login page once the session is lost, and who answered."""
+def test_lost_session_is_detected_and_login_starts_a_new_one() -> None:
     site = Site()
     with site.served() as base:
         browser = Browser(base, WORD, "", 10.0)
@@ -69,8 +67,8 @@ def test_a_session_holds_until_it_is_gone_and_a_new_login_brings_another() -> No
         assert browser.page().outcome == "acknowledged"
 
 
-def test_a_wrong_password_an_error_page_and_a_dead_server_are_failures() -> None:
-    """None of them is taken for a lost session."""
+def test_wrong_password_error_page_and_dead_server_are_failures() -> None:
+    """None of these is mistaken for a lost session."""
     site = Site()
     with site.served() as base:
         assert Browser(base, "oneadmin:other", "", 10.0).login().outcome == "failed"
@@ -80,7 +78,7 @@ def test_a_wrong_password_an_error_page_and_a_dead_server_are_failures() -> None
 
 
 def page(sent: float, outcome: Outcome = "acknowledged", balancer: str = "lb1", session: int = 1) -> Call:
-    """Give a look at the page that took a tenth of a second."""
+    """Build a page request that took 0.1 s."""
     return Call("page", f"session {session}", "https://cloud", sent, sent + 0.1, outcome, balanced_by=balancer)
 
 
@@ -99,17 +97,15 @@ ONE, TWO = Sessions(1, 2.3), Sessions(2, 4.1)
         ([page(11, "logged out"), page(12)], Sessions(1, None)),
     ],
 )
-def test_a_session_is_lost_as_often_as_the_login_page_came_after_the_fault(
-    pages: list[Call], expected: Sessions
-) -> None:
-    """It holds from the first page after the last loss; an error is no loss, and a loss before the fault no matter."""
+def test_sessions_lost_after_the_fault_are_counted(pages: list[Call], expected: Sessions) -> None:
+    """Recovery is the first page after the last loss. Errors and losses before the fault do not count."""
     found = judge_sessions(pages, FAULT)
     assert found.lost == expected.lost
     assert found.holds_after == pytest.approx(expected.holds_after)
 
 
-def test_turns_show_who_answered_and_a_balancer_that_comes_twice() -> None:
-    """A move is two turns; two that answer by turns are three and more. Answers without a header belong to nobody."""
+def test_turns_distinguish_a_failover_from_alternating_balancers() -> None:
+    """A failover gives two turns, and alternation three or more. Responses without the header are ignored."""
     moved = [page(1), page(2), page(3, "failed", ""), page(4, balancer="lb2")]
     assert [turn.balancer for turn in turns(moved)] == ["lb1", "lb2"]
     assert (turns(moved)[0].first, turns(moved)[0].last) == (1, 2.1)

@@ -1,4 +1,4 @@
-"""A fault with the client running: started before it, watching on after it."""
+"""Inject a fault while the client runs: it starts before the fault and keeps observing afterwards."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.client.calls import Call, from_lines
 from tests.client.judge import Fault
 
 WARM = 10  # successes of each kind before the fault
-WATCH = 30.0  # seconds to watch after the hit
-SLACK = 15.0  # a last call, and a busy machine
+WATCH = 30.0  # seconds to observe after the fault takes effect
+SLACK = 15.0  # extra seconds for the last call and for a busy host
 LONGEST = 240.0
 
 
 @dataclasses.dataclass(frozen=True)
 class Asked:
-    """Whom the client asks, as whom, and how often."""
+    """The client's endpoints, credentials and rates."""
 
     server: str
     auth_file: Path
@@ -34,11 +34,11 @@ class Asked:
 
     @property
     def kinds(self) -> tuple[str, ...]:
-        """What it does."""
+        """The kinds of calls that the client makes."""
         return ("write", "read", "page") if self.web else ("write", "read")
 
     def options(self) -> list[str]:
-        """Give its arguments."""
+        """Return the client's command-line arguments."""
         options = [f"--server={self.server}", f"--auth-file={self.auth_file}", f"--interval={self.interval}"]
         options += [f"--read-interval={self.read_interval}", f"--timeout={self.timeout}"]
         named = {"web": self.web, "ca": self.ca, "read-server": self.read_server}
@@ -46,31 +46,30 @@ class Asked:
 
 
 class Running:
-    """The client while it runs."""
+    """A running client process."""
 
     def __init__(self, process: subprocess.Popen[bytes], log: Path, stop: Path) -> None:
-        """Keep the process, and where it writes and looks."""
         self._process, self._log, self._stop = process, log, stop
 
     def calls(self) -> list[Call]:
-        """Give the calls that have ended so far."""
+        """Return the calls that have completed so far."""
         text = self._log.read_text() if self._log.exists() else ""
         return from_lines(text[: text.rfind("\n") + 1].splitlines())
 
     def stop_at(self, moment: float) -> None:
-        """Have it end then."""
+        """Tell the client to stop at the given epoch time."""
         whole = self._stop.with_suffix(".new")
         whole.write_text(f"{moment}\n")
         whole.rename(self._stop)
 
     def ended(self, seconds: float) -> list[Call]:
-        """Wait for its end, which has to be a good one, and give all calls."""
+        """Wait for the client to exit successfully, and return all calls."""
         self._process.wait(seconds)
         assert self._process.returncode == 0, f"the client ended with {self._process.returncode}"
         return self.calls()
 
     def wait_until_warm(self, kinds: Sequence[str]) -> None:
-        """Return once everything works: a fault that hits nothing proves nothing."""
+        """Wait until each kind of call succeeds, because a fault in an idle or broken system proves nothing."""
         end = time.monotonic() + 30
         while time.monotonic() < end and self._process.poll() is None:
             calls = self.calls()
@@ -86,7 +85,7 @@ class Running:
 def client(
     folder: Path, prefix: str, asked: Asked, seconds: float = LONGEST, kinds: Sequence[str] = ()
 ) -> Iterator[Running]:
-    """Give the client once it is warm; it has ended when the block has."""
+    """Start the client and yield it once its calls succeed. It is stopped when the block exits."""
     log, stop = folder / "client.jsonl", folder / "stop"
     command = [sys.executable, "-m", "tests.client", f"--prefix={prefix}", f"--log={log}", f"--stop-file={stop}"]
     command += [f"--seconds={seconds}", *asked.options()]
@@ -107,7 +106,7 @@ def run(
     prove: Callable[[], object],
     watch: float = WATCH,
 ) -> tuple[list[Call], Fault]:
-    """Strike while the client runs, have it proven, and give the client's log and the moments around the strike."""
+    """Inject and verify a fault while the client runs. Return the client's log and the times of the fault."""
     with client(folder, prefix, asked) as running:
         ordered = time.time()
         strike()
