@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints what the judge reported of what it had to."""
+"""Print, for each problem code, how often the health evaluation had to report it and how often it did."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the servers of a world answer whoever asks, and what their agents say. No judgement here."""
+"""Simulate the responses of a world's oneds and health agents, without evaluating them."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ NAMED = 20
 
 @dataclass(frozen=True)
 class Asked:
-    """The judge's arguments."""
+    """The arguments of the health evaluation."""
 
     answers: list[Answer]
     expected: list[ExpectedServer]
@@ -35,7 +35,7 @@ class Asked:
 
 
 def ask(world: World) -> Asked:
-    """Ask as zone_health does: the first server, those of the inventory, and those that documents name."""
+    """Poll as zone_health does: the first server, those in the inventory, and those in the zone documents."""
     wanted = [server for server in world.servers if world.expects and server.wanted]
     numbers = {0} | {server.number for server in wanted}
     if any(answer(world, world.servers[number], True).zone is not None for number in numbers):
@@ -56,7 +56,7 @@ def ask(world: World) -> Asked:
 
 
 def answer(world: World, server: Server, later: bool) -> Answer:
-    """What one server's oned says, in the first or the last look."""
+    """Return the response of one server's oned to the first or the second poll."""
     failure = _failure(world, server)
     if failure is not None:
         return Answer(server.endpoint, failure=failure)
@@ -96,7 +96,7 @@ def _commit(server: Server) -> int:
 
 
 def index(world: World, server: Server, later: bool) -> int:
-    """The last record; between the looks the leader takes some, and followers take them over as they can."""
+    """Return the last log index. Between polls the leader appends records, and followers replicate what they can."""
     leader = world.leads()
     newest = server.log.newest
     if later or leader is None or server.term != leader.term or server.side != leader.side or server.pace == STUCK:
@@ -119,7 +119,7 @@ def document(world: World, server: Server) -> Zone:
 
 
 def _version(world: World, server: Server) -> str | None:
-    """Refused by a server that knows of no leader."""
+    """Return oned's version, or None if the server knows no leader and so rejects the call."""
     if server.state is CANDIDATE:
         return None
     if server.state is FOLLOWER and not any(
@@ -131,7 +131,7 @@ def _version(world: World, server: Server) -> str | None:
 
 
 def facts(server: Server) -> MachineFacts:
-    """What its agent says; a dead database shows no log."""
+    """Return the host facts that a server's agent reports. With a dead database it reports no log."""
     log = server.log
     if server.stands:
         log = replace(log, applied=log.newest - 1, skipped=[log.newest])

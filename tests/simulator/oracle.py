@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What has to be said about a world. Reads the truth, never an answer, and shares no code with the judge.
+"""Derive the expected problems from a world's true state, using no responses and no code of the health evaluation.
 
-`must` holds what is true and can be known by whoever asks; `may` what cannot be decided by what they are told: there
-the judge is not held to anything. What is in neither is false, or hidden: to report it is a mistake.
+`must` holds the problems that exist and that the poller can detect. `may` holds those that the responses cannot decide,
+so the evaluation may report or omit them. Any other problem is false or undetectable, and reporting it is an error.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 
 from .world import CANDIDATE, DEAD, FOLLOWER, GIB, LEADER, OK, SOLO, STUCK, Server, World
 
-# Records that a follower may be behind.
+# The number of records that a follower may lag.
 MAX_LAG = 100
-# Not about one server.
+# Problems that concern no particular server.
 ZONE_WIDE = (
     "no_zone", "zone_disabled", "no_quorum", "no_leader", "record_refused", "single", "even_servers",
 )  # fmt: skip
@@ -26,7 +26,7 @@ Found = tuple[str, str]
 class Truth:
     decidable: bool = True
     commits: bool = False
-    # Whether everything that a commit takes can be seen.
+    # Whether the poller can see everything that a commit depends on.
     open: bool = False
     must: set[Found] = field(default_factory=set)
     may: set[Found] = field(default_factory=set)
@@ -45,17 +45,17 @@ class Oracle:
         self.seen = [server for server in world.members if self.visible(server)]
         self.leader = self.known_leader()
 
-    # -- what whoever asks gets to see ----------------------------------------------------------------------------
+    # What the poller can observe
 
     def visible(self, server: Server) -> bool:
         return server.link == "ok" and server.oned == "running" and server.password == self.world.session
 
     def reads(self, server: Server) -> bool:
-        """Whether it gives a document."""
+        """Return whether the server returns a zone document."""
         return self.visible(server) and server.database is not DEAD
 
     def told(self, server: Server) -> bool:
-        """Whether its machine is known, by its agent."""
+        """Return whether the server's agent reports its host facts."""
         return server.link == "ok" and server.agent == "fresh" and server in self.asked
 
     def log_told(self, server: Server) -> bool:
@@ -75,12 +75,12 @@ class Oracle:
         (self.truth.may if may else self.truth.must).add(found)
 
     def name(self, server: Server) -> str:
-        """The zone's list and the inventory have names; an address is all that is known of others."""
+        """Return the server's name from the zone document or the inventory, or else its address."""
         if server in self.world.members and any(self.reads(item) for item in self.asked):
             return server.name
         return server.name if server in self.inventory else f"10.0.0.{server.number + 1}"
 
-    # -- what is so -----------------------------------------------------------------------------------------------
+    # Expected problems
 
     def look(self) -> Truth:
         world = self.world
@@ -114,7 +114,7 @@ class Oracle:
         return self.truth
 
     def document_is_right(self) -> bool:
-        """Whether the zone's own list is the one that counts among those given."""
+        """Return whether the zone's true server list takes precedence among the documents returned."""
         given = [server for server in self.asked if self.reads(server)]
         if any(server.document == "old" for server in given):
             return any(server.state is LEADER for server in given)
@@ -143,7 +143,7 @@ class Oracle:
         return server.disk_free < GIB and server.disk_free / server.disk_total < 0.05
 
     def alone(self) -> Server | None:
-        """The only server, if it runs solo."""
+        """Return the zone's only server, if it runs in solo mode."""
         if len(self.world.members) > 1:
             return None
         server = (self.world.members or self.world.servers)[0]
@@ -180,7 +180,7 @@ class Oracle:
             self.add("no_quorum", may=True)
 
     def stands_still(self, server: Server) -> bool:
-        """Whether two looks show that it was behind and stayed where it was, while the leader took records."""
+        """Return whether two polls show that the server lags and made no progress while the leader appended records."""
         world, leader = self.world, self.leader
         if leader is None or server not in self.behind_it(leader) or world.looks < 2 or leader is not world.leads():
             return False
@@ -189,7 +189,7 @@ class Oracle:
         return world.writes > 0 and server.log.newest < leader.log.newest - world.writes
 
     def out_of_window(self, server: Server) -> tuple[bool, bool]:
-        """Whether it is to be called so, and whether that can be decided."""
+        """Return whether the server should be reported as outside the log window, and whether that is decidable."""
         leader = self.leader
         if leader is None or server is leader or (server.server_id < 0 and self.visible(server)):
             return False, True
@@ -264,7 +264,7 @@ class Oracle:
         return has and (self.visible(server) or (self.log_told(server) and server.log.newest > 0))
 
     def unclear(self, server: Server) -> bool:
-        """Nothing is known of its log; where the connection was refused no oned runs, as in a first start."""
+        """Return whether the server's log is unknown. A refused connection means no oned, as at a first start."""
         refused = server.link == "ok" and server.oned == "stopped"
         return not (self.visible(server) or self.log_told(server) or refused)
 
@@ -282,7 +282,7 @@ class Oracle:
             self.add("record_skipped", server)
 
     def refusing(self, leader: Server) -> bool:
-        """Whether it is known to apply nothing any more."""
+        """Return whether the leader is known to have stalled on a rejected record."""
         return leader.stands and self.log_told(leader) and leader.database is OK
 
     def gives_release(self, server: Server) -> bool:
@@ -304,7 +304,9 @@ class Oracle:
         )
 
     def minority(self, code: str, values: dict[int, str], leader_first: bool) -> None:
-        """Who differs from the leader (`leader_first`) or from the most; in a tie without a leader nobody can say."""
+        """Report servers that differ from the leader (`leader_first`) or the majority. A leaderless tie is
+        undecidable.
+        """
         counts = Counter(values.values()).most_common()
         if len(counts) < 2:
             return

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Many worlds, judged and compared with the oracle.
+"""Evaluate the health of many simulated worlds, and compare the results with the oracle.
 
-python -m tests.simulator [ZONES]          prints what was found per code
+`python -m tests.simulator [ZONES]` prints the results for each problem code.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Judge = Callable[..., Verdict]
 
 @dataclass(frozen=True)
 class Case:
-    """A world with all that is compared, so that several judges can be put to it."""
+    """A world with its responses and expected result, reusable for several evaluation functions."""
 
     world: World
     asked: Asked
@@ -30,7 +30,7 @@ class Case:
 
 @dataclass
 class Score:
-    """What was reported of what had to be, by code."""
+    """Counts of expected, correct, false and undecidable reports, by problem code."""
 
     zones: int = 0
     states: Counter[str] = field(default_factory=Counter)
@@ -62,7 +62,7 @@ def reported(verdict: Verdict) -> set[tuple[str, str]]:
 
 
 def faults(item: Case, verdict: Verdict) -> list[str]:
-    """What is wrong with a verdict whatever its list of problems says."""
+    """Return the errors in the overall health status, apart from missing or false problems."""
     truth, state = item.truth, verdict.state.value
     found = []
     if verdict.healthy and not truth.commits:
@@ -85,7 +85,7 @@ FATAL = {"no_zone", "zone_disabled", "no_quorum", "no_leader", "leader_unable"}
 
 
 def differences(item: Case, verdict: Verdict) -> tuple[set[tuple[str, str]], set[tuple[str, str]]]:
-    """What is missing in the report, and what should not be there."""
+    """Return the problems that the report misses, and those that it should not contain."""
     if not item.truth.decidable:
         return set(), set()
     told = reported(verdict)
@@ -114,7 +114,7 @@ def run(cases: Iterable[Case], by: Judge = judge) -> Score:
 
 
 def caught(cases: Iterable[Case], by: Judge) -> bool:
-    """Whether a judge is shown to be wrong."""
+    """Return whether any case shows the evaluation function to be wrong."""
     for item in cases:
         verdict = verdict_on(item, by)
         if faults(item, verdict) or any(differences(item, verdict)):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The judge against an oracle that knows the truth about ten thousand zones. SIMULATOR_ZONES=100000 for more."""
+"""Compare the health evaluation with an oracle on 10,000 simulated zones. Set SIMULATOR_ZONES=100000 for more."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .run import Case, Score, case, caught, differences, faults, run, verdict_on
 
 ZONES = int(os.environ.get("SIMULATOR_ZONES", "10000"))
 FIRST = int(os.environ.get("SIMULATOR_SEED", "0"))
-# In ten thousand zones.
+# The minimum occurrences of each problem code in 10,000 zones.
 EACH = 200
 
 
@@ -26,32 +26,32 @@ def score() -> Score:
     return run(case(seed) for seed in range(FIRST, FIRST + ZONES))
 
 
-def test_the_judge_says_what_the_truth_is(score: Score) -> None:
+def test_health_evaluation_matches_the_oracle(score: Score) -> None:
     assert score.zones == ZONES >= 10_000
     assert score.mistakes == []
 
 
 @pytest.mark.parametrize("code", CODES)
-def test_every_code_was_put_to_the_test(score: Score, code: str) -> None:
+def test_every_problem_code_is_exercised_and_detected(score: Score, code: str) -> None:
     assert score.had_to[code] >= EACH
     assert (score.recall(code), score.precision(code)) == (1.0, 1.0)
 
 
-def test_worlds_are_of_every_kind(score: Score) -> None:
+def test_simulated_zones_cover_all_health_states(score: Score) -> None:
     for state in ("healthy", "degraded", "no_service"):
         assert score.states[state] >= score.zones / 20
-    # What cannot be decided stays the exception.
+    # Undecidable cases must remain rare.
     assert score.states["undecidable"] <= score.zones / 50
     assert all(score.undecided[code] < score.had_to[code] for code in CODES)
 
 
-def test_a_seed_is_a_world() -> None:
+def test_seed_determines_the_world() -> None:
     assert case(17) == case(17)
     assert case(17) != case(18)
 
 
 @pytest.mark.parametrize("module", [oracle, world])
-def test_the_oracle_sees_no_answer_and_no_judgement(module: object) -> None:
+def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> None:
     tree = ast.parse(Path(str(module.__file__)).read_text())  # type: ignore[attr-defined]
     names = {
         alias.name.rpartition(".")[2]
@@ -66,8 +66,8 @@ def a_case(state: str) -> Case:
     return next(item for item in map(case, range(500)) if verdict_on(item, judge).state.value == state)
 
 
-def test_a_mistake_is_seen() -> None:
-    """A judge that is silent, one that invents, one that is too hopeful: each is caught."""
+def test_faulty_evaluation_is_detected() -> None:
+    """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
     item = a_case("degraded")
     verdict = verdict_on(item, judge)
     assert not faults(item, verdict)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The truth about a zone: servers with their logs, databases, disks and credentials, who reaches whom, who leads.
+"""The true state of a simulated zone: its servers' logs, databases, disks, credentials, connectivity and leader.
 
-A world is settled: whatever happened, happened more than an election timeout ago. Before that no answer shows a cut.
+A world is in a steady state: every fault is older than an election timeout. Before that, no response would reveal a
+partition.
 """
 
 from __future__ import annotations
@@ -15,17 +16,17 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Databa
 SOLO, CANDIDATE, FOLLOWER, LEADER = ServerState.SOLO, ServerState.CANDIDATE, ServerState.FOLLOWER, ServerState.LEADER
 OK, DEAD, READ_ONLY = DatabaseState.OK, DatabaseState.DEAD, DatabaseState.REFUSES_WRITES
 
-# What a follower's log does while records are written.
+# How a follower's log behaves while the leader writes.
 FOLLOWS, CATCHES_UP, STUCK = "follows", "catches up", "stuck"
 RELEASE, OLD_RELEASE = "6.10.5", "6.10.4"
-# Stands still at a record that the database refuses.
+# A release that stalls on a record that the database rejects.
 STANDING_RELEASE = "6.10.0.1"
 GIB = 2**30
 
 
 @dataclass
 class Log:
-    """Records from `oldest` to `newest`; above `applied` they are not in the tables yet, skipped ones never will be."""
+    """Records from `oldest` to `newest`. Those above `applied` are not applied yet, and skipped ones never will be."""
 
     oldest: int = 1
     newest: int = 0
@@ -37,29 +38,29 @@ class Log:
 @dataclass
 class Server:
     number: int
-    oned: str = "running"  # running, stopped, frozen, other (something else listens there)
-    link: str = "ok"  # from whoever asks: ok, cut (nothing comes back), refused by the network
-    side: int = 0  # servers on one side reach each other
-    server_id: int = -1  # what its configuration says
-    wanted: bool = True  # the inventory has it
-    document: str = "current"  # current, empty (as installed), old (it was deleted since)
+    oned: str = "running"  # running, stopped, frozen, or other (another service has the port)
+    link: str = "ok"  # from the poller: ok, cut (packets are dropped), or refused by the network
+    side: int = 0  # network partition: servers on the same side reach each other
+    server_id: int = -1  # SERVER_ID in its configuration
+    wanted: bool = True  # whether it is in the inventory
+    document: str = "current"  # its zone document: current, empty (as installed), or old (from before its removal)
     state: ServerState = FOLLOWER
-    lasting: bool = True  # it was in this state a second ago, too
+    lasting: bool = True  # whether it was already in this state a second ago
     term: int = 0
     voted_for: int = -1
-    commit_known: bool = True  # one that was not heard from since its start says 0
+    commit_known: bool = True  # a server without contact since its start reports commit index 0
     log: Log = field(default_factory=Log)
     pace: str = FOLLOWS
-    was_member: bool = False  # of a server that runs solo
+    was_member: bool = False  # whether a solo server was a zone member before
     database: DatabaseState = OK
     disk_free: int = 40 * GIB
     disk_total: int = 100 * GIB
-    credentials: str = "a"  # the file on the machine
-    password: str = "a"  # what its oned takes
+    credentials: str = "a"  # the credentials file on the host
+    password: str = "a"  # the password that its oned accepts
     version: str = RELEASE
     agent: str = "none"  # none, fresh, stale
-    held: str = ""  # what its guard waits for: majority, leader
-    refuses: bool = False  # its database refuses the last record
+    held: str = ""  # what its start guard waits for: majority or leader
+    refuses: bool = False  # whether its database rejects the last record
 
     @property
     def name(self) -> str:
@@ -71,12 +72,12 @@ class Server:
 
     @property
     def stands(self) -> bool:
-        """Whether it applies nothing any more."""
+        """Whether the server has stalled on a rejected record."""
         return self.refuses and self.version == STANDING_RELEASE and self.log.newest > self.log.oldest
 
     @property
     def alive(self) -> bool:
-        """Takes part in Raft."""
+        """Whether the server takes part in Raft."""
         return self.oned == "running" and self.server_id >= 0
 
 
@@ -84,22 +85,22 @@ class Server:
 class World:
     seed: int
     servers: list[Server]
-    entries: list[tuple[int, int]]  # the zone's list: id, number of the server
-    leader: int  # who led when all was well
+    entries: list[tuple[int, int]]  # the zone's server list: server ID and index in `servers`
+    leader: int  # the leader before any fault
     term: int
-    index: int  # of that leader
+    index: int  # that leader's last log index
     oldest: int
-    writes: int  # records that the leader takes between two looks
-    looks: int  # 1 or 2
+    writes: int  # records that the leader appends between two polls
+    looks: int  # number of polls, 1 or 2
     enabled: bool = True
-    expects: bool = True  # an inventory is given
-    session: str = "a"  # of whoever asks
-    contested: bool = False  # elections collide: nobody wins
+    expects: bool = True  # whether an inventory is given
+    session: str = "a"  # the poller's password
+    contested: bool = False  # whether split votes prevent every election
     faults: list[str] = field(default_factory=list)
 
     @property
     def members(self) -> list[Server]:
-        """The servers of the zone's list, each once."""
+        """The servers in the zone's list, without duplicates."""
         return [self.servers[number] for number in dict.fromkeys(number for _id, number in self.entries)]
 
     @property
@@ -110,14 +111,14 @@ class World:
         return next((number for number, whose in self.entries if whose == server.number), None)
 
     def leads(self) -> Server | None:
-        """The server of the zone that a majority of it follows."""
+        """Return the zone member that a quorum follows, if any."""
         for server in self.members:
             if server.alive and server.state is LEADER and len(self.company(server)) >= self.quorum:
                 return server
         return None
 
     def company(self, leader: Server) -> list[Server]:
-        """The servers that hear this leader, itself included."""
+        """Return the servers that are in contact with this leader, including itself."""
         return [
             server
             for server in self.members
@@ -125,7 +126,7 @@ class World:
         ]
 
     def stores(self, server: Server, leader: Server) -> bool:
-        """Whether the next record of the leader would get into its log."""
+        """Return whether the server could append the leader's next record."""
         return server.database is OK and (server is leader or server.log.newest >= leader.log.oldest)
 
     def commits(self) -> bool:
@@ -142,16 +143,16 @@ class World:
         return sum(self.stores(server, leader) for server in self.company(leader)) >= self.quorum
 
 
-# -- how it came to be ------------------------------------------------------------------------------------------------
+# World generation
 
 
 def whole(seed: int, dice: random.Random) -> World:
-    """A zone in which all is well."""
+    """Generate a healthy zone."""
     count = dice.choices((1, 2, 3, 4, 5, 7), (3, 4, 56, 4, 25, 8))[0]
     term = dice.randint(1, 60)
     index = dice.choice((dice.randint(40, 900), dice.randint(300_000, 900_000)))
     oldest = 1 if index < 1000 else index - dice.randint(100_000, 250_000)
-    first = dice.choice((0, 0, 0, 3))  # ids grow when servers are taken in again
+    first = dice.choice((0, 0, 0, 3))  # server IDs grow when servers rejoin
     leader = dice.randrange(count)
     servers = []
     for number in range(count):
@@ -166,11 +167,11 @@ def whole(seed: int, dice: random.Random) -> World:
 
 
 def settle(world: World, dice: random.Random) -> None:
-    """Let everybody vote: who reaches a majority has a leader, and a leader that was cut off stays what it was."""
+    """Run the elections: a partition with a quorum gets a leader, and an isolated leader keeps claiming to lead."""
     voters = [server for server in world.members if server.alive]
     old = world.servers[world.leader]
     if old.alive and old not in world.members:
-        # Deleted from the list and not stopped: it leads on.
+        # A leader that was removed from the zone but not stopped keeps leading.
         hearing = [server for server in voters if server.side == old.side]
         voters = [server for server in voters if server not in hearing]
         _reign(world, hearing, old)
@@ -179,7 +180,7 @@ def settle(world: World, dice: random.Random) -> None:
         if old in group and not world.contested:
             _reign(world, group, old)
             if len(group) < world.quorum and dice.random() < 0.5:
-                # What it took since then stays a tail that nobody else has.
+                # Records that the leader appended after the partition exist on no other server.
                 old.log.newest += dice.randint(1, 4)
         elif len(group) >= world.quorum and not world.contested:
             _elect(world, group, dice)
@@ -206,12 +207,12 @@ def _elect(world: World, group: list[Server], dice: random.Random) -> None:
 
 
 def _replicate(world: World, dice: random.Random) -> None:
-    """Where the leader writes, its followers' logs go as they can."""
+    """Advance each follower's log as far as it can follow the leader."""
     leader = world.leads()
     if leader is None:
         return
     if sum(world.stores(server, leader) and server.pace != STUCK for server in world.company(leader)) < world.quorum:
-        # Old dumps were restored, or databases died; without agents that shows only while somebody writes.
+        # Old dumps were restored or databases died. Without agents, that shows only during writes.
         world.looks, world.writes = 2, max(world.writes, 1)
     if leader.database is not OK:
         world.writes = 0
@@ -240,7 +241,7 @@ def _ask_in_vain(world: World, group: list[Server], dice: random.Random) -> None
         server.commit_known = dice.random() < 0.6
 
 
-# -- what can happen --------------------------------------------------------------------------------------------------
+# Faults
 
 
 def some(world: World, dice: random.Random) -> Server:
@@ -248,7 +249,7 @@ def some(world: World, dice: random.Random) -> Server:
 
 
 def other(world: World, dice: random.Random) -> Server:
-    """Not the one that led."""
+    """Choose a server other than the original leader."""
     rest = [server for server in world.members if server.number != world.leader]
     return dice.choice(rest or world.servers)
 
@@ -259,20 +260,20 @@ def stop(world: World, dice: random.Random) -> None:
 
 
 def hold_back(world: World, dice: random.Random) -> None:
-    """A guard does not let it start yet; its agent says so, if it has one."""
+    """The start guard delays a server's oned. Its agent, if it has one, reports that."""
     server = some(world, dice)
     server.oned, server.held = "stopped", dice.choice(("majority", "leader"))
     server.agent = dice.choice(("fresh", "fresh", "fresh", "none"))
 
 
 def vanish(world: World, dice: random.Random) -> None:
-    """Machines without power: nobody reaches them."""
+    """Power off one or two hosts."""
     for server in dice.sample(world.members, min(len(world.members), dice.choice((1, 2)))):
         server.oned, server.link, server.side = "stopped", dice.choice(("cut", "refused")), 20 + server.number
 
 
 def cut_leader(world: World, dice: random.Random) -> None:
-    """From the others, not from whoever asks; in a larger zone it may keep company."""
+    """Partition the leader from its peers but not from the poller. In a larger zone it may keep a follower."""
     world.servers[world.leader].side = 1
     if len(world.members) >= 5 and dice.random() < 0.4:
         other(world, dice).side = 1
@@ -284,7 +285,7 @@ def cut_follower(world: World, dice: random.Random) -> None:
 
 
 def blind(world: World, dice: random.Random) -> None:
-    """Whoever asks does not reach all that the servers reach among themselves."""
+    """Make some servers unreachable for the poller but not for their peers."""
     for server in dice.sample(world.members, min(len(world.members), dice.choice((1, 1, 2, 3)))):
         server.link = dice.choice(("cut", "refused"))
 
@@ -311,7 +312,7 @@ def fill_disk(world: World, dice: random.Random) -> None:
 
 
 def small_disk(world: World, dice: random.Random) -> None:
-    """Small, and with room for what it is: no fault."""
+    """Give a server a small disk with proportionate free space, which is not a problem."""
     server = some(world, dice)
     server.disk_total, server.disk_free = GIB // 2, GIB // 4
 
@@ -342,7 +343,7 @@ def fall_behind(world: World, dice: random.Random) -> None:
 
 
 def leave_window(world: World, dice: random.Random) -> None:
-    """The leaders' logs were purged beyond what it has."""
+    """Purge the leader's log beyond the last record of one or more followers."""
     rest = [server for server in world.members if server.number != world.leader]
     if world.index < 35 or not rest:
         return
@@ -365,14 +366,14 @@ def skip_records(world: World, dice: random.Random) -> None:
 
 
 def refuse_record(world: World, dice: random.Random) -> None:
-    """A virtual machine got an odd name."""
+    """Make databases reject a record, as when a VM gets an invalid name."""
     few = dice.random() < 0.2
     for server in world.members:
         server.version, server.refuses = STANDING_RELEASE, not few or server.number != world.leader
 
 
 def run_solo(world: World, dice: random.Random) -> None:
-    """A member's id was overwritten by -1."""
+    """Overwrite a member's server ID with -1."""
     server = some(world, dice)
     server.server_id, server.was_member = -1, server.log.newest > 0
     if dice.random() < 0.3:
@@ -380,7 +381,7 @@ def run_solo(world: World, dice: random.Random) -> None:
 
 
 def break_bootstrap(world: World, dice: random.Random) -> None:
-    """The first server runs solo and has the others in its list; nothing was ever replicated."""
+    """Interrupt a bootstrap: the first server runs solo and lists the others, and nothing was replicated."""
     if not world.entries:
         return
     for server in world.members:
@@ -391,13 +392,13 @@ def break_bootstrap(world: World, dice: random.Random) -> None:
     for server in world.members[1:]:
         chance = dice.random()
         if chance < 0.2:
-            server.oned = "running"  # with its id, and empty: it asks for votes
+            server.oned = "running"  # it has its ID and an empty log, and requests votes
         elif chance < 0.4:
             server.oned, server.server_id, server.document = "running", -1, "empty"
         elif chance < 0.5:
-            server.oned, server.server_id = "running", -1  # a copy that runs solo, too
+            server.oned, server.server_id = "running", -1  # a copy that also runs solo
         elif chance < 0.6:
-            server.log = Log(1, 30, 2, 30)  # it was whole once
+            server.log = Log(1, 30, 2, 30)  # it was a working member before
         elif chance < 0.7:
             server.link = "cut"
     world.term, world.index, world.oldest, world.writes, world.contested = 0, 0, 1, 0, True
@@ -417,7 +418,7 @@ def forget(world: World, dice: random.Random) -> None:
 
 
 def want(world: World, dice: random.Random) -> None:
-    """A machine that the zone does not have: nothing there, newly installed, or deleted and running on."""
+    """Add a host that is not in the zone: stopped, newly installed, or removed but still running."""
     server = Server(len(world.servers), oned=dice.choice(("stopped", "running", "running")))
     server.document = "empty"
     server.agent = dice.choice(("none", "fresh"))
@@ -429,7 +430,7 @@ def want(world: World, dice: random.Random) -> None:
 
 
 def delete_leader(world: World, dice: random.Random) -> None:
-    """It leads on, and the others follow it."""
+    """Remove the leader from the zone. It keeps leading, and the others follow it."""
     if len(world.members) < 3:
         return
     world.entries = [entry for entry in world.entries if entry[1] != world.leader]
@@ -451,7 +452,7 @@ def forget_inventory(world: World, dice: random.Random) -> None:
 
 
 def as_installed(world: World, dice: random.Random) -> None:
-    """One server, solo, in a list of its own or in none."""
+    """Reduce the zone to one solo server, whose zone document lists only itself or no server."""
     server = world.servers[0]
     world.servers, world.entries, world.leader = [server], world.entries[:1], 0
     server.server_id, server.log, server.term = -1, Log(1, 0, 0, 0), 0
@@ -494,12 +495,12 @@ FAULTS: dict[Fault, int] = {
     forget_inventory: 5,
     as_installed: 5,
 }
-# The first make the zone anew, the last looks at all that is left.
+# Faults that rebuild the zone come first. leave_window comes last, because it depends on the final members.
 ORDER: dict[Fault, int] = {as_installed: 0, break_bootstrap: 1, leave_window: 3}
 
 
 def make(seed: int) -> World:
-    """The world of a seed."""
+    """Generate the world for a seed."""
     dice = random.Random(seed)
     world = whole(seed, dice)
     chosen = dice.choices(list(FAULTS), list(FAULTS.values()), k=dice.choices((0, 1, 2, 3, 4), (6, 34, 30, 20, 10))[0])
@@ -515,8 +516,10 @@ def make(seed: int) -> World:
 
 
 def _only_what_can_be_known(world: World) -> None:
-    """Where no agent answers, a database that reads and takes no writes shows in no answer while nobody writes, and no
-    answer tells what was applied."""
+    """Remove the faults that are undetectable when no agent responds.
+
+    No response of oned shows which records were applied, or that the database of an idle zone rejects writes.
+    """
     if any(server.agent == "fresh" and server.link == "ok" for server in world.members):
         return
     for server in world.members:
