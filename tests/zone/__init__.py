@@ -1,4 +1,4 @@
-"""A zone asked and judged from outside, independent of the collection's own client and judge: a second opinion.
+"""Poll and check a zone from outside, independently of the collection's own client and health evaluation.
 
-Its questions come from the lab's bridge, which is among the one_trusted_sources of the scenarios' inventories.
+Requests come from the lab's bridge, which is in one_trusted_sources in the scenarios' inventories.
 """

@@ -1,4 +1,4 @@
-"""Questions to a zone over XML-RPC, and waiting for an answer to be right."""
+"""XML-RPC requests to a zone, and polling until a condition holds."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ TIMEOUT = 2.0
 
 
 def ask(endpoint: str, session: str, method: str, *arguments: object) -> object:
-    """Give the payload of a call that must succeed."""
+    """Make a call that must succeed, and return its payload."""
     answer = call(endpoint, method, (session, *arguments), TIMEOUT)
     assert answer.outcome == "acknowledged", f"{method} at {endpoint}: {answer.reason}"
     return answer.payload
 
 
 def server(endpoint: str, session: str) -> Server | None:
-    """Ask one server about itself; None if it does not answer."""
+    """Return a server's own Raft status and server list, or None if it does not respond."""
     raft = call(endpoint, "one.zone.raftstatus", (session,), TIMEOUT)
     zone = call(endpoint, "one.zone.info", (session, 0, False), TIMEOUT)
     if isinstance(raft.payload, str) and isinstance(zone.payload, str):
@@ -32,7 +32,7 @@ def server(endpoint: str, session: str) -> Server | None:
 
 
 def raft_states(endpoints: Mapping[str, str], session: str) -> dict[str, Server | None]:
-    """Ask all at once for what they say of themselves, and for no more: the question of a watch."""
+    """Poll only the Raft status of all servers, in parallel, for continuous monitoring."""
 
     def state(endpoint: str) -> Server | None:
         raft = call(endpoint, "one.zone.raftstatus", (session,), TIMEOUT)
@@ -43,13 +43,13 @@ def raft_states(endpoints: Mapping[str, str], session: str) -> dict[str, Server 
 
 
 def servers(endpoints: Sequence[str], session: str) -> dict[str, Server | None]:
-    """Ask all at once, so that one that hangs does not age the answers of the others."""
+    """Poll all servers in parallel, so that a hung one does not make the other responses stale."""
     with ThreadPoolExecutor(len(endpoints)) as pool:
         return dict(zip(endpoints, pool.map(lambda endpoint: server(endpoint, session), endpoints), strict=True))
 
 
 def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: float, every: float = 0.5) -> T:
-    """Ask until the answer is good or the time is up; give the last answer, for the caller to judge."""
+    """Poll until the result is good or the time is up. Return the last result, for the caller to check."""
     end = time.monotonic() + seconds
     while not good(answer := question()) and time.monotonic() < end:
         time.sleep(every)
@@ -57,7 +57,7 @@ def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: floa
 
 
 def wait_until_whole(endpoints: Sequence[str], session: str, seconds: float) -> list[str]:
-    """Give what is still wrong with the zone after at most this long."""
+    """Wait up to `seconds` for a healthy zone, and return the remaining problems."""
     return wait_for(lambda: problems(servers(endpoints, session)), lambda found: not found, seconds)
 
 
@@ -73,12 +73,12 @@ def wait_for_user(endpoints: Collection[str], login: str, seconds: float = 10) -
 
 
 def states(pool: str) -> dict[str, str]:
-    """Read the state of every element of a pool's document, by name."""
+    """Return the state of every object in a pool document, by name."""
     return {one.findtext("NAME", ""): one.findtext("STATE", "") for one in ET.fromstring(pool)}
 
 
 def measured(endpoint: str, session: str) -> dict[str, int]:
-    """Give the time of the last measurement of every node that this server has, by the node's name; 0: none."""
+    """Return when this server last got monitoring data from each node, by node name; 0 if never."""
     pool = ET.fromstring(str(ask(endpoint, session, "one.hostpool.info")))
     found = {}
     for host in pool.iterfind("HOST"):

@@ -1,4 +1,4 @@
-"""What the database of a server really holds, asked past oned, as root by the socket."""
+"""Read a server's database directly, bypassing oned, as root over the socket."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from testinfra.host import Host
 
-# Tables and rows that are each server's own; everything else must be equal on all.
+# Tables that legitimately differ between servers. All others must be equal.
 OWN = {
     "logdb": "times, purge and the applied mark are each server's own; the log itself is compared by LOG",
     "system_attributes": "the server's own vote and term; RAFT_STATE is in here",
@@ -16,7 +16,7 @@ OWN = {
     "vm_monitoring": "figures of their virtual machines, likewise",
 }
 LOG = "SELECT log_index, term, MD5(sqlcmd), fed_index FROM logdb WHERE log_index >= 0 ORDER BY log_index"
-# Below the applied records, never applied: its server silently differs.
+# Unapplied records below the newest applied one. A server that has any has silently diverged.
 SKIPPED = (
     "SELECT log_index FROM logdb WHERE log_index > 0 AND applied = '0' "
     "AND log_index < (SELECT MAX(log_index) FROM logdb WHERE applied = '1')"
@@ -24,18 +24,18 @@ SKIPPED = (
 
 
 def query(host: Host, statement: str, database: str = "opennebula") -> list[list[str]]:
-    """Give the rows of a statement."""
+    """Return the rows of an SQL statement."""
     text = host.check_output("mariadb --batch --skip-column-names %s --execute %s", database, statement)
     return [line.split("\t") for line in text.splitlines()]
 
 
 def documents(host: Host, prefix: str) -> list[str]:
-    """Give the names of the documents that begin so, one per row that there is."""
+    """Return the document names that start with `prefix`, one per row."""
     return [row[0] for row in query(host, f"SELECT name FROM document_pool WHERE name LIKE '{prefix}%'")]
 
 
 def contents(host: Host) -> dict[str, str]:
-    """Give a digest per table, and one of the log: equal on all servers of a healthy idle zone."""
+    """Return a digest of each table and of the log. They are equal on all servers of a healthy, idle zone."""
     options = ["single-transaction", "skip-comments", "skip-extended-insert", "no-create-info"]
     options += ["order-by-primary", "hex-blob"]
     options += [f"ignore-table=opennebula.{table}" for table in OWN]
@@ -48,11 +48,11 @@ def contents(host: Host) -> dict[str, str]:
 
 
 def unapplied(host: Host) -> list[str]:
-    """Give log indexes below the applied ones that were never applied: a server that silently differs."""
+    """Return the indexes of skipped log records. A server that has any has silently diverged."""
     return [row[0] for row in query(host, SKIPPED)]
 
 
 def differing(held: Mapping[str, Mapping[str, str]]) -> list[str]:
-    """Give the tables that are not equal everywhere."""
+    """Return the tables that differ between servers."""
     tables = {table for tables in held.values() for table in tables}
     return sorted(table for table in tables if len({tables.get(table) for tables in held.values()}) > 1)

@@ -1,4 +1,4 @@
-"""What the servers of a zone say of themselves, and what is wrong with it: pure."""
+"""Parse the Raft status of a zone's servers, and find inconsistencies. No I/O."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ LEADER, FOLLOWER, CANDIDATE = 3, 2, 1
 
 @dataclasses.dataclass(frozen=True)
 class Server:
-    """One server's own words: its Raft status, and the ids that its zone document gives to the endpoints."""
+    """One server's Raft status, and the server ID of each endpoint in its zone document."""
 
     server_id: int
     state: int
@@ -22,7 +22,7 @@ class Server:
 
 
 def parse(raft: str, zone: str) -> Server:
-    """Read the answers of one.zone.raftstatus and one.zone.info."""
+    """Parse the responses of one.zone.raftstatus and one.zone.info."""
     status = ET.fromstring(raft)
 
     def number(tag: str) -> int:
@@ -42,7 +42,7 @@ def parse(raft: str, zone: str) -> Server:
 
 
 def leader(servers: Mapping[str, Server | None]) -> str | None:
-    """Give the endpoint that leads: state leader in the highest term that anybody knows, with a majority answering."""
+    """Return the endpoint of the only leader in the highest known term, provided that a quorum responds."""
     alive = {endpoint: server for endpoint, server in servers.items() if server}
     if 2 * len(alive) <= len(servers):
         return None
@@ -52,7 +52,7 @@ def leader(servers: Mapping[str, Server | None]) -> str | None:
 
 
 def problems(servers: Mapping[str, Server | None]) -> list[str]:
-    """List what keeps a zone of these endpoints from being whole; an empty list is a healthy zone."""
+    """List the problems of a zone that should consist of these endpoints. A healthy zone has none."""
     alive = {endpoint: server for endpoint, server in servers.items() if server}
     found = [f"{endpoint} does not answer" for endpoint, server in servers.items() if not server]
     if not leader(servers):

@@ -1,4 +1,4 @@
-"""The second opinion sees what is wrong with a zone."""
+"""The tests' independent zone check detects each kind of problem."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ IDS = {endpoint: number for number, endpoint in enumerate(ENDPOINTS)}
 
 
 def zone(**changes: dict[str, object] | None) -> dict[str, Server | None]:
-    """Give a healthy zone led by the first, with changes by letter: a, b, c; None is a server that is away."""
+    """Build a healthy zone led by a, with changes to the servers a, b and c. None makes a server unresponsive."""
     result: dict[str, Server | None] = {}
     for number, (letter, endpoint) in enumerate(zip("abc", ENDPOINTS, strict=True)):
         change = changes.get(letter, {})
@@ -22,8 +22,7 @@ def zone(**changes: dict[str, object] | None) -> dict[str, Server | None]:
     return result
 
 
-def test_a_healthy_zone_has_no_problem_and_one_leader() -> None:
-    """Three that agree."""
+def test_healthy_zone_has_one_leader_and_no_problems() -> None:
     assert problems(zone()) == []
     assert leader(zone()) == ENDPOINTS[0]
 
@@ -43,19 +42,18 @@ def test_a_healthy_zone_has_no_problem_and_one_leader() -> None:
         ({"b": {"ids": {**IDS, ENDPOINTS[2]: 0}}}, "two servers of one id"),
     ],
 )
-def test_each_defect_is_named(broken: dict[str, dict[str, object] | None], words: str) -> None:
-    """One defect, one sentence."""
+def test_each_defect_is_reported(broken: dict[str, dict[str, object] | None], words: str) -> None:
     assert any(words in problem for problem in problems(zone(**broken)))
 
 
-def test_a_leader_of_an_old_term_or_without_a_majority_leads_nothing() -> None:
-    """There is no leader lease: the state alone says nothing."""
+def test_leader_needs_the_highest_term_and_a_quorum() -> None:
+    """oned has no leader lease, so its reported state alone proves nothing."""
     assert leader(zone(b={"state": 3, "term": 5})) == ENDPOINTS[1]
     assert leader(zone(b=None, c=None)) is None
 
 
-def test_answers_are_read_with_and_without_cdata() -> None:
-    """Both forms occur."""
+def test_responses_are_parsed_with_and_without_cdata() -> None:
+    """oned sends both forms."""
     numbers = {"SERVER_ID": 1, "STATE": 2, "TERM": 4, "COMMIT": 9, "LOG_INDEX": 9}
     raft = f"<RAFT>{''.join(f'<{tag}>{number}</{tag}>' for tag, number in numbers.items())}</RAFT>"
     pool = "".join(
