@@ -1,1 +1,1 @@
-"""The faults that scenarios inflict on the machines of a lab, each with the proof that it hit and its way back."""
+"""Faults that scenarios inject into lab hosts, each with a check that it took effect and a way to undo it."""

@@ -1,4 +1,6 @@
-"""A drill: the leader is struck under a client outside, healed, and everything that was promised is looked at."""
+"""The failover drill: inject a fault into the leader under client load, undo it, and collect data for every
+guarantee.
+"""
 
 from __future__ import annotations
 
@@ -32,11 +34,11 @@ KILLED = "oned killed"
 STOPPED = "oned stopped"
 CUT = "link cut"
 FROZEN = "machine frozen"
-# Beside the four that are promised: oned alone frozen, and a power cut while other clients give up in masses.
+# Beyond the four guaranteed faults: a freeze of oned alone, and a power cut during mass client aborts.
 HUNG = "oned frozen"
 ABORTS = "machine killed under aborts"
 FAULTS = (FROZEN, CUT, STOPPED, KILLED, ABORTS)
-# In make test: a leader that keeps running while the others elect a new one.
+# The fault for `make test`: a leader that keeps running while the others elect a new one.
 QUICK = (CUT,)
 
 ONED = "opennebula"
@@ -46,14 +48,14 @@ BALANCERS_SOCKET = "/run/haproxy/admin.sock"
 HOOK, HOOKS_LOG = "/usr/local/bin/drill-hook", "/var/lib/one/drill-hook.log"
 
 WHOLE_WITHIN = 90.0
-# A server that has just started asks for no votes yet: with one among the survivors its timer is not what counts.
+# A newly started server does not request votes yet, so its election timeout would not determine the outage.
 WARMED_UP = 18.0
 SERVICES_WITHIN = 15.0
-STAYS_STRUCK = 8.0  # at least, before it is healed
+STAYS_STRUCK = 8.0  # minimum seconds before the fault is undone
 FOLLOWS_WITHIN = 30.0
-LATE = 15.0  # what was promised for a moment is waited for so much longer: the verdict is the test's
-PATIENCE = 15.0  # seconds that the patient one of both clients waits for an answer
-AFTERWARDS = 5.0  # the client goes on for so long once the struck leader follows again
+LATE = 15.0  # extra seconds to wait beyond a guaranteed limit; the test decides whether the limit was met
+PATIENCE = 15.0  # timeout in seconds of the second, long-timeout client
+AFTERWARDS = 5.0  # seconds that the clients keep running after the old leader has rejoined
 HOOK_WITHIN = 30.0
 MONITORED_WITHIN = 300.0
 ABORTS_PER_SECOND = 60
@@ -61,20 +63,20 @@ ABORTS_PER_SECOND = 60
 
 @dataclasses.dataclass(frozen=True)
 class Case:
-    """One trial of one fault with one profile of timers."""
+    """One trial of one fault with one timing profile."""
 
     profile: str
     fault: str
     number: int
-    thorough: bool = False  # it also looks at what takes minutes: a hook, and the nodes
+    thorough: bool = False  # also run the checks that take minutes: a hook, and node monitoring
 
     def __str__(self) -> str:
-        """Give it as a word for a list of tests."""
+        """Return the case as a test ID."""
         return f"{self.profile}-{self.fault.replace(' ', '-')}-{self.number + 1}"
 
 
 def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Case]:
-    """Read `fast:10,upstream:3`; a profile without a number has so many trials. The thorough one is the very first."""
+    """Parse `fast:10,upstream:3`. A profile without a count gets `trials`. The first KILLED case is thorough."""
     found: list[Case] = []
     for word in profiles.split(","):
         name, _, count = word.strip().partition(":")
@@ -84,7 +86,7 @@ def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Ca
 
 
 def whole(environment: Mapping[str, str] = os.environ) -> bool:
-    """Whether every fault is wanted, of the leader and of all others, and what takes minutes."""
+    """Return whether to run all faults, of the leader and of other hosts, and the checks that take minutes."""
     return environment.get("DRILL_WHOLE", "") == "1"
 
 
@@ -109,19 +111,19 @@ def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
 
 @dataclasses.dataclass(frozen=True)
 class Before:
-    """The cloud before the fault."""
+    """The state of the cloud before the fault."""
 
     servers: Mapping[str, Server | None]
     leading: str
     timers: Mapping[str, float]
     processes: Mapping[str, str]
-    lines: Mapping[str, int]  # of oned's log
+    lines: Mapping[str, int]  # length of each oned.log
     measured: Mapping[str, int]
 
 
 @dataclasses.dataclass
 class Trial:
-    """A fault, what the client and the watches saw of it, and the cloud before, during and after."""
+    """A fault, the observations of the clients and watchers, and the cloud's state before, during and after it."""
 
     case: Case
     before: Before
@@ -132,55 +134,55 @@ class Trial:
     prefix: str
     fault: Fault
     healed: float
-    followed: float | None  # seconds from healing until the struck server followed
+    followed: float | None  # seconds from undoing the fault until the old leader was a follower
     elected: tuple[str, float] | None
     during: Mapping[str, Server | None]
     after: Mapping[str, Server | None]
-    holders: tuple[list[str], list[str]]  # while struck, and afterwards
+    holders: tuple[list[str], list[str]]  # hosts with the virtual IP, during and after the fault
     units: Mapping[str, list[Look]]
     units_after: Mapping[str, Mapping[str, str]]
     balanced: list[Look]
     agent: list[Look]
-    logs: Mapping[str, str] = dataclasses.field(repr=False)  # what the survivors' oneds wrote since before
+    logs: Mapping[str, str] = dataclasses.field(repr=False)  # new oned.log lines of the survivors
     processes: Mapping[str, str]
     held: Mapping[str, list[str]]
     unapplied: Mapping[str, list[str]]
-    said: Mapping[str, Any]  # what each server's agent says of its own log
-    named: Mapping[str, set[str]]  # whom each agent's judgement names for skipped records
+    said: Mapping[str, Any]  # the log facts that each server's agent reports
+    named: Mapping[str, set[str]]  # the servers that each agent reports for skipped records
     aborted: Counter[str]
-    ran: list[float]  # when the hook ran with the new leader
+    ran: list[float]  # times at which the hook ran on the new leader
     measured: Mapping[str, int]
     wrong: list[str]
     differing: list[str]
 
     @property
     def survivors(self) -> list[str]:
-        """Name the servers that were not struck."""
+        """The servers that had no fault injected."""
         return [name for name in self.before.timers if name != self.struck]
 
     @property
     def reached(self) -> list[str]:
-        """Name the machines that the others reached throughout; one that is cut off, frozen or dead is none."""
+        """The hosts that stayed reachable throughout, which excludes a partitioned, frozen or powered-off one."""
         return [*self.survivors, *([self.struck] if self.case.fault in (KILLED, STOPPED, HUNG) else [])]
 
     @property
     def timer(self) -> float:
-        """Give the lowest election timeout among those that could be elected."""
+        """The lowest election timeout among the survivors."""
         return min(self.before.timers[name] for name in self.survivors)
 
 
 class Drill:
-    """Trials in one cloud, one after the other."""
+    """Run trials one after another in one cloud."""
 
     def __init__(self, site: Site, inventory: Path, auth_file: Path, variables: Mapping[str, Any], write: Any) -> None:
-        """Take the cloud as it is: with the profile that its inventory says."""
+        """Start with the timing profile that the cloud's inventory sets."""
         self._site, self._inventory, self._auth_file, self._write = site, inventory, auth_file, write
         self._profile = str(variables["one_timing"])
         self._health_port = int(variables["one_health_port"])
         self._read_port = int(variables["one_api_read_port"])
 
     def switch(self, profile: str) -> None:
-        """Give the cloud another profile, as a user does; its front-ends take it over one after the other."""
+        """Change the timing profile by running site.yml, as a user would. The front-ends apply it one at a time."""
         if profile != self._profile:
             run("playbooks/site.yml", self._inventory, "--extra-vars", f"one_timing={profile}").must_succeed()
             self._profile = profile
@@ -199,7 +201,7 @@ class Drill:
         return ways[fault]()
 
     def trial(self, case: Case, folder: Path) -> Trial:
-        """Run one: whole before, struck under the client, healed, and whole again."""
+        """Run one trial: check that the zone is healthy, inject the fault under load, undo it, and await recovery."""
         site = self._site
         before = self._look_before(case)
         struck, prefix = before.leading, f"drill-{case}-{time.time_ns()}-"
@@ -245,7 +247,8 @@ class Drill:
                 seen = ask.wait_for(lambda: verdict.elected(states.looks, term(before.servers)), bool, WHOLE_WITHIN)
                 assert seen, f"no survivor leads within {WHOLE_WITHIN:g} s"
                 self._wait_for_services(case, struck, seen, units)
-                time.sleep(max(0.0, fault.hit + STAYS_STRUCK - time.time()))  # the bar is a time, not a condition
+                # The requirement is a duration, not a condition.
+                time.sleep(max(0.0, fault.hit + STAYS_STRUCK - time.time()))
                 during, holding = site.servers(but=struck), site.holders()
             finally:
                 strike.heal()
@@ -265,7 +268,7 @@ class Drill:
         )
         leading = leader(servers)
         assert leading, servers
-        # An idle zone does not tell a server that is behind what it missed: the next write does.
+        # In an idle zone, a lagging server catches up only with the next write.
         self._write(site.endpoints[leading], "settle")
         wrong = site.wrong(WHOLE_WITHIN)
         after = site.servers()
@@ -315,7 +318,7 @@ class Drill:
         return result
 
     def rebuild(self, name: str, source: str) -> None:
-        """Give a server that differs the leader's database, by hand: stop, a fresh dump, start."""
+        """Replace a diverged server's database with the leader's: stop oned, load a fresh dump, and start oned."""
         machine = self._site.machines[name]
         machine.check_output("systemctl stop %s", ONED)
         clone = [
@@ -351,7 +354,7 @@ class Drill:
             timers={name: verdict.election_timeout(text) for name, text in conf.items()},
             processes=self._processes(),
             lines={name: int(host.check_output(f"wc -l < {LOG}")) for name, host in self._frontends().items()},
-            # A leader has what it was told itself: nothing yet when it was elected a moment ago.
+            # A leader has only the monitoring data that it received itself, so none right after its election.
             measured=self._measured(leading, 0, time.time()) if case.thorough else {},
         )
 
@@ -359,7 +362,7 @@ class Drill:
         return {name: self._site.machines[name] for name in self._site.endpoints}
 
     def _ages(self) -> dict[str, float]:
-        """Give the seconds since each oned was started."""
+        """Return the uptime of each oned in seconds."""
         command = f"ps --quick-pid $(systemctl show --property MainPID --value {ONED}) --format etimes="
         return {name: float(host.check_output(command)) for name, host in self._frontends().items()}
 
@@ -368,13 +371,13 @@ class Drill:
         return {name: host.check_output(command) for name, host in self._frontends().items()}
 
     def _units(self) -> dict[str, dict[str, str]]:
-        """Give the state of the leader's services on every front-end."""
+        """Return the state of the leader's services on every front-end."""
         command = f"systemctl show --property ActiveState --value {' '.join(SERVICES)}"
         told = {name: host.check_output(command).split() for name, host in self._frontends().items()}
         return {name: dict(zip(SERVICES, found, strict=True)) for name, found in told.items()}
 
     def _logs(self, before: Before) -> dict[str, str]:
-        """Give what the oned of each survivor wrote since before."""
+        """Return the lines that each survivor's oned has logged since `before`."""
         return {
             name: host.check_output(f"tail --lines=+{before.lines[name] + 1} {LOG}")
             for name, host in self._frontends().items()
@@ -382,13 +385,13 @@ class Drill:
         }
 
     def _follows(self, name: str, new: str) -> bool:
-        """Whether a server follows, in the term of the one that was elected."""
+        """Return whether a server is a follower in the new leader's term."""
         servers = self._site.servers()
         one, other = servers[name], servers[new]
         return bool(one and other and one.state == FOLLOWER and one.term == other.term)
 
     def _wait_for_services(self, case: Case, struck: str, seen: tuple[str, float], units: Mapping[str, Any]) -> None:
-        """Return once all run where they should and nowhere else, or when the time for that is over."""
+        """Wait until the leader's services run on the new leader and nowhere else, or until the timeout."""
         silent = [name for name in units if name != seen[0] and (name != struck or case.fault not in (FROZEN, ABORTS))]
 
         def settled() -> bool:
@@ -398,12 +401,12 @@ class Drill:
         ask.wait_for(settled, bool, seen[1] + SERVICES_WITHIN + LATE - time.time())
 
     def _told(self, name: str, path: str) -> Any:
-        """Ask an agent from the lab's bridge, which is among the sources that the cloud trusts."""
+        """Query an agent from the lab's bridge, which is one of the cloud's trusted sources."""
         url = f"http://{self._site.lab.host(name).address}:{self._health_port}{path}"
         return json.loads(rpc.request("GET", url, 3).body)
 
     def _named(self) -> dict[str, set[str]]:
-        """Name, by agent, the servers that its judgement accuses of a skipped record."""
+        """Return, for each agent, the servers that it reports for skipped records."""
         return {
             name: {
                 problem["server"]
@@ -415,7 +418,7 @@ class Drill:
 
     @contextlib.contextmanager
     def _hook(self, leading: str) -> Iterator[None]:
-        """Make a hook while this server leads, and leave nothing of it."""
+        """Create a hook on the given leader for the duration of the block, and remove all traces of it afterwards."""
         for host in self._frontends().values():
             script = f"#!/bin/sh\ndate +%s.%N >> {HOOKS_LOG}\n"
             host.check_output(f"rm -f {HOOKS_LOG}; printf %%s %s > {HOOK}; chmod 755 {HOOK}", script)
@@ -433,11 +436,11 @@ class Drill:
                 host.check_output(f"rm -f {HOOKS_LOG} {HOOK}")
 
     def _ran(self, name: str) -> list[float]:
-        """Give the times at which the hook ran on a machine."""
+        """Return the times at which the hook ran on a host."""
         return [float(line) for line in self._frontends()[name].run(f"cat {HOOKS_LOG}").stdout.split()]
 
     def _measured(self, leading: str, since: float, begun: float) -> dict[str, int]:
-        """Wait until every node was measured since then, for as long as that may take from its beginning."""
+        """Wait until every node has been monitored after `since`, for up to MONITORED_WITHIN from `begun`."""
         site = self._site
         return ask.wait_for(
             lambda: ask.measured(site.endpoints[leading], site.session),
@@ -447,7 +450,7 @@ class Drill:
 
     @contextlib.contextmanager
     def _aborts(self, told: Counter[str]) -> Iterator[None]:
-        """Give up in masses at the floating address while the block runs, a second's worth at a time."""
+        """Abort calls to the virtual IP for the duration of the block, in batches of one second."""
         stop = threading.Event()
 
         def storm() -> None:

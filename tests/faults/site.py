@@ -1,4 +1,4 @@
-"""The cloud that a scenario inflicts faults on, and what is asked of it before, during and after."""
+"""The cloud that a scenario injects faults into, and queries of its state."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.zone.raft import Server
 
 @dataclasses.dataclass
 class Site:
-    """What a trial acts on."""
+    """The lab, cloud and credentials that a trial uses."""
 
     lab: Lab
     cloud: Any
@@ -27,24 +27,24 @@ class Site:
     session: str
 
     def servers(self, but: str = "") -> dict[str, Server | None]:
-        """Give every server's own words, by name; the one that cannot be asked is left out."""
+        """Return each server's own status by name, except for the server `but`."""
         asked = {name: endpoint for name, endpoint in self.endpoints.items() if name != but}
         answers = ask.servers(list(asked.values()), self.session)
         return {name: answers[endpoint] for name, endpoint in asked.items()}
 
     def wrong(self, seconds: float) -> list[str]:
-        """Give what is wrong with the zone after waiting for it to be whole."""
+        """Wait for the zone to be healthy, and return the remaining problems."""
         return ask.wait_until_whole(list(self.endpoints.values()), self.session, seconds)
 
     def active(self) -> str:
-        """Name the balancer that answers."""
+        """Return the name of the balancer that responds at the virtual IP."""
         return rpc.request("GET", self.cloud.web, 3, ca=self.cloud.ca).headers[rpc.BALANCED_BY]
 
     def holders(self, seconds: float = 2.0) -> list[str]:
-        """Name every machine that says the floating address is its own."""
+        """Return all hosts that claim the virtual IP."""
         return sorted(holders(self.lab, ipaddress.IPv4Address(self.cloud.address), seconds).values())
 
 
 def term(servers: Mapping[str, Server | None]) -> int:
-    """Give the highest term that anybody knows."""
+    """Return the highest term that any server reports."""
     return max(server.term for server in servers.values() if server)

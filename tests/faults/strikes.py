@@ -1,4 +1,4 @@
-"""Strikes: prepared beforehand, so that nothing but the deed lies between the order and the hit."""
+"""Fault injectors. Each is prepared in advance, so that no setup lies between its trigger and its effect."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ STOPS_WITHIN = 30.0
 
 
 class Strike(NamedTuple):
-    """A fault that is ready: the deed, the proof that it was done, and what takes it back."""
+    """A prepared fault: functions to inject it, to verify that it took effect, and to undo it."""
 
     do: Callable[[], object]
     prove: Callable[[], str]
@@ -26,17 +26,17 @@ class Strike(NamedTuple):
 
 
 def nothing() -> None:
-    """Heal what heals itself: the unit's own restart."""
+    """Do nothing, for a fault that the unit's automatic restart repairs."""
 
 
 def unreachable(host: Host) -> None:
-    """Nothing at its address may answer, not even ssh."""
+    """Assert that the host is unreachable, even on the SSH port."""
     with pytest.raises(OSError, match=r"timed out|[Nn]o route|unreachable"):
         socket.create_connection((str(host.address), 22), timeout=0.5)
 
 
 def kill_machine(lab: Lab, host: Host) -> Strike:
-    """Power cut."""
+    """Cut the host's power."""
 
     def prove() -> str:
         unreachable(host)
@@ -46,7 +46,7 @@ def kill_machine(lab: Lab, host: Host) -> Strike:
 
 
 def cut_link(host: Host) -> Strike:
-    """Pull its cable: it runs on, and believes what it believed."""
+    """Take the host's link down. The host keeps running with its old view of the zone."""
 
     def prove() -> str:
         assert not network.carrier(host)
@@ -58,7 +58,7 @@ def cut_link(host: Host) -> Strike:
 
 
 def freeze_machine(host: Host) -> Strike:
-    """Stop every process of it at once; its kernel goes on acknowledging what it is sent."""
+    """Freeze all processes of the host. Its kernel keeps acknowledging packets."""
     ways = cgroups.groups()
 
     def prove() -> str:
@@ -73,14 +73,14 @@ def freeze_machine(host: Host) -> Strike:
 
 
 def main_process(machine: Machine, unit: str) -> int:
-    """Give the main process of a unit that runs."""
+    """Return the main PID of a running unit."""
     pid = int(machine.check_output("systemctl show --property MainPID --value %s", unit))
     assert pid > 1, f"{unit} does not run"
     return pid
 
 
 def freeze_unit(machine: Machine, unit: str) -> Strike:
-    """Stop every process of a unit while the rest of its machine, its agent too, goes on."""
+    """Freeze all processes of a unit while the rest of the host, including its agent, keeps running."""
     pid = main_process(machine, unit)
 
     def prove() -> str:
@@ -96,7 +96,7 @@ def freeze_unit(machine: Machine, unit: str) -> Strike:
 
 
 def kill_unit(machine: Machine, unit: str) -> Strike:
-    """Kill every process of a unit; its main process has to be gone, and systemd has to say by what."""
+    """Kill all processes of a unit. Verify that its main process is gone and that systemd logged the signal."""
     pid = str(main_process(machine, unit))
     before = int(time.time())
 
@@ -113,7 +113,7 @@ def kill_unit(machine: Machine, unit: str) -> Strike:
 
 
 def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Strike:
-    """Stop a unit as a person would, and start it again; without `wait` the order is the hit, not the end of it."""
+    """Stop a unit as an operator would. Without `wait`, the fault counts from the command, not from the unit's exit."""
 
     def state() -> str:
         return str(machine.check_output("systemctl show --property ActiveState --value %s", unit))

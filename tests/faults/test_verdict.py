@@ -1,4 +1,4 @@
-"""What the looks of a drill are taken for."""
+"""Evaluation of the observations of a failover drill."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ OTHER = [ ELECTION_TIMEOUT_MS = 8000 ]
 
 
 def says(state: int, term: int) -> Server:
-    """Give a server's word."""
+    """Build a server's Raft status."""
     return Server(0, state, term, 9, 9, {})
 
 
 def looks(*seen: object) -> list[Look]:
-    """Give looks a second apart, from 100 on."""
+    """Build observations one second apart, starting at time 100."""
     return [Look(100.0 + second, saw) for second, saw in enumerate(seen)]
 
 
-def test_the_timer_is_that_of_the_raft_block() -> None:
-    """Not one in a comment or in another block; a file without it, or with two, is refused."""
+def test_election_timeout_is_read_from_the_raft_block() -> None:
+    """Comments and other blocks are ignored. A file with no such value, or with two, is rejected."""
     assert verdict.election_timeout(CONF) == 3.0
     assert verdict.election_timeout("RAFT=[LIMIT_PURGE=1,ELECTION_TIMEOUT_MS=2000]") == 2.0
     for broken in ("", CONF + CONF):
@@ -58,15 +58,13 @@ VOTED = "Vote not granted from follower 0: [one.zone.voterequest] Already voted 
         ({"b": "", "c": VOTED}, True),
     ],
 )
-def test_an_election_collided_if_one_candidate_had_the_vote_that_another_asked_for(
-    logs: Mapping[str, str], expected: bool
-) -> None:
-    """One that lost as it lacked a record collided with nobody."""
+def test_split_vote_is_detected_in_the_logs(logs: Mapping[str, str], expected: bool) -> None:
+    """A candidate that lost because its log was outdated is not a split vote."""
     assert verdict.collided(logs) == expected
 
 
-def test_elected_is_the_first_to_lead_in_a_higher_term() -> None:
-    """A candidate is not, nor is one that leads in the old term; a server that does not answer is passed over."""
+def test_elected_server_is_the_first_leader_in_a_higher_term() -> None:
+    """Candidates, leaders of the old term and unresponsive servers are ignored."""
     seen = looks(
         {"a": None, "b": says(FOLLOWER, 4)},
         {"a": says(LEADER, 4), "b": says(CANDIDATE, 5)},
@@ -81,14 +79,14 @@ UP, DOWN = {"flow": "active", "gate": "active"}, {"flow": "inactive", "gate": "f
 PART = {"flow": "active", "gate": "activating"}
 
 
-def test_units_run_all_or_none() -> None:
-    """What starts or stops is neither, and so is a machine that does not say."""
+def test_units_are_classified_as_all_running_or_all_stopped() -> None:
+    """A unit that is starting or stopping counts as neither, and so does an unresponsive host."""
     assert [verdict.all_run(units) for units in (UP, PART, DOWN, None, {})] == [True, False, False, False, False]
     assert [verdict.none_runs(units) for units in (UP, PART, DOWN, None, {})] == [False, False, True, False, False]
 
 
-def test_something_holds_since_it_was_last_otherwise() -> None:
-    """An early success that did not last does not count; what is not so at the end never held."""
+def test_holds_since_returns_the_start_of_the_final_true_run() -> None:
+    """An early success that did not last is ignored. A condition that is false at the end never held."""
     assert verdict.holds_since(looks(DOWN, UP, PART, UP, UP), verdict.all_run) == 103.0
     assert verdict.holds_since(looks(UP, UP), verdict.all_run) == 100.0
     assert verdict.holds_since(looks(DOWN, UP, None, UP), verdict.all_run) == 101.0
@@ -96,8 +94,8 @@ def test_something_holds_since_it_was_last_otherwise() -> None:
     assert verdict.holds_since([], verdict.all_run) is None
 
 
-def test_a_server_is_taken_while_haproxy_says_up() -> None:
-    """Half up is up, and one that HAProxy does not know is not proven down; a silent HAProxy is no answer."""
+def test_server_counts_as_routed_to_while_haproxy_reports_up() -> None:
+    """`UP 1/2` counts as up, and so does a server that HAProxy does not list. Polls without a response are ignored."""
     seen = looks({"api/a": "UP"}, {"api/a": "UP 1/2"}, {"api/a": "DOWN"}, {"api/a": "MAINT"}, {}, None)
     assert [look.at for look in verdict.taken(seen, "api/a")] == [100.0, 101.0, 104.0]
 
@@ -105,8 +103,8 @@ def test_a_server_is_taken_while_haproxy_says_up() -> None:
 RECORD = Record("default", KILLED, 0, "a", "b", 4.0, 4.4, 4.5, 4.5, 0.2, 1, 0, False, 3.0, 0, 200, 0, 0, 45, 2)
 
 
-def test_the_median_is_held_against_the_bar_fault_by_fault() -> None:
-    """Other profiles and faults do not count; no trials are no success, nor is an outage without an end."""
+def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
+    """Other profiles and faults are ignored. Having no trials fails, and so does an outage that never ended."""
     slow, never = dataclasses.replace(RECORD, failing=5.2), dataclasses.replace(RECORD, failing=None)
     assert RECORD.ratio == pytest.approx(1.1)
     bars = {KILLED: 1.2}
@@ -117,8 +115,8 @@ def test_the_median_is_held_against_the_bar_fault_by_fault() -> None:
     assert "no trial" in verdict.broken([RECORD], "default", {FROZEN: 1.5})[0]
 
 
-def test_which_trials_are_run() -> None:
-    """Each fault as often as its profile says, one of all thorough; nothing said is one trial of each with `fast`."""
+def test_trial_selection_from_profiles_and_environment() -> None:
+    """Each fault runs as often as its profile says, and one trial is thorough. The default is each quick fault once."""
     found = cases("default:2,upstream", 3)
     assert [case.profile for case in found].count("default") == 2 * len(FAULTS)
     assert [case.profile for case in found].count("upstream") == 3 * len(FAULTS)

@@ -1,4 +1,4 @@
-"""What the looks of a drill mean: who led when, where the leader's services ran, what a record weighs. Pure."""
+"""Evaluate a drill's observations: who led when, where the leader's services ran, and the outage limits. No I/O."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ from typing import Any
 
 from tests.zone.raft import LEADER, Server
 
-# What a candidate's log says of an election it lost, and of a vote that another had: the real one's words and the
-# stand-in's.
+# A candidate's log messages for a lost election and for a vote given to another, in both oned and the test double.
 LOST = "No leader found"
 TAKEN = "Already voted for another candidate"
 ENDED = ("inactive", "failed")
@@ -19,14 +18,14 @@ ENDED = ("inactive", "failed")
 
 @dataclasses.dataclass(frozen=True)
 class Look:
-    """What was seen, and when."""
+    """An observation and its time."""
 
     at: float
     saw: Any
 
 
 def election_timeout(conf: str) -> float:
-    """Read the seconds that a server waits for a silent leader, out of its oned.conf."""
+    """Return the election timeout in seconds from the text of oned.conf."""
     lines = "\n".join(line.split("#")[0] for line in conf.splitlines())
     found = re.findall(r"^\s*RAFT\s*=\s*\[[^\]]*?\bELECTION_TIMEOUT_MS\s*=\s*\"?(\d+)", lines, re.MULTILINE)
     if len(found) != 1:
@@ -35,15 +34,17 @@ def election_timeout(conf: str) -> float:
 
 
 def collided(logs: Mapping[str, str]) -> bool:
-    """Say whether candidates took each other's votes.
+    """Return whether the logs show a split vote.
 
-    An election can be lost without that, and rightly: nobody elects a server that lacks the leader's last record.
+    An election can also be lost legitimately: no server votes for a candidate that lacks the leader's last record.
     """
     return any(TAKEN in log for log in logs.values())
 
 
 def elected(looks: Iterable[Look], after: int) -> tuple[str, float] | None:
-    """Name the first that was seen to lead in a higher term, and when; a look is what servers say, by name."""
+    """Return the first server seen to lead in a term above `after`, and when. Each observation maps names to
+    statuses.
+    """
     for look in looks:
         servers: Mapping[str, Server | None] = look.saw
         leading = [
@@ -55,9 +56,9 @@ def elected(looks: Iterable[Look], after: int) -> tuple[str, float] | None:
 
 
 def holds_since(looks: Sequence[Look], true: Callable[[Any], bool]) -> float | None:
-    """Give the moment from which on something was seen to the end; None: the last look did not show it.
+    """Return the time from which a condition held until the end, or None if it is false in the last observation.
 
-    A look between others that got no answer tells nothing: a busy machine missed it.
+    Earlier observations without a response are ignored, because a busy host may miss a poll.
     """
     since: float | None = None
     for look in [*(look for look in looks[:-1] if look.saw), *looks[-1:]]:
@@ -69,53 +70,53 @@ def holds_since(looks: Sequence[Look], true: Callable[[Any], bool]) -> float | N
 
 
 def all_run(units: Mapping[str, str] | None) -> bool:
-    """Say whether every unit is up."""
+    """Return whether every unit is active."""
     return bool(units) and all(state == "active" for state in (units or {}).values())
 
 
 def none_runs(units: Mapping[str, str] | None) -> bool:
-    """Say whether every unit is down; a machine that does not say counts for neither."""
+    """Return whether every unit is stopped. An unresponsive host counts as neither running nor stopped."""
     return bool(units) and all(state in ENDED for state in (units or {}).values())
 
 
 def taken(looks: Iterable[Look], server: str) -> list[Look]:
-    """Give the looks at HAProxy's servers in which it would have sent a call to this one; none is no answer."""
+    """Return the observations in which HAProxy would route to this server, ignoring polls without a response."""
     return [look for look in looks if look.saw is not None and str(look.saw.get(server, "UP")).startswith("UP")]
 
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """The figures of one trial."""
+    """The measurements of one trial."""
 
     profile: str
     fault: str
     trial: int
     struck: str
-    led: str  # who leads after it
+    led: str  # the leader after the fault
     timer: float  # the lowest election timeout among the survivors
-    failing: float | None  # seconds from the first failed to the next good write
-    back: float | None  # from the order of the fault to that write
-    gap: float  # longest time without a good write
+    failing: float | None  # seconds from the first failed write to the next successful one
+    back: float | None  # seconds from triggering the fault to that successful write
+    gap: float  # longest time without a successful write
     read_gap: float
-    risen: int  # terms
+    risen: int  # increase of the Raft term
     lost: int  # elections without a winner, in the logs of the survivors
     collided: bool
-    services: float | None  # seconds from the election until all run with the new leader
-    skipped: int  # records that the struck server never applied
+    services: float | None  # seconds from the election until all leader services run on the new leader
+    skipped: int  # records that the old leader never applied
     acknowledged: int
-    missing: int  # of these, in the leader's database or in those of a majority
-    unanswered: int  # writes that were applied all the same
-    impatient: int  # writes that failed, of a client that waits 1.5 s
-    patient: int  # and of one that waits 15 s
+    missing: int  # acknowledged writes missing from the leader's database or from a majority of databases
+    unanswered: int  # unacknowledged writes that were applied
+    impatient: int  # failed writes of the client with a 1.5 s timeout
+    patient: int  # failed writes of the client with a 15 s timeout
 
     @property
     def ratio(self) -> float:
-        """Give the outage in election timeouts; without an end it is without bound."""
+        """The outage in multiples of the election timeout; infinite if it never ended."""
         return float("inf") if self.failing is None else self.failing / self.timer
 
 
 def broken(records: Iterable[Record], profile: str, bars: Mapping[str, float]) -> list[str]:
-    """Give each fault of the profile whose median ratio is over its bar, or that has no trial to tell."""
+    """Describe each fault of the profile that has no trial, or whose median ratio exceeds its limit."""
     found = []
     for fault, bar in bars.items():
         ratios = [record.ratio for record in records if (record.profile, record.fault) == (profile, fault)]

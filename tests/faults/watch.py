@@ -1,7 +1,7 @@
-"""Something of a machine looked at again and again from within, whatever became of its link: each look with its time.
+"""Poll a lab host's state from inside it, even while its link is down, and timestamp each observation.
 
-The machines are containers of this one: their clock is ours, and a program started in a machine's namespaces needs no
-network. It is no member of the machine's control group, so a frozen machine does not freeze it.
+Lab hosts are local containers: they share our clock, and a program started in their namespaces needs no network. That
+program is outside the host's control group, so it keeps running when the host is frozen.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from lab.hosts.plan import Host
 from tests.faults.verdict import Look
 
 LONGEST = 240.0
-# What every program begins with: `look` ends when its standard input does, and in any case.
+# The prelude of every probe program. Its loop ends when stdin closes, or at the time limit.
 LOOKS = """
 import json, select, sys, time
 def looks(look, every, longest):
@@ -32,7 +32,7 @@ def looks(look, every, longest):
         if select.select([sys.stdin], [], [], max(0.01, began + every - time.time()))[0]:
             return
 """
-# The state of units by name; nothing where systemd does not say it, as in a frozen machine.
+# Probe: the state of each unit by name, or None if systemd does not respond, as on a frozen host.
 UNITS = """
 import subprocess
 def look():
@@ -44,7 +44,7 @@ def look():
     blocks = [dict(line.split("=", 1) for line in block.splitlines()) for block in told.strip().split("\\n\\n")]
     return {block["Id"]: block["ActiveState"] for block in blocks}
 """
-# What the agent of this machine answers to its balancers: status and body, or why it gave none.
+# Probe: the health agent's response to a balancer check, as status and body, or 0 and the error.
 ANSWER = """
 import http.client
 def look():
@@ -58,7 +58,7 @@ def look():
     finally:
         connection.close()
 """
-# What HAProxy holds of the servers of its backends.
+# Probe: the status of each server in HAProxy's backends.
 SERVERS = """
 import csv, io, socket
 def look():
@@ -76,9 +76,9 @@ def look():
 
 
 def first_process(host: Host) -> int:
-    """Give the process that is the machine's first: whoever enters its namespaces follows it."""
+    """Return the PID of the host's init process, through which its namespaces can be entered."""
     for pid in cgroups.groups().pids(host):
-        # A process may end while we look.
+        # A process may exit during the scan.
         with contextlib.suppress(OSError):
             status = Path(f"/proc/{pid}/status").read_text()
             inner = next(line.split() for line in status.splitlines() if line.startswith("NSpid:"))
@@ -88,31 +88,29 @@ def first_process(host: Host) -> int:
 
 
 def inside(host: Host, *command: str) -> list[str]:
-    """Give the command that runs this one in the machine, as root."""
+    """Wrap a command so that it runs inside the host, as root."""
     spaces = ("--mount", "--uts", "--ipc", "--net", "--pid")
     return ["nsenter", "--target", str(first_process(host)), *spaces, *command]
 
 
 class Watch:
-    """The looks so far."""
+    """The observations collected so far."""
 
     def __init__(self) -> None:
-        """Start with none."""
         self._looks: list[Look] = []
 
     def add(self, look: Look) -> None:
-        """Keep one more."""
         self._looks.append(look)
 
     @property
     def looks(self) -> list[Look]:
-        """All looks so far, the oldest first."""
+        """All observations so far, oldest first."""
         return list(self._looks)
 
 
 @contextlib.contextmanager
 def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[Watch]:
-    """Look from within the machine while the block runs; the program has ended when the block has."""
+    """Run a probe inside the host for the duration of the block."""
     text = f"{LOOKS}{program}\nlooks(look, {every}, {LONGEST})\n"
     command = inside(host, "python3", "-c", text, *arguments)
     seen = Watch()
@@ -131,7 +129,7 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
         try:
             yield seen
         finally:
-            with contextlib.suppress(BrokenPipeError):  # it ended with its machine
+            with contextlib.suppress(BrokenPipeError):  # the probe died with its host
                 process.stdin.close()
             try:
                 process.wait(10)
@@ -142,7 +140,7 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
 
 @contextlib.contextmanager
 def asking(question: Callable[[], Any], every: float) -> Iterator[Watch]:
-    """Ask from here while the block runs."""
+    """Poll from the controller for the duration of the block."""
     seen, stop = Watch(), threading.Event()
 
     def ask() -> None:
