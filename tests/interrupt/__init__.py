@@ -1,1 +1,1 @@
-"""Runs killed in their midst: the controller, and all that it set to work on the machines."""
+"""Kill playbook runs midway: the controller process, and all processes that it started on the hosts."""

@@ -1,4 +1,4 @@
-"""The moments at which runs are killed: the delicate ones of the zone, and others drawn from a whole run. Pure."""
+"""Choose the points at which to kill runs: the zone's critical steps, and random steps of a full run. No I/O."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ class Moment:
     program: str = ""
 
     def __str__(self) -> str:
-        """Give it as words that can be given back."""
+        """Format the kill point so that `read` can parse it."""
         results = f" after {self.results} results" if self.results else ""
         program = f" after {self.program} starts" if self.program else ""
         return f"{self.task}{results}{program} + {self.delay:.2f} s{f', {self.off} off' if self.off else ''}"
 
     @classmethod
     def read(cls, words: str) -> Moment:
-        """Read such words."""
+        """Parse a formatted kill point."""
         found = LINE.fullmatch(words.strip())
         if not found:
             raise ValueError(f"{words!r} is no moment: write it like 'frontend : Stop oned after 1 results + 0.50 s'")
@@ -44,18 +44,18 @@ class Moment:
 
 @dataclasses.dataclass(frozen=True)
 class Trial:
-    """What is under way, and the moments at which it is killed: the run, the next one, and so on; then one ends it."""
+    """An operation and the kill points of its successive runs. One more run then completes the operation."""
 
     of: str
     moments: tuple[Moment, ...]
 
     def __str__(self) -> str:
-        """Give it as words that can be given back."""
+        """Format the trial so that `read` can parse it."""
         return f"{self.of}: {'; '.join(map(str, self.moments))}"
 
     @classmethod
     def read(cls, words: str) -> Trial:
-        """Read such words."""
+        """Parse a formatted trial."""
         of, _, moments = words.partition(": ")
         if of not in DELICATE:
             raise ValueError(f"{words!r} is no trial: begin it with {' or '.join(DELICATE)}, a colon and a moment")
@@ -64,7 +64,7 @@ class Trial:
 
 @dataclasses.dataclass(frozen=True)
 class Stretch:
-    """Where a moment may lie: after one of these results of the task, or within seconds of its beginning."""
+    """A range of kill points in a task: after a number of its results, or within some seconds of its start."""
 
     task: str
     results: tuple[int, int] = (0, 0)
@@ -72,15 +72,15 @@ class Stretch:
     program: str = ""
 
     def draw(self, dice: random.Random, off: str = "") -> Moment:
-        """Choose one."""
+        """Choose a random kill point in the range."""
         results = dice.randint(*self.results)
         return Moment(self.task, results, round(dice.uniform(0, self.seconds), 2), off, self.program)
 
 
 # dpkg runs dpkg-deb for each package that it unpacks.
 UNPACKING = Stretch("repository : Install all packages that a new host needs", seconds=4.0, program="dpkg-deb")
-# In the order of a run: while packages are installed, once the zone took a server in beside the first, during the dump,
-# before oned starts. A server that joins has its copy before its entry.
+# The critical steps in run order: during package installation, after a second server was added to the zone, during the
+# dump, and before oned starts. A joining server gets its database copy before its zone entry.
 DELICATE = {
     DEPLOYMENT: (
         UNPACKING,
@@ -98,7 +98,7 @@ DELICATE = {
 
 
 def few(seed: int, machines: Sequence[str]) -> list[Trial]:
-    """One deployment that is killed at every delicate moment, one after the other; a machine is off in one of them."""
+    """Return one deployment that is killed at each critical step in turn. At one of them, a host also loses power."""
     dice = random.Random(seed)
     stretches = DELICATE[DEPLOYMENT]
     dark = dice.randrange(len(stretches))
@@ -108,9 +108,9 @@ def few(seed: int, machines: Sequence[str]) -> list[Trial]:
 
 
 def many(seed: int, count: int, runs: Mapping[str, Sequence[Step]], machines: Sequence[str]) -> list[Trial]:
-    """So many trials of one moment each: the delicate ones, then steps of whole runs that changed something.
+    """Return `count` trials with one kill point each: the critical steps, then random steps that changed something.
 
-    In every third a machine loses its power.
+    In every third trial a host also loses power.
     """
     dice = random.Random(seed)
     stretches = [(of, stretch) for of, known in DELICATE.items() for stretch in known]

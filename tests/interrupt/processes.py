@@ -1,7 +1,7 @@
-"""The processes of one run, here and on the machines of the lab, whose kernel is ours.
+"""Find the processes of one run, on the controller and on the lab hosts, which share its kernel.
 
-A run bears a mark in its environment. Ssh hands it on to the machines, as sshd and sudo let variables of its kind
-through; so whatever the run set to work has it, whoever its parent is by now.
+A run has a marker variable in its environment. SSH forwards it to the hosts, because sshd and sudo accept LC_*
+variables. Every process that the run started therefore has it, even after being reparented.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ DIES_WITHIN = 60.0
 
 
 class Process(NamedTuple):
-    """One that runs: its parent, what it is, and whether it is on a machine of a lab."""
+    """A running process: its parent, its command, and whether it is on a lab host and has the marker."""
 
     parent: int
     command: str
@@ -28,7 +28,7 @@ class Process(NamedTuple):
 
 
 def below(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
-    """Give the processes of these roots: they, and whoever descends from them."""
+    """Return the given processes and all their descendants."""
     found = set(roots) & processes.keys()
     while more := {pid for pid, process in processes.items() if process.parent in found} - found:
         found |= more
@@ -36,11 +36,11 @@ def below(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
 
 
 def look(mark: str) -> dict[int, Process]:
-    """Give all processes of this machine, those of its containers too."""
+    """Return all processes on this host, including those in its containers."""
     wanted = f"{MARK}={mark}".encode()
     found = {}
     for folder in Path("/proc").glob("[0-9]*"):
-        # It may end while we look.
+        # A process may exit during the scan.
         with contextlib.suppress(OSError):
             status = dict(line.split(":\t", 1) for line in (folder / "status").read_text().splitlines())
             if status["State"].startswith("Z"):
@@ -53,7 +53,7 @@ def look(mark: str) -> dict[int, Process]:
 
 
 def kill(mark: str) -> list[Process]:
-    """Kill every process of the run, and give those that were there; whoever one of them starts meanwhile dies, too."""
+    """Kill all processes of the run, including any that they start meanwhile, and return them."""
     killed = {}
     end = time.monotonic() + DIES_WITHIN
     while found := of_run(mark):
@@ -66,6 +66,6 @@ def kill(mark: str) -> list[Process]:
 
 
 def of_run(mark: str) -> dict[int, Process]:
-    """Give the processes of the run."""
+    """Return the marked processes and their descendants."""
     there = look(mark)
     return {pid: there[pid] for pid in below(there, [pid for pid, process in there.items() if process.marked])}

@@ -1,4 +1,4 @@
-"""What a run of a playbook has reached, in its own words; a callback writes them, a line each. Pure."""
+"""Parse and query the progress log of a playbook run, which a callback writes with one event per line. No I/O."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from collections.abc import Sequence
 
 @dataclasses.dataclass(frozen=True)
 class Event:
-    """A task begins, or has a result: one for each host, and of a loop one for each item."""
+    """The start of a task, or one of its results: one per host, and in a loop one per item."""
 
     at: float
     task: str
-    host: str = ""  # empty: it begins
+    host: str = ""  # empty for the start of a task
     changed: bool = False
 
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    """What a whole run did between the beginning of a task and that of the next."""
+    """The duration and effect of a task in a full run, from its start to that of the next task."""
 
     task: str
     seconds: float
@@ -27,19 +27,19 @@ class Step:
 
 
 def read(text: str) -> list[Event]:
-    """Read the lines that are whole; the last one may still be written."""
+    """Parse the complete lines. The last line may still be partial."""
     return [Event(**json.loads(line)) for line in text[: text.rfind("\n") + 1].splitlines()]
 
 
 def reached(events: Sequence[Event], task: str, results: int) -> float | None:
-    """Say when the task had so many results, none being its beginning; None: that has not come yet."""
+    """Return when the task had this many results (0 means its start), or None if it has not yet."""
     told = [event.at for event in events if event.task == task and bool(event.host) == bool(results)]
     needed = max(results, 1)
     return told[needed - 1] if len(told) >= needed else None
 
 
 def due(events: Sequence[Event], task: str, results: int, delay: float) -> float | None:
-    """Say when it is so long after that, yet within the task: when the next one begins, if that comes first."""
+    """Return the time `delay` after that point, or the start of the next task if that comes first."""
     at = reached(events, task, results)
     if at is None:
         return None
@@ -48,7 +48,7 @@ def due(events: Sequence[Event], task: str, results: int, delay: float) -> float
 
 
 def steps(events: Sequence[Event]) -> list[Step]:
-    """Give the tasks of a whole run in their order; one that came several times as it was the first time."""
+    """Return the tasks of a full run in order. For a repeated task, only its first occurrence counts."""
     begins = [number for number, event in enumerate(events) if not event.host]
     found: dict[str, Step] = {}
     for number, end in zip(begins, [*begins[1:], len(events)], strict=True):

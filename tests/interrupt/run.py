@@ -1,4 +1,4 @@
-"""A playbook that is killed at a moment that it reached."""
+"""Run a playbook, and kill it when it reaches a given point."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ from tests.interrupt.moments import Moment
 from tests.interrupt.processes import MARK, Process
 from tests.interrupt.progress import due, read
 
-LONGEST = 1800.0  # on a machine that others keep busy, too
+LONGEST = 1800.0  # long enough for a busy host
 LOOKS_EVERY = 0.02
 
 
 class Killed(NamedTuple):
-    """What a run was doing when it was killed."""
+    """The state of a run when it was killed."""
 
     moment: Moment
-    seconds: float  # that it had run
+    seconds: float  # run time until the kill
     processes: list[Process]
 
     def __str__(self) -> str:
-        """Give it as a line for a person."""
+        """Describe the kill in one line."""
         remote = ", ".join(sorted({process.command for process in self.processes if process.remote})) or "nothing"
         return f"killed at {self.moment}, after {self.seconds:.0f} s; on the machines died {remote}"
 
 
 def telling(log: Path) -> dict[str, str]:
-    """Give the environment in which a run writes to this file what it has reached."""
+    """Return the environment variables that make a run log its progress to this file."""
     return {
         "ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests" / "interrupt" / "callback"),
         "ANSIBLE_CALLBACKS_ENABLED": "nebula.ha.preload,reached",
@@ -43,7 +43,7 @@ def telling(log: Path) -> dict[str, str]:
 
 
 def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options: str) -> Killed:
-    """Run it, and at the moment kill the controller and all that it has set to work, here and on the machines."""
+    """Run a playbook, and at `moment` kill it with all processes that it started locally and on the hosts."""
     mark = uuid.uuid4().hex
     log, output = folder / f"{mark}.reached", folder / f"{mark}.log"
     log.touch()

@@ -1,4 +1,4 @@
-"""A run dies at its moment, and all that it has set to work with it."""
+"""A run is killed at its kill point, together with all processes that it started."""
 
 from __future__ import annotations
 
@@ -27,17 +27,17 @@ PLAY = """
     - name: Third
       ansible.builtin.file: {path: "{{ folder }}/third", state: touch, mode: "0600"}
 """
-# With a number of its own: another test run on this machine has such processes, too.
+# The PID makes the command unique, because another test run on this host may have such processes too.
 SLEEP = f"sleep 300.{os.getpid()}"
-# One machine's task leaves a process in a session of its own, whose parent ends before the run is killed, and takes
-# minutes. The other's ends once both processes are there: that result is the moment, however fast this machine is.
+# One host's task takes minutes, and leaves an orphaned process in a session of its own. The other host's task ends once
+# both processes exist. That result is the kill point, independent of the test host's speed.
 SLEEPS = f"(setsid {SLEEP} > /dev/null 2>&1 &) ; exec {SLEEP}"
 WATCHES = f"until [ \"$(pgrep -fxc '{SLEEP}')\" = 2 ]; do sleep 0.1; done"
 
 
 @pytest.fixture
 def play(tmp_path: Path) -> Path:
-    """Three tasks on this machine, which is there twice; the second takes minutes."""
+    """Write a play of three tasks for two local hosts. The second task takes minutes."""
     path = tmp_path / "play.yml"
     path.write_text(PLAY)
     commands(tmp_path, SLEEPS, WATCHES)
@@ -45,25 +45,25 @@ def play(tmp_path: Path) -> Path:
 
 
 def commands(folder: Path, *second: str) -> None:
-    """Write the inventory, with what the second task does on each of its hosts."""
+    """Write an inventory with one host for each command of the second task."""
     here = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "folder": str(folder)}
     hosts = {f"host{number}": {**here, "second": command} for number, command in enumerate(second)}
     (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
 
 
 def sleepers() -> list[int]:
-    """Find the second task's processes, whoever is their parent."""
+    """Find the second task's processes, regardless of their parent."""
     found = []
     for pid in processes.look(""):
-        # Any process of this machine may end while we look.
+        # A process may exit during the scan.
         with contextlib.suppress(OSError):
             if Path(f"/proc/{pid}/cmdline").read_text() == f"{SLEEP.replace(' ', chr(0))}\0":
                 found.append(pid)
     return found
 
 
-def test_a_run_is_killed_with_all_that_it_set_to_work(play: Path, tmp_path: Path) -> None:
-    """In its second task: the first is done, the third never begins."""
+def test_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> None:
+    """The run is killed in its second task, so the first completes and the third never starts."""
     killed = kill(str(play), tmp_path / "hosts.yml", Moment("Second", 1), tmp_path)
     assert (tmp_path / "first").exists()
     assert not (tmp_path / "third").exists()
@@ -71,15 +71,15 @@ def test_a_run_is_killed_with_all_that_it_set_to_work(play: Path, tmp_path: Path
     assert sleepers() == []
 
 
-def test_a_run_that_ends_before_its_moment_fails_the_test(play: Path, tmp_path: Path) -> None:
-    """Nothing was interrupted; what the run said is told."""
+def test_run_that_ends_before_its_kill_point_fails_the_test(play: Path, tmp_path: Path) -> None:
+    """Nothing was interrupted. The error includes the run's output."""
     commands(tmp_path, "false")
     with pytest.raises(AssertionError, match=r"did not come to Third \+ 0.00 s: (?s:.*)Second"):
         kill(str(play), tmp_path / "hosts.yml", Moment("Third"), tmp_path)
 
 
-def test_whoever_descends_from_a_marked_process_is_of_the_run() -> None:
-    """Though it has cleaned its environment."""
+def test_descendants_of_a_marked_process_belong_to_the_run() -> None:
+    """This holds even if they have cleared their environment."""
     tree = {1: 0, 2: 1, 3: 2, 4: 3, 5: 1, 6: 5}
     there = {pid: Process(parent, "", False, False) for pid, parent in tree.items()}
     assert below(there, [2, 99]) == {2, 3, 4}

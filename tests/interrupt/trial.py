@@ -1,4 +1,4 @@
-"""Trials of runs that are killed, on the machines of a lab: from bare or converged to whole, whatever was cut short."""
+"""Interrupted-run trials on lab hosts: from bare or converged hosts, the next run must reach a healthy zone."""
 
 from __future__ import annotations
 
@@ -26,15 +26,15 @@ CLONES = "find /var/tmp /tmp -name 'nebula-ha-clone-*'"
 
 
 class Stage:
-    """The machines, and what they are when a trial begins."""
+    """The lab hosts, and the snapshots from which a trial starts."""
 
     def __init__(self, lab: Lab, inventory: Path, folder: Path) -> None:
-        """Take them as they were made."""
+        """Start with freshly created hosts."""
         self._lab, self._inventory, self._folder = lab, inventory, folder
         self._fresh = True
 
     def rehearse(self) -> dict[str, list[Step]]:
-        """Keep the machines bare and as a zone, to begin trials with; give the steps of a whole run to each."""
+        """Take the bare and converged snapshots, and return the steps of a full deployment and of a full join."""
         for name in (CONVERGED, BARE):
             snapshots.forget(self._lab, name)
         self._keep(BARE)
@@ -45,7 +45,7 @@ class Stage:
         return {DEPLOYMENT: deployment, JOIN: self._whole_run()}
 
     def set(self, of: str) -> None:
-        """Have all machines bare; for a join the last one alone, whose server the others know and miss."""
+        """Reset all hosts to bare. For a join, reset only the last one, which the others still list in their zone."""
         if self._fresh:
             self._fresh = False
             return
@@ -66,24 +66,24 @@ class Stage:
 
 @dataclasses.dataclass
 class Outcome:
-    """What became of a trial: the runs that were killed, the one that ended what they began, the next, and the zone."""
+    """The result of a trial: the killed runs, the run that completed their work, a repeat run, and the zone's state."""
 
     trial: Trial
     killed: list[Killed]
     finished: Run
     again: Run
-    seconds: tuple[float, float]  # that these two took
+    seconds: tuple[float, float]  # durations of the completing run and the repeat run
     calls: list[Call]
     prefix: str
     wrong: list[str]
     held: Mapping[str, list[str]]
     contents: Mapping[str, Mapping[str, str]]
     unapplied: Mapping[str, list[str]]
-    copies: Mapping[str, str]  # dumps that lie about
+    copies: Mapping[str, str]  # leftover database dumps, by host
 
 
 def interrupt(playbook: str, lab: Lab, inventory: Path, moment: Moment, folder: Path, *options: str) -> Killed:
-    """Kill a run at this moment, and a machine with it if the moment says so."""
+    """Kill a run at `moment`, and power-cycle the host that it names, if any."""
     killed = kill(playbook, inventory, moment, folder, *options)
     if moment.off:
         machines.power_cut(lab.host(moment.off))
@@ -94,7 +94,7 @@ def interrupt(playbook: str, lab: Lab, inventory: Path, moment: Moment, folder: 
 def conduct(
     trial: Trial, lab: Lab, inventory: Path, frontends: Mapping[str, Machine], session: str, folder: Path
 ) -> Outcome:
-    """Kill one run after the other, then let one end, with somebody writing all the while; then run it once more."""
+    """Under continuous writes, kill a run at each kill point and let one complete. Then run the playbook again."""
     endpoints = [f"http://{host.address}:2633/RPC2" for host in lab.of("frontends")]
     with Writer(endpoints, session, f"killed-{time.time_ns()}-") as writer:
         killed = [interrupt(SITE, lab, inventory, moment, folder) for moment in trial.moments]

@@ -1,4 +1,4 @@
-"""Writes to a zone while it is made, joined and cut off: what any of its servers acknowledged has to stay."""
+"""Write to a zone during interrupted deployments and joins. Every acknowledged write must survive."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ TIMEOUT = 1.5
 
 
 class Writer:
-    """A document every quarter of a second, at each server by turns, whether or not there is one yet."""
+    """Write a document every 0.25 s, to each endpoint in turn, whether or not a server runs there yet."""
 
     def __init__(self, endpoints: Sequence[str], session: str, prefix: str) -> None:
-        """Keep whom to ask, and as whom."""
         self.prefix = prefix
         self.calls: list[Call] = []
         self._endpoints, self._session = endpoints, session
@@ -28,14 +27,14 @@ class Writer:
         self._lane = ThreadPoolExecutor(1)
 
     def __enter__(self) -> Writer:
-        """Begin."""
+        """Start writing."""
         self._under_way = self._lane.submit(self._write)
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """End, with the error that writing had."""
+        """Stop writing, and raise any exception from the writer thread."""
         self._stop.set()
         self._lane.shutdown()
         if error is None:

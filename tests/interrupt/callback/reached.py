@@ -1,4 +1,4 @@
-"""Writes what a run has reached, as tests.interrupt.progress reads it."""
+"""A callback plugin that logs a run's progress for tests.interrupt.progress."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ description:
 
 
 class CallbackModule(CallbackBase):  # type: ignore[misc]
-    """One line for each event, whole and at once."""
+    """Write one complete line per event, without delay."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -28,7 +28,6 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
     CALLBACK_NEEDS_ENABLED = True
 
     def __init__(self) -> None:
-        """Open the file."""
         super().__init__()
         self._log = Path(os.environ["REACHED_LOG"]).open("a", buffering=1, encoding="utf-8")  # noqa: SIM115
 
@@ -37,18 +36,18 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
         self._log.write(json.dumps(event) + "\n")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        """Tell of every task."""
+        """Log the start of a task."""
         self._tell(task.get_name())
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
-        """Tell of a handler as of a task."""
+        """Log the start of a handler like that of a task."""
         self._tell(task.get_name())
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        """Tell of a host's result; that of a loop was told item by item."""
+        """Log a host's result, except for a loop, whose items were logged individually."""
         if "results" not in result.result:
             self.v2_runner_item_on_ok(result)
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
-        """Tell of an item's result."""
+        """Log the result of a loop item."""
         self._tell(result.task.get_name(), result.host.get_name(), result.is_changed())
