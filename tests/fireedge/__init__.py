@@ -1,1 +1,1 @@
-"""What the role loads into FireEdge, run by Node.js beside a small stand-in, with a memcached of its own."""
+"""The role's preload scripts for FireEdge, run by Node.js with a small test double and a private memcached."""

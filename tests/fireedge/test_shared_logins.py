@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A login is good on every web machine, and ends everywhere, whatever the cache does."""
+"""A login is valid on every web host and a logout applies to all of them, even when the cache fails."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import pytest
 from lab.standin.sunstone.tests.services import Cache, wait_until
 from tests.fireedge.web import Web
 
-# Seconds after which a login and a logout have to count everywhere
+# Seconds within which a login and a logout must take effect on all web hosts.
 KNOWN_S = 0.5
 ENDED_S = 2.0
 
@@ -27,14 +27,14 @@ def seconds_until(true: Callable[[], bool]) -> float:
 
 
 def held(cache: Cache) -> bytes:
-    """What the cache has of web machines."""
+    """Return the single item that the web hosts keep in the cache."""
     listed: dict[str, int] = {}
 
     def lists() -> bool:
         listed.update(cache.keys())
         return bool(listed)
 
-    wait_until("memcached lists its items", lists)  # at times it is busy with them, and lists none
+    wait_until("memcached lists its items", lists)  # memcached lists nothing while busy with its items
     (item,) = listed
     with socket.create_connection(("127.0.0.1", cache.port), 5) as connection, connection.makefile("rwb") as stream:
         stream.write(f"get {item}\r\n".encode())
@@ -52,7 +52,7 @@ def cache() -> Iterator[Cache]:
 
 @pytest.fixture
 def machine(tmp_path: Path, cache: Cache) -> Iterator[Callable[..., Web]]:
-    """Make a web machine by its name."""
+    """Yield a function that starts a named web host."""
     made: list[Web] = []
 
     def make(name: str, **given: str) -> Web:
@@ -70,7 +70,7 @@ def webs(machine: Callable[..., Web]) -> tuple[Web, Web]:
     return machine("a"), machine("b")
 
 
-def test_a_login_is_known_everywhere_and_a_logout_ends_all_that_share_its_token(webs: tuple[Web, Web]) -> None:
+def test_login_and_logout_apply_to_all_web_hosts(webs: tuple[Web, Web]) -> None:
     a, b = webs
     token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
@@ -83,8 +83,8 @@ def test_a_login_is_known_everywhere_and_a_logout_ends_all_that_share_its_token(
     assert a.knows("bob", other) and b.knows("bob", other)
 
 
-def test_logins_and_logouts_count_everywhere_soon(webs: tuple[Web, Web]) -> None:
-    """The token is the same each time, as it is made of the user and the second in which it expires."""
+def test_logins_and_logouts_propagate_quickly(webs: tuple[Web, Web]) -> None:
+    """Every login gets the same token, because it is derived from the user and the expiry time."""
     a, b = webs
     expires = int(time.time()) + 600
     tokens, known, ended = set(), [], []
@@ -93,12 +93,12 @@ def test_logins_and_logouts_count_everywhere_soon(webs: tuple[Web, Web]) -> None
         known.append(seconds_until(lambda: b.knows("ada", *tokens)))
         a.ask("logout", token=min(tokens))
         ended.append(seconds_until(lambda: not b.knows("ada", *tokens)))
-    # Others may keep the processor busy for a moment.
+    # Use the median, because other load may briefly occupy the CPU.
     assert median(known) < KNOWN_S
     assert median(ended) < ENDED_S
 
 
-def test_one_web_machine_or_the_cache_keeps_all_logins(webs: tuple[Web, Web], cache: Cache) -> None:
+def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, Web], cache: Cache) -> None:
     a, b = webs
     token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
@@ -115,7 +115,7 @@ def test_one_web_machine_or_the_cache_keeps_all_logins(webs: tuple[Web, Web], ca
     assert b.knows("ada", token) and b.knows("bob", other), "its first answer is as good as any"
 
 
-def test_a_cache_that_hangs_delays_nobody(webs: tuple[Web, Web], cache: Cache) -> None:
+def test_hung_cache_does_not_delay_requests(webs: tuple[Web, Web], cache: Cache) -> None:
     a, b = webs
     token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
@@ -134,8 +134,8 @@ def test_a_cache_that_hangs_delays_nobody(webs: tuple[Web, Web], cache: Cache) -
     assert len(a.log.read_text().splitlines()) == 2
 
 
-def test_a_machine_that_slept_through_a_logout_hears_of_it(webs: tuple[Web, Web], cache: Cache) -> None:
-    """Also when the cache does not name the token any more: others remember."""
+def test_host_frozen_during_a_logout_learns_of_it(webs: tuple[Web, Web], cache: Cache) -> None:
+    """This holds even after the token has left the cache, because the other hosts remember it."""
     a, b = webs
     token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
@@ -151,7 +151,7 @@ def test_a_machine_that_slept_through_a_logout_hears_of_it(webs: tuple[Web, Web]
     assert not b.knows("ada", token)
 
 
-def test_a_login_ends_when_it_expires(webs: tuple[Web, Web]) -> None:
+def test_login_expires_on_all_hosts(webs: tuple[Web, Web]) -> None:
     a, b = webs
     token = a.login("ada", 4)
     wait_until("b knows her", lambda: b.knows("ada", token))
@@ -159,28 +159,28 @@ def test_a_login_ends_when_it_expires(webs: tuple[Web, Web]) -> None:
     assert a.login("ada") != token
 
 
-def test_who_reads_the_cache_finds_no_token(webs: tuple[Web, Web], cache: Cache) -> None:
+def test_cache_contents_are_not_plaintext(webs: tuple[Web, Web], cache: Cache) -> None:
     token = webs[0].login("ada")
     wait_until("b knows her", lambda: webs[1].knows("ada", token))
     assert len(held(cache)) > 40
     assert b"ada" not in held(cache)
 
 
-def test_machines_with_another_key_share_nothing(webs: tuple[Web, Web], machine: Callable[..., Web]) -> None:
+def test_host_with_another_key_shares_no_logins(webs: tuple[Web, Web], machine: Callable[..., Web]) -> None:
     other = machine("c", key="o" * 32)
     token = webs[0].login("ada")
     wait_until("b knows her", lambda: webs[1].knows("ada", token))
     assert not other.knows("ada", token)
 
 
-def test_calls_go_to_the_oned_of_this_machine(webs: tuple[Web, Web]) -> None:
+def test_own_zone_endpoint_points_to_the_local_proxy(webs: tuple[Web, Web]) -> None:
     own = '{"id":"0","name":"here","rpc":"http://127.0.0.1:12633/RPC2"}'
     assert (
         webs[0].ask("zones") == f'["none",[{own},{{"id":"100","name":"elsewhere","rpc":"https://two.example/RPC2"}}]]'
     )
 
 
-def test_processes_that_fireedge_starts_load_nothing(webs: tuple[Web, Web]) -> None:
+def test_child_processes_do_not_inherit_the_preloads(webs: tuple[Web, Web]) -> None:
     assert webs[0].ask("options") == "none"
 
 
@@ -192,7 +192,9 @@ def test_processes_that_fireedge_starts_load_nothing(webs: tuple[Web, Web]) -> N
         ({"key": ""}, "fireedge_key is empty"),
     ],
 )
-def test_it_steps_aside(machine: Callable[..., Web], cache: Cache, given: dict[str, str], why: str) -> None:
+def test_login_sharing_is_disabled_on_untested_release_or_empty_key(
+    machine: Callable[..., Web], cache: Cache, given: dict[str, str], why: str
+) -> None:
     web = machine("a", **given)
     token = web.login("ada")
     assert web.knows("ada", token)
@@ -202,8 +204,8 @@ def test_it_steps_aside(machine: Callable[..., Web], cache: Cache, given: dict[s
     assert cache.keys() == {}
 
 
-def test_it_ends_where_it_cannot_listen(machine: Callable[..., Web]) -> None:
-    """It would run on, and systemd would call it active."""
+def test_fireedge_exits_if_its_port_is_in_use(machine: Callable[..., Web]) -> None:
+    """Otherwise the process would keep running, and systemd would report it as active."""
     web = machine("a")
     with web.log.open("w"):
         other = web.process

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two web machines, each behind its own loopback proxy, and two caches that die in turn."""
+"""Two web hosts, each behind its own loopback proxy, and two caches that fail in turn."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ ADDRESSES = {"a": "127.0.7.11", "b": "127.0.7.12", "first": "127.0.0.1", "second
 
 
 def proxy(folder: Path, name: str, port: int, peers: int, caches: list[Cache]) -> Proxy:
-    """The role's own, for a machine that has nothing but FireEdge."""
+    """Build the role's loopback proxy for a host that runs only FireEdge."""
     first, second = (cache.port for cache in caches)
     given = {
         "inventory_hostname": name,
@@ -71,8 +71,8 @@ def webs(tmp_path: Path, caches: list[Cache]) -> Iterator[tuple[Web, Web]]:
         yield found[0], found[1]
 
 
-def test_logins_and_logouts_outlive_each_cache(webs: tuple[Web, Web], caches: list[Cache]) -> None:
-    """The first one freezes with what it has, and comes back with it when the second is lost."""
+def test_logins_and_logouts_survive_the_loss_of_either_cache(webs: tuple[Web, Web], caches: list[Cache]) -> None:
+    """The first cache freezes, and returns with stale data when the second is lost."""
     a, b = webs
     ada, bob = a.login("ada"), a.login("bob")
     wait_until("b knows both", lambda: b.knows("ada", ada) and b.knows("bob", bob))

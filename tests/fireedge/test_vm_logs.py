@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""FireEdge looks for the logs of virtual machines where the role vm_logs joins them."""
+"""FireEdge reads VM logs from the directory in which the vm_logs role merges them."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ LOADED = ROOT / "roles/fireedge/files/vm_logs.js"
 UNIT = ROOT / "roles/vm_logs/templates/nebula-vm-logs.service.j2"
 
 
-def test_it_is_told_the_folder_and_its_children_are_not_told_to_load_this() -> None:
-    """By the file alone: FireEdge takes a path that is there, and adds the others."""
+def test_preload_sets_log_directory_and_is_not_inherited() -> None:
+    """The script is tested on its own: FireEdge keeps a path that is already set, and adds the others."""
     asked = "JSON.stringify([global.paths, process.env.NODE_OPTIONS ?? 'none'])"
     environment = {"PATH": os.environ["PATH"], "NODE_OPTIONS": f"--require={LOADED}"}
     said = subprocess.run(["node", "-p", asked], env=environment, check=True, capture_output=True, text=True).stdout

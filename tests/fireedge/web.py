@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A web machine as a process."""
+"""A fake web host that runs as a local process."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ LOADED = [ROOT / f"roles/fireedge/files/{name}.js" for name in ("local_oned", "l
 
 
 class Web:
-    """A web machine: the role's file, and behind it what keeps logins as FireEdge does."""
+    """A web host: the role's preload scripts, and a test double that keeps logins as FireEdge does."""
 
     def __init__(self, folder: Path, name: str, cache_port: int, release: str = "7.4.0-1", key: str = "k" * 32) -> None:
-        """Say what the machine has."""
+        """Set up the host's files and environment without starting it."""
         self.log = folder / f"{name}.log"
         self._port = free_port()
         home = folder / name
