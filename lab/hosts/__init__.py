@@ -1,1 +1,1 @@
-"""Makes and destroys systemd-nspawn machines from an Ansible inventory."""
+"""Create and destroy systemd-nspawn containers and QEMU VMs from an Ansible inventory."""

@@ -55,7 +55,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 
 def made(lab: Lab, name: str) -> Host:
-    """The host as it stands. An address that the lab does not have would be looked for outside this machine."""
+    """Return a host, which must exist: traffic to an address outside the lab would leave the lab server."""
     host = lab.host(name)
     if state.record(host) is None:
         raise LabError(f"{name} is not made yet: run create.")
@@ -88,7 +88,7 @@ def status(lab: Lab) -> None:
 
 
 def bring_up(lab: Lab, inventory: Path) -> None:
-    """Storage first: who mounts it at boot finds it."""
+    """Start the storage servers first, because other hosts mount the storage at boot."""
     if lab.of(SHARE):
         share.provide(lab, inventory)
     if lab.of(CEPH):
@@ -108,7 +108,7 @@ def main(arguments: list[str]) -> None:
             snapshots.restore(lab, chosen.inventory, chosen.from_snapshot)
         machines.lay(lab, chosen.inventory)
         choice = source.settle(lab, lab.source)
-        if not chosen.from_snapshot:  # it brings the packages, and their key, that its hosts were made from
+        if not chosen.from_snapshot:  # a snapshot includes its hosts' package repository and signing key
             source.publish(lab, choice)
         bring_up(lab, chosen.inventory)
     elif chosen.verb == "destroy":

@@ -1,4 +1,4 @@
-"""How the lab is reached: one key for the user, and the hosts' own keys known before the first connection."""
+"""SSH access to the lab: one user key, and host keys that are known before the first connection."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lab.hosts.run import run, succeeds, wait_for
 
 
 def make_key(lab: Lab, kept: Path | None = None) -> None:
-    """The lab's key, new, or the one that hosts of a snapshot already let in."""
+    """Create the lab's SSH key, or restore the one that a snapshot's hosts accept."""
     lab.masters.mkdir(parents=True, exist_ok=True, mode=0o700)
     if kept is not None:
         for suffix in ("", ".pub"):
@@ -23,7 +23,7 @@ def make_key(lab: Lab, kept: Path | None = None) -> None:
 
 
 def admit(lab: Lab, host: Host) -> None:
-    """Let the lab's key in, and give the host keys of its own."""
+    """Authorize the lab's SSH key on a host, and generate its host key."""
     folder = host.root / "home" / USER / ".ssh"
     owner = folder.stat()
     granted = folder / "authorized_keys"
@@ -54,7 +54,7 @@ def keep_public(host: Host) -> None:
 def ssh_options(lab: Lab) -> list[str]:
     """Return the options of every SSH connection to a lab host."""
     return [
-        # A destroyed lab has no gateway address, so ssh fails instead of taking this machine's default route.
+        # A destroyed lab has no gateway address, so ssh fails instead of taking the lab server's default route.
         *("-o", f"BindAddress={lab.gateway}"),
         *("-o", f"UserKnownHostsFile={lab.known_hosts}"),
         *("-o", "StrictHostKeyChecking=yes"),
@@ -102,7 +102,7 @@ def wait_until_answering(lab: Lab, host: Host, seconds: float = 60) -> None:
 
 
 def close_masters(folder: Path) -> None:
-    """End the shared connections whose sockets lie in FOLDER; they outlive the machines that they lead to."""
+    """Close the SSH master connections whose sockets are in `folder`. They would outlive their hosts."""
     if not folder.is_dir():
         return
     for path in folder.iterdir():

@@ -1,6 +1,6 @@
-"""Who says that an address is his: asked on the lab's bridge, where a floating address may have one holder only.
+"""Find the holders of an IP address by ARP on the lab's bridge. A virtual IP must have only one.
 
-A frozen host still answers, because its kernel does: this tells who holds an address, not who serves at it.
+The kernel of a frozen host still replies, so this shows which host holds an address, not which one serves it.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ ASK_EVERY = 0.2
 
 
 def holders(lab: Lab, address: ipaddress.IPv4Address, seconds: float) -> dict[str, str]:
-    """MAC address and host's name of everyone who answered for ADDRESS within SECONDS."""
+    """Return the MAC address and name of every host that replies for `address` within `seconds`."""
     found = set()
     end = time.monotonic() + seconds
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ARP)) as wire:
@@ -57,7 +57,7 @@ def request(asker: bytes, sender: ipaddress.IPv4Address, wanted: ipaddress.IPv4A
 
 
 def answer(frame: bytes, wanted: ipaddress.IPv4Address) -> str | None:
-    """The MAC address that a frame gives for WANTED, if it does."""
+    """Return the sender's MAC address if the frame is an ARP reply for `wanted`."""
     if len(frame) < ETHERNET.size + ARP.size or ETHERNET.unpack_from(frame)[2] != ETH_P_ARP:
         return None
     _, _, _, _, operation, holder, address, _, _ = ARP.unpack_from(frame, ETHERNET.size)

@@ -1,4 +1,4 @@
-"""One control group per machine, whatever this machine's PID 1 is: two ways to the same five verbs."""
+"""One control group per lab host, with two implementations: for lab servers with and without systemd as PID 1."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from lab.hosts import qemu
 from lab.hosts.plan import Host, LabError
 from lab.hosts.run import run, succeeds, wait_for
 
-# nspawn and the systemd inside need the tracking ones; freezer is for freeze, pids and memory bound a runaway host,
-# cpu and cpuacct are what a hypervisor shares out among its guests.
+# nspawn and the host's systemd need name=systemd for tracking. freezer implements `freeze`, pids and memory limit a
+# runaway host, and a hypervisor uses cpu and cpuacct to share CPU time among its VMs.
 V1 = ("name=systemd", "freezer", "pids", "memory", "cpu", "cpuacct")
-# The lab's weight against one busy process of this machine: a real oned whose drivers start too slowly gives up.
+# The lab's CPU weight against a busy local process. A real oned exits if its drivers start too slowly.
 CPU_SHARES = 8192
-# What a server has and a container has not: FUSE mounts the share, tun gives guests a network. Never /dev/kvm: how
-# guests run here is for the product to find out.
-DEVICES = {"/dev/fuse": "fuse", "/dev/net/tun": "tun"}  # with the kernel module that brings each
+# Devices that a server has and a container lacks: FUSE for shared storage, and tun for VM networks. /dev/kvm is never
+# passed in, because the collection must detect how VMs can run here.
+DEVICES = {"/dev/fuse": "fuse", "/dev/net/tun": "tun"}  # device -> kernel module
 
 
 def mounted(mountinfo: str) -> dict[str, Path]:
-    """Hierarchies by name out of /proc/self/mountinfo; cgroup v2's name is the empty one."""
+    """Parse the cgroup hierarchies from /proc/self/mountinfo, by name. cgroup v2 has the empty name."""
     found: dict[str, Path] = {}
     for line in mountinfo.splitlines():
         before, _, after = line.partition(" - ")
@@ -41,16 +41,16 @@ def mounted(mountinfo: str) -> dict[str, Path]:
 
 def processes(folder: Path) -> list[int]:
     pids: list[int] = []
-    for group, _, _ in os.walk(folder):  # it passes over groups that vanish meanwhile, which rglob does not
+    for group, _, _ in os.walk(folder):  # unlike rglob, os.walk skips cgroups that vanish during the scan
         try:
             pids += [int(pid) for pid in Path(group, "cgroup.procs").read_text().split()]
-        except OSError:  # the group went away while we read, or is a threaded one
+        except OSError:  # the cgroup vanished during the scan, or is threaded
             continue
     return pids
 
 
 def remove(folder: Path) -> None:
-    """A group and the groups below it: they can only be removed from the leaves."""
+    """Remove a cgroup and its descendants, leaves first as the kernel requires."""
     if not folder.exists():
         return
     for path, _, _ in os.walk(folder, topdown=False):
@@ -91,7 +91,7 @@ def nspawn(host: Host, repository: Path) -> list[str]:
         "--link-journal=no",
         "--resolv-conf=off",
         "--timezone=off",
-        # The hosts live as long as this machine runs: waiting for its disk at every write proves nothing here.
+        # The hosts do not outlive the lab server, so syncing every write to its disk would prove nothing.
         "--suppress-sync=yes",
         f"--bind-ro={repository}:/srv/one-repo",
         *(f"--bind={device}" for device in DEVICES),
@@ -99,23 +99,23 @@ def nspawn(host: Host, repository: Path) -> list[str]:
     ]
 
 
-# What nspawn ends with when the machine inside wants to start again.
+# nspawn's exit status when the container requests a reboot.
 REBOOTED = 133
 
 
 class Groups(ABC):
-    """Runs a machine inside a control group of its own."""
+    """Run each lab host in a control group of its own."""
 
     @abstractmethod
     def launch(self, host: Host, command: list[str]) -> None: ...
 
     @abstractmethod
     def folders(self, host: Host) -> list[Path]:
-        """The groups of a host that exist, the one that can freeze and kill first."""
+        """Return the host's existing cgroups, starting with the one that can freeze and kill."""
 
     @abstractmethod
     def clear(self, host: Host) -> None:
-        """Remove what a dead machine left."""
+        """Remove what a stopped host left behind."""
 
     def pids(self, host: Host) -> list[int]:
         return sorted({pid for folder in self.folders(host) for pid in processes(folder)})
@@ -124,26 +124,26 @@ class Groups(ABC):
         return bool(self.pids(host))
 
     def kill(self, host: Host) -> None:
-        """Like a power cut: all processes at once."""
+        """Kill all processes of the host at once, like a power cut."""
         for folder in self.folders(host):
             end = folder / "cgroup.kill"
             if end.exists():
                 end.write_text("1\n")
         frozen = self.freezer(host)
         if frozen is not None and frozen.name == "freezer.state":
-            frozen.write_text("FROZEN\n")  # nobody forks while we go through the list
+            frozen.write_text("FROZEN\n")  # prevent forks while the processes are killed
         for pid in self.pids(host):
             _signal(pid, signal.SIGKILL)
-        self.freeze(host, thaw=True)  # v1: a frozen process dies only when thawed
+        self.freeze(host, thaw=True)  # in cgroup v1, a frozen process dies only when thawed
         wait_for(lambda: not self.running(host), 60, f"{host.name} to die after it was killed", every=0.02)
 
     def halt(self, host: Host, seconds: float = 90) -> None:
-        """Like its power button: systemd inside stops everything in order."""
+        """Shut the host down gracefully, like its power button."""
         if host.own_kernel and self.running(host):
             qemu.press_power_button(host)
         for pid in self.pids(host):
             if _command(pid) == "systemd-nspawn":
-                _signal(pid, signal.SIGTERM)  # nspawn passes it on as the halt signal of systemd
+                _signal(pid, signal.SIGTERM)  # nspawn forwards this as systemd's halt signal
         wait_for(lambda: not self.running(host), seconds * host.slowness, f"{host.name} to shut down")
 
     def freezer(self, host: Host) -> Path | None:
@@ -166,7 +166,7 @@ class Groups(ABC):
         wait_for(lambda: self.frozen(host) != thaw, 10, f"{host.name} to {'thaw' if thaw else 'freeze'}", every=0.02)
 
     def frozen(self, host: Host) -> bool:
-        """Whether its time stands still; the kernel may never say so while a thread waits for a frozen FUSE mount."""
+        """Return whether the host is frozen. The kernel may never confirm it while a thread waits on frozen FUSE."""
         handle = self.freezer(host)
         if handle is None:
             return False
@@ -178,12 +178,12 @@ class Groups(ABC):
         return handle.read_text().strip() == "1" and not self._runs(host)
 
     def _runs(self, host: Host) -> bool:
-        """Whether a thread of it is on a processor or wants to be; one that is to freeze is never let back to sleep."""
+        """Return whether any thread of the host is runnable. A thread that has yet to freeze never goes to sleep."""
         return any(_state(task / "stat") == "R" for pid in self.pids(host) for task in _threads(pid))
 
 
 class OwnGroups(Groups):
-    """PID 1 is not systemd: we make the groups ourselves, in every hierarchy there is."""
+    """For lab servers without systemd: create the cgroups directly, in every mounted hierarchy."""
 
     def __init__(self) -> None:
         self.hierarchies = mounted(Path("/proc/self/mountinfo").read_text())
@@ -194,7 +194,7 @@ class OwnGroups(Groups):
 
     def _all(self, host: Host) -> list[Path]:
         order = sorted(self.hierarchies, key=lambda name: (name != "freezer", name != ""))
-        trees = dict.fromkeys(self.hierarchies[name] for name in order)  # cpu and cpuacct are often one
+        trees = dict.fromkeys(self.hierarchies[name] for name in order)  # cpu and cpuacct often share a hierarchy
         return [tree / "nebula-lab" / host.lab / host.name for tree in trees]
 
     def folders(self, host: Host) -> list[Path]:
@@ -206,7 +206,7 @@ class OwnGroups(Groups):
             wait_for(lambda group=group: _made(group), 5, f"the control group {group} to be made", every=0)  # type: ignore[misc]
         if "cpu" in self.hierarchies:
             (self.hierarchies["cpu"] / "nebula-lab" / "cpu.shares").write_text(f"{CPU_SHARES}\n")
-        # The shell enters every group before it runs nspawn, so that no process of the machine is ever outside.
+        # The shell joins every cgroup before it runs nspawn, so no process of the host is ever outside them.
         enter = 'n=$1; shift; while [ "$n" -gt 0 ]; do echo $$ > "$1/cgroup.procs"; shift; n=$((n-1)); done; '
         unplug = f"[ ! -e /sys/class/net/{host.link} ] || ip link delete {host.link}"
         enter += f'until "$@"; [ $? != {REBOOTED} ]; do {unplug}; done'
@@ -229,11 +229,11 @@ class OwnGroups(Groups):
             remove(folder)
             for parent in (folder.parent, folder.parent.parent):
                 if parent.exists():
-                    _gone(parent)  # stays while another host or lab has groups there
+                    _gone(parent)  # fails while another host or lab has cgroups there
 
 
 class Units(Groups):
-    """PID 1 is systemd: a transient unit per machine, its control group delegated to the machine's own systemd."""
+    """For lab servers with systemd: one transient unit per host, with its cgroup delegated to the host's systemd."""
 
     def _unit(self, host: Host) -> str:
         return f"nebula-lab-{host.machine}.service"
@@ -276,13 +276,13 @@ def groups() -> Groups:
 def _threads(pid: int) -> list[Path]:
     try:
         return list(Path(f"/proc/{pid}/task").iterdir())
-    except OSError:  # it ended while we looked
+    except OSError:  # the process has exited
         return []
 
 
 def _state(stat: Path) -> str:
     try:
-        return stat.read_text().rpartition(")")[2].split()[0]  # a command's name may hold anything
+        return stat.read_text().rpartition(")")[2].split()[0]  # the command name may contain any character
     except OSError:
         return ""
 

@@ -1,4 +1,4 @@
-"""Whether this machine can hold the lab; the first reason why not, in one sentence, before anything is changed."""
+"""Check that the lab server can run the lab, and report the first problem before anything is changed."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ OWN_KERNEL_GIB = 4.0
 
 @dataclass(frozen=True)
 class Need:
-    """What a host grows to; measured with the real OpenNebula, and some room."""
+    """A host's peak memory and disk usage, measured with the real OpenNebula, plus a margin."""
 
     mib: int
     gib: float
@@ -51,14 +51,14 @@ def check_root() -> None:
 
 
 def need(host: Host) -> Need:
-    """That of the largest of its groups."""
+    """Return the requirements of the host's most demanding group."""
     if host.own_kernel:
         return Need(qemu.memory_mib(host), OWN_KERNEL_GIB)
     return max((NEEDS[group] for group in host.groups & NEEDS.keys()), key=lambda need: need.mib, default=OTHER)
 
 
 def memory_available(meminfo: str) -> int:
-    """MiB that new processes can have, out of /proc/meminfo."""
+    """Parse the available memory in MiB from /proc/meminfo."""
     for line in meminfo.splitlines():
         if line.startswith("MemAvailable:"):
             return int(line.split()[1]) // 1024

@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
-# The hosts fall behind this machine. Without a lead, they would reject new signatures as not yet valid.
+# The hosts fall behind the lab server. Without a lead, they would reject new signatures as not yet valid.
 LEAD_S = 6 * 3600
 
 
 def kernel_options(factor: int, cpuinfo: str) -> str:
     """Overstate the TSC's frequency, and disable the timers with which the kernel would correct it."""
-    # An emulated host reads this machine's TSC. BogoMIPS is twice its frequency in MHz, at any CPU speed.
+    # An emulated host reads the lab server's TSC. BogoMIPS is twice its frequency in MHz, at any CPU speed.
     bogomips = re.findall(r"^bogomips\s*: (\S+)", cpuinfo, re.MULTILINE)[0]
     return f"tsc_early_khz={round(float(bogomips) * 500 * factor)} tsc=reliable nohpet pmtmr=0"
 

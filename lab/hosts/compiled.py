@@ -1,8 +1,8 @@
-"""Part of every host: what Ansible sends is compiled once, not at every task.
+"""Cache the bytecode of Ansible modules on every lab host, so that each is compiled once instead of per task.
 
-A module comes as an archive of its sources, and Python keeps nothing of what it compiled out of one. That is
-nearly half of a module's time, and a site runs hundreds. image.py lays this file into the base, where every
-Python reads it at its start: so it imports nothing that costs.
+A module arrives as a zip archive of sources, and Python caches nothing that it compiles from one. Compiling takes
+nearly half of a module's time, and site.yml runs hundreds. image.py installs this file in the base image, where every
+Python process loads it at startup, so it must have no expensive imports.
 """
 
 import _imp  # importlib's own: its hash of a source, and its way to name the file that a compiled one came from
@@ -11,7 +11,7 @@ import os
 import zipimport
 from types import CodeType
 
-KEPT = "/var/cache/compiled"  # root's, and only root keeps
+KEPT = "/var/cache/compiled"  # owned by root, so only root writes to the cache
 
 imp = vars(_imp)
 archives = vars(zipimport)
@@ -21,8 +21,8 @@ compile_source = archives["_compile_source"]
 def compiled(path: str, source: bytes) -> CodeType:
     kept = f"{KEPT}/{imp['source_hash'](0, source).hex()}"
     try:
-        with open(kept, "rb") as stream:  # noqa: PTH123 pathlib takes longer than all this
-            code: CodeType = marshal.loads(stream.read())  # noqa: S302 as with Python's own compiled files
+        with open(kept, "rb") as stream:  # noqa: PTH123 importing pathlib would cost more than this saves
+            code: CodeType = marshal.loads(stream.read())  # noqa: S302 as trusted as Python's own .pyc files
         imp["_fix_co_filename"](code, path)
     except OSError:
         code = compile_source(path, source)
@@ -37,7 +37,7 @@ def keep(code: CodeType, kept: str) -> None:
             marshal.dump(code, stream)
         os.replace(part, kept)  # noqa: PTH105
     except OSError:
-        return  # not root, or a full disk: it is compiled again the next time
+        return  # not root, or the disk is full: compile again next time
 
 
 archives["_compile_source"] = compiled

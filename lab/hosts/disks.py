@@ -33,7 +33,7 @@ def detach(host: Host) -> None:
     """Release the loop devices of a container that is off."""
     for file in files(host):
         for device in run(["losetup", "--noheadings", "--output=NAME", "--associated", file]).split():
-            shutil.chown(device, "root")  # an OSD has taken it
+            shutil.chown(device, "root")  # an OSD may have taken ownership
             run(["losetup", "--detach", device])
 
 
@@ -46,7 +46,7 @@ def nspawn_options(host: Host) -> list[str]:
     options = []
     for file in files(host):
         device = run(["losetup", "--find", "--show", file]).strip()
-        # docs/ceph.md asks for SSDs. A loop device inherits this flag from the lab machine's disk, and Ceph selects its
+        # docs/ceph.md asks for SSDs. A loop device inherits this flag from the lab server's disk, and Ceph selects its
         # defaults by it.
         Path("/sys/block", Path(device).name, "queue/rotational").write_text("0\n")
         (links / f"virtio-{file.stem}").symlink_to(device)

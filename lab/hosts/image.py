@@ -1,4 +1,4 @@
-"""The bases that hosts share: a minimal server of each Debian with ssh, and this machine's way to its packages."""
+"""The hosts' base images: a minimal server with SSH for each Debian release, with the lab server's apt setup."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lab.hosts import layers, state
 from lab.hosts.plan import CACHE, CEPH, SHARE, SUITES, USER, LabError
 from lab.hosts.run import locked, run, succeeds
 
-# Every release has these beside its name; not backports, say.
+# The suite suffixes that every release has, unlike backports.
 PARTS = ("", "updates", "security")
 PACKAGES = (
     "ca-certificates",
@@ -36,11 +36,11 @@ PACKAGES = (
     "systemd",
     "systemd-sysv",
 )
-RECIPE = 6  # raise it when build() changes what it makes
-# What storage servers have besides, and the services that start with them.
+RECIPE = 6  # increment when the output of build() changes
+# Extra packages for the storage servers, and the units to enable.
 STORAGE_PACKAGES = {SHARE: ("glusterfs-server",), CEPH: ("ceph-mgr", "ceph-mon", "ceph-osd")}
 STORAGE_UNITS = {SHARE: ("glusterd.service",), CEPH: ()}
-# nspawn mounts cgroup v1 for reading only, and a hypervisor shares the processor out among its guests' groups.
+# nspawn mounts cgroup v1 read-only, but a hypervisor needs to create CPU cgroups for its VMs.
 CPU_GROUPS = """\
 [Unit]
 Description=Control groups of the processor for guests
@@ -55,8 +55,8 @@ ExecStart=mount -o remount,bind,rw /sys/fs/cgroup/cpu
 [Install]
 WantedBy=sysinit.target
 """
-# What only a machine with firmware and disks of its own needs. Systemd runs them whenever it reads its units again,
-# dozens of times while packages are installed.
+# Generators that only a host with its own firmware and disks needs. systemd runs them on every reload, dozens of times
+# during package installation.
 GENERATORS = (
     "cryptsetup",
     "debug",
@@ -68,24 +68,24 @@ GENERATORS = (
     "system-update",
     "veritysetup",
 )
-# Where apt looks and what it believes; the rest of the machine's configuration is its own business.
+# The apt options that hosts inherit: how to reach repositories and how to validate them.
 CARRIED = re.compile(r"Acquire::((http|https)::.*|ForceIPv[46]|Retries|Check-Valid-Until|Check-Date|Languages.*)$")
 
 
 @dataclass(frozen=True)
 class Apt:
-    """What a host needs to install packages as this machine does."""
+    """The apt configuration with which a host installs packages as the lab server does."""
 
     suite: str
     sources: tuple[str, ...]
     options: tuple[str, ...]
-    names: tuple[str, ...]  # of mirrors and proxies, to be resolved for hosts that have no resolver
+    names: tuple[str, ...]  # mirror and proxy names, to resolve for hosts that have no resolver
 
 
 def parse_targets(text: str, suite: str) -> tuple[str, ...]:
-    """sources.list lines for SUITE out of `apt-get indextargets`: Debian's own; other vendors' are no part of a host.
+    """Build sources.list lines for `suite` from `apt-get indextargets`, keeping only Debian's own repositories.
 
-    A machine of another release has none for it, but its mirrors have.
+    If the lab server runs another release, its mirrors are used with the name of `suite`.
     """
     own: dict[tuple[str, str], list[str]] = {}
     others: dict[tuple[str, str], list[str]] = {}
@@ -104,7 +104,7 @@ def parse_targets(text: str, suite: str) -> tuple[str, ...]:
 
 
 def parse_options(text: str) -> tuple[str, ...]:
-    """The lines of `apt-config dump` that hosts take over."""
+    """Return the lines of `apt-config dump` that hosts inherit."""
     kept = []
     for line in text.splitlines():
         name, _, value = line.partition(" ")
@@ -130,7 +130,7 @@ def machine_apt(suite: str) -> Apt:
 
 
 def resolve(names: tuple[str, ...]) -> dict[str, str]:
-    """Addresses of the package mirrors as this machine sees them; what it cannot resolve is left out."""
+    """Resolve the names of the package mirrors on the lab server, omitting those that fail."""
     found = {}
     for name in names:
         try:
@@ -146,7 +146,7 @@ def base_key(apt: Apt) -> str:
 
 
 def base(apt: Apt) -> Path:
-    """The root folder of the base, built if it is missing."""
+    """Return the root directory of the base image, and build it if it is missing."""
     folder = CACHE / f"base-{apt.suite}-{base_key(apt)}"
     with locked(CACHE / ".base.lock"):
         if not folder.exists():
@@ -172,7 +172,7 @@ def extend(
         if not folder.exists():
             for old in CACHE.glob(f"{kind}-*"):
                 if not state.stacks_on(old):
-                    layers.unstack(old)  # of an attempt that broke off
+                    layers.unstack(old)  # left mounted by an interrupted build
                     shutil.rmtree(old)
             part = folder.with_suffix(".part")
             root = layers.stack(f"lab-{folder.name}", part, lower)
@@ -197,21 +197,21 @@ def storage(apt: Apt, mirrors: dict[str, str], group: str) -> tuple[Path, ...]:
 
 def install(root: Path, mirrors: dict[str, str], packages: Sequence[str]) -> None:
     """Install packages in a chroot without starting their services."""
-    # Every host writes its own of both later.
+    # Each host overwrites both files later.
     (root / "etc/hosts").write_text("".join(f"{address} {name}\n" for name, address in mirrors.items()))
     (root / "etc/resolv.conf").write_text("")
     policy = root / "usr/sbin/policy-rc.d"
     policy.write_text("#!/bin/sh\nexit 101\n")
     policy.chmod(0o755)
-    # Maintainer scripts need /proc, and must not see the processes of this machine.
+    # Maintainer scripts need /proc, and must not see the lab server's processes.
     chroot: list[str | Path] = ["unshare", "--pid", "--fork", f"--mount-proc={root}/proc", "chroot", root]
     apt_get = [*chroot, "apt-get", "-qq", "-o", "DPkg::Options::=--force-unsafe-io"]
     command = [*apt_get, "install", "--yes", "--no-install-recommends", *packages]
     environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
-    if not succeeds(command, env=environment):  # lists of a base that is not of today
+    if not succeeds(command, env=environment):  # the base image's package lists may be outdated
         run([*apt_get, "update"], env=environment)
         run(command, env=environment)
-    for archive in (root / "var/cache/apt/archives").glob("*.deb"):  # apt-get clean would delete its index, too
+    for archive in (root / "var/cache/apt/archives").glob("*.deb"):  # apt-get clean would delete apt's index too
         archive.unlink()
     run([*chroot, "apt-cache", "gencaches"])
     policy.unlink()
@@ -234,7 +234,7 @@ def build(apt: Apt, folder: Path) -> None:
                 "--variant=minbase",
                 "--skip=cleanup/apt/lists",
                 "--aptopt=APT::Install-Recommends false",
-                # Documentation of a hundred packages is never read on a host that lives an hour.
+                # Short-lived lab hosts need no documentation.
                 "--dpkgopt=path-exclude=/usr/share/doc/*",
                 "--dpkgopt=path-exclude=/usr/share/man/*",
                 "--dpkgopt=path-exclude=/usr/share/locale/*",
@@ -251,8 +251,8 @@ def build(apt: Apt, folder: Path) -> None:
 
 
 def prepare(root: Path, apt: Apt) -> None:
-    """What every host has alike: apt, the user, ssh, the network's service."""
-    (root / "etc/apt/sources.list.d/0000sources.list").unlink(missing_ok=True)  # the same, as mmdebstrap names it
+    """Apply the configuration common to all hosts: apt, the user, SSH and the network service."""
+    (root / "etc/apt/sources.list.d/0000sources.list").unlink(missing_ok=True)  # mmdebstrap's copy of sources.list
     (root / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
     (root / "etc/apt/apt.conf.d/90lab").write_text("".join(f"{line}\n" for line in apt.options))
     (root / "etc/apt/sources.list").write_text("".join(f"{line}\n" for line in apt.sources))
@@ -261,7 +261,7 @@ def prepare(root: Path, apt: Apt) -> None:
     for path in (lists, *lists.iterdir()):
         os.utime(path, (946684800, 946684800))
     (root / "var/lib/apt/periodic/update-success-stamp").unlink(missing_ok=True)
-    run(["chroot", root, "apt-cache", "gencaches"])  # or every host would, at its first installation
+    run(["chroot", root, "apt-cache", "gencaches"])  # otherwise every host does this at its first installation
 
     run(["chroot", root, "useradd", "--create-home", "--gid", "operator", "--shell", "/bin/bash", USER])
     sudoers = root / "etc/sudoers.d" / USER
@@ -269,20 +269,20 @@ def prepare(root: Path, apt: Apt) -> None:
     sudoers.chmod(0o440)
     (root / "home" / USER / ".ssh").mkdir(mode=0o700)
     run(["chroot", root, "chown", f"{USER}:{USER}", f"/home/{USER}/.ssh"])
-    for key in (root / "etc/ssh").glob("ssh_host_*"):  # every host makes its own
+    for key in (root / "etc/ssh").glob("ssh_host_*"):  # each host generates its own
         key.unlink()
     (root / "etc/ssh/sshd_config.d/lab.conf").write_text(
-        # One key is enough for a host that lives an hour, and an RSA one costs seconds to make.
+        # One host key is enough for a short-lived host, and an RSA key takes seconds to generate.
         "PermitRootLogin no\nPasswordAuthentication no\nUseDNS no\nHostKey /etc/ssh/ssh_host_ed25519_key\n"
     )
-    (site,) = (root / "usr/local/lib").glob("python3.*/dist-packages")  # read by every Python at its start
+    (site,) = (root / "usr/local/lib").glob("python3.*/dist-packages")  # every Python process reads it at startup
     shutil.copy(Path(__file__).with_name("compiled.py"), site)
     (site / "compiled.pth").write_text("import compiled\n")
     (root / "var/cache/compiled").mkdir()
     (root / "etc/systemd/system/lab-cpu-groups.service").write_text(CPU_GROUPS)
     services = ("systemd-networkd.service", "ssh.service", "lab-cpu-groups.service")
     run(["chroot", root, "systemctl", "enable", "--quiet", *services])
-    # Nobody waits for it in a lab, and it delays every boot by its timers.
+    # The lab needs none of these units, and they delay every boot.
     run(
         [
             "chroot",

@@ -1,4 +1,4 @@
-"""The lab that an Ansible inventory describes, read with Ansible's own code so that templates in it work."""
+"""Read a lab from an Ansible inventory, using Ansible's own code so that templates are evaluated."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lab.hosts.plan import BRIDGED, SHARED_KERNEL, Lab, LabError, make_lab
 
 @functools.cache
 def _plugins() -> None:
-    init_plugin_loader()  # a second time in one process is a mistake to Ansible
+    init_plugin_loader()  # Ansible allows only one call per process
 
 
 def read_lab(inventory: Path, *additions: Path) -> Lab:
@@ -30,7 +30,7 @@ def read_lab(inventory: Path, *additions: Path) -> Lab:
     _plugins()
     loader = DataLoader()
     password = (inventory if inventory.is_dir() else inventory.parent) / ".vault-password"
-    if password.exists():  # group_vars are read whole, so an encrypted file among them must open
+    if password.exists():  # all of group_vars is read, so vault files must be decryptable
         loader.set_vault_secrets([("default", VaultSecret(password.read_bytes().strip()))])
     try:
         return _read(loader, inventory, additions)
@@ -53,7 +53,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
     kernels: dict[str, str] = {}
     networks: dict[str, str] = {}
     disks: dict[str, str] = {}
-    for host in manager.hosts.values():  # as the file names them; get_hosts() sorts by the depth of groups
+    for host in manager.hosts.values():  # in file order; get_hosts() sorts by group depth
         known = variables.get_vars(host=host, include_hostvars=True)
         templar = Templar(loader=loader, variables=known)
         if templar.template(known.get("ansible_connection", "ssh")) == "local":
@@ -72,7 +72,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         disks[str(host.name)] = str(templar.template(known.get("lab_disks", 0)))
         networks[str(host.name)] = str(templar.template(known.get("lab_network", BRIDGED)))
         asked = os.environ.get("LAB_DEBIAN") or str(templar.template(known.get("lab_debian", "")))
-        # What was asked for when it was made holds until it is destroyed.
+        # A host keeps the release that it was created with until it is destroyed.
         debian[str(host.name)] = asked or state.debian(str(templar.template(known["lab_name"])), str(host.name))
     if not addresses:
         raise LabError(

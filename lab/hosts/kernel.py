@@ -1,4 +1,4 @@
-"""What the lab needs of this kernel and a fresh machine does not give; the last lab that goes puts it back."""
+"""Raise the kernel settings that the lab needs, and restore them when the last lab is destroyed."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from lab.hosts.plan import LOCKS, STATE
 from lab.hosts.run import locked
 
 SETTINGS = {
-    Path("/proc/sys/net/ipv4/ip_forward"): 1,  # the hosts' way to the package mirror
-    # Every systemd needs half a dozen, and all hosts share root's: with the usual 128 the twentieth does not boot.
+    Path("/proc/sys/net/ipv4/ip_forward"): 1,  # lets the hosts reach the package mirror
+    # Each systemd needs about six instances, and all hosts share root's limit. At the default of 128, the 20th host
+    # does not boot.
     Path("/proc/sys/fs/inotify/max_user_instances"): 8192,
 }
 
@@ -19,7 +20,7 @@ def _before(setting: Path) -> Path:
 
 
 def ready() -> None:
-    """Raise what is lower than the lab needs it, and remember what it was."""
+    """Raise the settings that are too low, and save their original values."""
     with locked(LOCKS / "kernel"):
         for setting, needed in SETTINGS.items():
             found = setting.read_text()
@@ -29,7 +30,7 @@ def ready() -> None:
 
 
 def restore(labs_left: bool) -> None:
-    """The last lab that goes puts the settings back as the first one found them."""
+    """Restore the original settings, unless other labs remain."""
     with locked(LOCKS / "kernel"):
         for setting in SETTINGS:
             if not labs_left and _before(setting).exists():

@@ -1,4 +1,4 @@
-"""A host's root: layers that are only read, and one of its own on top."""
+"""A host's root file system: an overlay of read-only layers and one writable layer."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lab.hosts.run import run
 
 
 def overlay_options(layers: Sequence[Path], upper: Path, work: Path) -> str:
-    """LAYERS from the newest to the base; overlayfs wants them in this order, parted by colons."""
+    """Build the overlayfs mount options. `layers` runs from newest to base, the order that overlayfs expects."""
     for path in (*layers, upper, work):
         if set(str(path)) & set(",:\\"):
             raise LabError(f"overlayfs cannot take the folder {path}: its name holds a comma, a colon or a backslash.")
@@ -36,12 +36,12 @@ def unmount(host: Host) -> None:
 
 
 def stack(name: str, folder: Path, layers: Sequence[Path]) -> Path:
-    """FOLDER/root: what LAYERS hold, with changes kept in FOLDER/upper."""
+    """Mount `layers` at `folder`/root, with changes stored in `folder`/upper."""
     root, upper, work = folder / "root", folder / "upper", folder / "work"
     if not os.path.ismount(root):
         for path in (root, upper, work):
             path.mkdir(parents=True, exist_ok=True)
-        upper.chmod(0o755)  # it becomes the /
+        upper.chmod(0o755)  # its mode becomes that of /
         run(["mount", "-t", "overlay", name, "-o", overlay_options(layers, upper, work), root])
     return root
 
@@ -52,8 +52,8 @@ def unstack(folder: Path) -> None:
 
 
 def freeze_upper(host: Host, layer: Path) -> None:
-    """The host's own layer becomes LAYER; the host gets an empty one. Only while it is unmounted."""
+    """Move the host's writable layer to `layer`, so that it starts a new one. The host must be unmounted."""
     layer.parent.mkdir(parents=True, exist_ok=True)
-    # mv, for where it must copy to another filesystem it keeps owners, whiteouts and overlayfs' own attributes.
+    # Across file systems, mv preserves owners, whiteouts and the extended attributes of overlayfs.
     run(["mv", "--no-target-directory", host.folder / "upper", layer])
     shutil.rmtree(host.folder / "work")

@@ -1,4 +1,4 @@
-"""The verbs over a lab's hosts."""
+"""Lifecycle operations on a lab's hosts."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lab.hosts.run import locked, run
 
 
 def each(verb: Callable[[Host], object], hosts: Iterable[Host]) -> None:
-    """VERB on all hosts at once; the first failure is raised when all are done."""
+    """Run `verb` on all hosts in parallel, and raise the first failure once all have finished."""
     chosen = list(hosts)
     with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:
         for future in [pool.submit(verb, host) for host in chosen]:
@@ -34,11 +34,11 @@ def hosts_text(host: Host, mirrors: dict[str, str]) -> str:
 
 
 def network_files(lab: Lab, host: Host) -> dict[str, str]:
-    """systemd-networkd's. A node has its address on a bridge, which its guests join, as at a site."""
+    """Render the systemd-networkd files. As at a real site, a node has its address on a bridge that its VMs join."""
     quiet = "LinkLocalAddressing=no\nIPv6AcceptRA=no\nLLMNR=no\nMulticastDNS=no\n"
     address = (
         f"[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}\n"
-        # A pulled cable takes the carrier, not the configuration: as with ifupdown on a server.
+        # Keep the address when the carrier is lost, as ifupdown does on a server.
         f"ConfigureWithoutCarrier=yes\nIgnoreCarrierLoss=yes\n{quiet}"
     )
     card = "[Match]\nName=host0\n\n"
@@ -52,20 +52,20 @@ def network_files(lab: Lab, host: Host) -> dict[str, str]:
 
 
 def resolver_text(lab: Lab) -> str:
-    """Empty, so that an unknown name costs no timeout; an OpenNebula from afar needs this machine's resolver."""
+    """Return resolv.conf: empty to avoid DNS timeouts, or the lab server's if OpenNebula is fetched remotely."""
     if not state.needs_resolver(lab):
         return ""
     for path in (
         "/run/systemd/resolve/resolv.conf",
         "/etc/resolv.conf",
-    ):  # the first where the second names a stub on loopback
+    ):  # with systemd-resolved, /etc/resolv.conf names only a loopback stub
         if Path(path).exists():
             return Path(path).read_text()
     return ""
 
 
 def furnish(lab: Lab, host: Host, mirrors: dict[str, str]) -> None:
-    """What makes a copy of the base this very host."""
+    """Customize a copy of the base image for this host."""
     etc = host.root / "etc"
     (etc / "hostname").write_text(f"{host.name}\n")
     (etc / "hosts").write_text(hosts_text(host, mirrors))
@@ -97,7 +97,7 @@ def start(lab: Lab, host: Host, ways: Groups) -> None:
 
 
 def create(lab: Lab, inventory: Path, hosts: Sequence[Host] | None = None) -> None:
-    """These or all hosts made, started and answering ssh; what is there already stays."""
+    """Create and start the given hosts, by default all, and wait for SSH. Existing hosts are kept."""
     wanted = lab.hosts if hosts is None else hosts
     ways = groups()
     with locked(lab.lock):
@@ -111,7 +111,7 @@ def create(lab: Lab, inventory: Path, hosts: Sequence[Host] | None = None) -> No
 
 
 def lay(lab: Lab, inventory: Path, key: Path | None = None) -> None:
-    """The ground under the hosts: the lab's folder, its key, its network."""
+    """Set up the lab's directory, SSH key, kernel settings and network."""
     lab.folder.mkdir(parents=True, exist_ok=True)
     lab.folder.chmod(0o755)
     lab.repository.mkdir(exist_ok=True)
@@ -139,7 +139,7 @@ def make(lab: Lab, missing: list[Host]) -> None:
         if host.own_kernel:
             installer.install(lab, host)
             layers.unmount(host)
-        state.save_host(host, stack)  # last: without it the host counts as not made
+        state.save_host(host, stack)  # last, because this record marks the host as created
 
     each(one, missing)
 
@@ -163,7 +163,7 @@ def destroy(name: str) -> None:
         shutil.rmtree(lab.folder)
         kernel.restore(bool(list(STATE.glob("*/lab.json"))))
         with contextlib.suppress(OSError):
-            STATE.rmdir()  # stays while it holds another lab
+            STATE.rmdir()  # fails while another lab exists
 
 
 def raze(host: Host, ways: Groups) -> None:
@@ -177,7 +177,7 @@ def raze(host: Host, ways: Groups) -> None:
 
 
 def shut_down(lab: Lab, ways: Groups) -> None:
-    """All hosts in order: a zone's servers one by one, the first one last; storage when nobody uses it any more."""
+    """Shut down gracefully: other hosts first, then the front-ends one by one in reverse order, then storage."""
     zone, storage = lab.of("frontends"), [host for host in lab.hosts if host.groups & {*STORAGE, NFS}]
     each(ways.halt, [host for host in lab.hosts if host not in (*zone, *storage)])
     for host in reversed(zone):

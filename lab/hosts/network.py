@@ -1,4 +1,4 @@
-"""A lab's bridge, its way out to the package mirror, and the route that keeps its packets on this machine."""
+"""A lab's bridge, its NAT to the package mirror, and the route that keeps its packets on the lab server."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 from lab.hosts.plan import Host, Lab, LabError
 from lab.hosts.run import run, succeeds
 
-LAST = "4294967295"  # the highest metric: the bridge's own route wins while there is a bridge
+LAST = "4294967295"  # the highest metric, so the bridge's own route wins while the bridge exists
 
 
 @dataclass(frozen=True)
@@ -22,7 +22,7 @@ class Taken:
 
 
 def taken_by_machine(routes: list[dict[str, Any]], addresses: list[dict[str, Any]], lab: Lab) -> list[Taken]:
-    """Networks in use on this machine, but for what the lab itself laid; from `ip -j route` and `ip -j addr`."""
+    """Return the networks in use on the lab server, except the lab's own, from `ip -j route` and `ip -j addr`."""
     found = []
     for route in routes:
         if route["dst"] == "default" or route.get("dev") == lab.bridge:
@@ -80,8 +80,8 @@ def check_kernel(lab: Lab) -> None:
 
 
 def up(lab: Lab) -> None:
-    """Lay what is missing."""
-    # First the route, then the bridge: there is no moment in which a packet could leave.
+    """Create the missing parts of the lab's network."""
+    # Add the route before the bridge, so that no packet can ever leave the lab server.
     if not succeeds(["ip", "route", "replace", "unreachable", str(lab.subnet), "metric", LAST]):
         raise LabError(
             f"This machine refuses an unreachable route for {lab.subnet}: the lab cannot keep its packets here."
@@ -92,7 +92,7 @@ def up(lab: Lab) -> None:
         run(["ip", "link", "add", lab.bridge, "address", mac, "type", "bridge", "forward_delay", "0"])
     run(["ip", "address", "replace", f"{lab.gateway}/{lab.subnet.prefixlen}", "dev", lab.bridge])
     run(["ip", "link", "set", lab.bridge, "up"])
-    for host in lab.hosts:  # a bridge made anew has lost the cables of hosts that still run
+    for host in lab.hosts:  # a recreated bridge has lost the ports of running hosts
         for link in filter(has_link, host.links):
             run(["ip", "link", "set", link, "master", lab.bridge])
     run(["nft", "-f", "-"], stdin=rules(lab))
@@ -119,7 +119,7 @@ def add_taps(lab: Lab, host: Host) -> None:
 
 
 def unplug(host: Host) -> None:
-    """Remove a dead machine's link now: the kernel takes its time, and a new one needs the name."""
+    """Delete a stopped host's links now. The kernel is slow to do so, and a restart needs their names."""
     for link in filter(has_link, host.links):
         if not succeeds(["ip", "link", "delete", link]) and has_link(link):
             raise LabError(f"The link {link} of {host.name} cannot be removed: see `ip link show {link}`.")
@@ -131,7 +131,7 @@ def carrier(host: Host) -> bool:
 
 
 def switch(host: Host, way: str) -> None:
-    """The host's cable: `down` pulls it on the bridge's side, `up` plugs it in."""
+    """Set the host's links `down` or `up` on the bridge side, like pulling or plugging its cable."""
     if not has_link(host.link):
         raise LabError(f"{host.name} has no link {host.link}: it does not run, start it first.")
     for link in host.links:

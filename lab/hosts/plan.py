@@ -1,4 +1,4 @@
-"""What a lab is: its hosts, its names on this machine and where its parts lie. Pure."""
+"""The model of a lab: its hosts, and its names and paths on the lab server (the machine that runs it). No I/O."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 STATE = Path("/var/lib/nebula-lab")
-# Elsewhere for a measurement that starts without anything built.
+# Overridden for benchmarks that start with an empty cache.
 CACHE = Path(os.environ.get("NEBULA_LAB_CACHE", "/var/cache/nebula-lab"))
 LOCKS = Path("/run/lock/nebula-lab")
 SNAPSHOTS = CACHE / "snapshots"
 USER = "operator"
-SHARE, CEPH = "share_servers", "ceph_servers"  # the lab's own groups: storage as a site has it
+SHARE, CEPH = "share_servers", "ceph_servers"  # lab-only groups that provide a site's existing storage
 STORAGE = {SHARE, CEPH}
 NFS = "nfs_servers"  # a NAS; the kernel's NFS server needs a host with its own kernel
 SHARED_KERNEL, OWN_KERNEL = "shared", "own"  # the values of lab_kernel
-NODE, BRIDGE = "nodes", "br0"  # those with guests, and what these join there
+NODE, BRIDGE = "nodes", "br0"  # the group that runs VMs, and the bridge that they join
 BRIDGED, PLAIN = "bridged", "plain"  # the values of lab_network
-SUITES = {"12": "bookworm", "13": "trixie"}  # of the Debian that a host can have
+SUITES = {"12": "bookworm", "13": "trixie"}  # the supported Debian releases
 DEBIAN = "12"
-# The kernel cuts interface names at 15 characters, and nspawn puts "vb-" before the machine's name.
+# The kernel limits interface names to 15 characters, and nspawn prefixes the machine name with "vb-".
 LINK_MAX = 15
 MACHINE_MAX = LINK_MAX - len("vb-")
 
@@ -32,11 +32,11 @@ NAME = re.compile(r"[a-z0-9]([a-z0-9-]*[a-z0-9])?")
 
 
 class LabError(Exception):
-    """One sentence that a person understands: what, why, what next."""
+    """An error for the user: one sentence with the problem, its cause and the fix."""
 
 
 def short(text: str, limit: int) -> str:
-    """TEXT, or a start of it with a hash of the whole where the kernel would cut it."""
+    """Return `text` if it fits in `limit`, or else a prefix of it with a hash of the whole."""
     if len(text) <= limit:
         return text
     return f"{text[: limit - 5].rstrip('-')}-{hashlib.sha256(text.encode()).hexdigest()[:4]}"
@@ -47,7 +47,7 @@ class Host:
     name: str
     address: ipaddress.IPv4Address
     lab: str
-    groups: frozenset[str] = field(default=frozenset(), compare=False)  # in the inventory; the state keeps none
+    groups: frozenset[str] = field(default=frozenset(), compare=False)  # from the inventory; not saved in the state
     debian: str = DEBIAN
     own_kernel: bool = False  # a QEMU VM instead of a container
     plain: bool = field(default=False, compare=False)  # a node starts with its address on the NIC, without a bridge
@@ -86,7 +86,7 @@ class Host:
 
     @property
     def disk(self) -> Path:
-        """A storage server's second disk: overlayfs would part the hard links that GlusterFS keeps."""
+        """A storage server's second disk. overlayfs would break the hard links that GlusterFS relies on."""
         return self.folder / "disk"
 
 
@@ -95,8 +95,8 @@ class Lab:
     name: str
     subnet: ipaddress.IPv4Network
     hosts: tuple[Host, ...]
-    source: str = ""  # what ONE_SOURCE or the inventory asks for; empty: the lab chooses
-    floating: ipaddress.IPv4Address | None = None  # what two balancers share
+    source: str = ""  # from ONE_SOURCE or the inventory; empty to choose automatically
+    floating: ipaddress.IPv4Address | None = None  # the balancers' virtual IP
     time_dilation: int = 1  # the factor by which the clocks of emulated hosts are slow
 
     @property
@@ -105,7 +105,7 @@ class Lab:
 
     @property
     def lock(self) -> Path:
-        """One verb at a time over a lab; outside of its folder, which destroy removes."""
+        """The lock that serializes commands on a lab. It is outside the lab's directory, which destroy removes."""
         return LOCKS / f"lab-{self.name}"
 
     @property
@@ -122,7 +122,7 @@ class Lab:
 
     @property
     def masters(self) -> Path:
-        """Sockets of ssh's shared connections; here, so that destroy finds them all."""
+        """The directory of SSH control sockets, inside the lab's so that destroy finds them all."""
         return self.folder / "ssh"
 
     @property
@@ -144,7 +144,7 @@ class Lab:
         raise LabError(f"The lab {self.name} has no host {name}: it has {', '.join(h.name for h in self.hosts)}.")
 
     def of(self, group: str) -> tuple[Host, ...]:
-        """The hosts of a group of the inventory, in its order."""
+        """Return the hosts of an inventory group, in inventory order."""
         return tuple(host for host in self.hosts if group in host.groups)
 
 
@@ -161,7 +161,7 @@ def make_lab(
     disks: Mapping[str, str] | None = None,
     time_dilation: str = "1",
 ) -> Lab:
-    """The lab that an inventory describes, or a sentence about the first thing wrong with it."""
+    """Build a lab from inventory values, or raise a LabError for the first invalid one."""
     if not NAME.fullmatch(name):
         raise LabError(f"lab_name is {name!r}: use small letters, digits and hyphens.")
     try:

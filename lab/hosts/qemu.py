@@ -77,7 +77,7 @@ def command(lab: Lab, host: Host) -> list[str]:
         *words,
         *("-m", str(memory_mib(host))),
         *("-kernel", str(kernel), "-initrd", str(host.folder / "initrd.img"), "-append", options),
-        # A power loss drops the host's own page cache. What it has flushed survives in this machine's.
+        # A power loss drops the host's own page cache. What it has flushed survives in the lab server's.
         *("-drive", f"file={host.image},format=raw,if=none,id=root,cache=unsafe"),
         *("-device", "virtio-blk-pci,drive=root"),
         *("-device", "virtio-rng-pci"),

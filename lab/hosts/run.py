@@ -1,4 +1,4 @@
-"""Commands of the machine, with their failure said in one sentence."""
+"""Run commands on the lab server, and report failures in one sentence."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from lab.hosts.plan import LabError
 
-# A wait that takes longer is named while it lasts.
+# Seconds after which a wait prints what it is waiting for.
 SILENT_S = 10
 
 
@@ -24,9 +24,9 @@ def run(
     env: dict[str, str] | None = None,
     cwd: Path | None = None,
 ) -> str:
-    """Standard output of COMMAND; its last line of complaint as LabError if it fails."""
+    """Return a command's stdout. If it fails, raise a LabError with its last line of error output."""
     words = [str(word) for word in command]
-    # An ssh would change the terminal for others: Ansible refuses one that does not block
+    # Never inherit stdin: ssh would make the terminal non-blocking, which Ansible rejects.
     done = subprocess.run(words, input=stdin or "", capture_output=True, text=True, check=False, env=env, cwd=cwd)
     if done.returncode != 0:
         said = [line.strip() for line in (done.stderr or done.stdout).splitlines() if line.strip()]
@@ -42,12 +42,12 @@ def succeeds(command: Sequence[str | Path], env: dict[str, str] | None = None) -
 
 
 def busyness() -> float:
-    """How many processes want each processor, 1 at least: what takes a second on an idle machine takes so many."""
+    """Return the load per CPU, at least 1: the factor by which work is slower than on an idle server."""
     return max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
 
 
 def wait_for(condition: Callable[[], bool], seconds: float, what: str, advice: str = "", every: float = 0.1) -> None:
-    """Return when CONDITION holds; LabError with WHAT after SECONDS, or after more where this machine is busy."""
+    """Wait until `condition` holds. Raise a LabError after `seconds`, extended if the lab server is busy."""
     begun = time.monotonic()
     patience, told = seconds, False
     while not condition():
@@ -63,7 +63,7 @@ def wait_for(condition: Callable[[], bool], seconds: float, what: str, advice: s
 
 @contextlib.contextmanager
 def locked(path: Path) -> Iterator[None]:
-    """One at a time, over all processes of this machine."""
+    """Hold an exclusive lock across all processes on the lab server."""
     path.parent.mkdir(parents=True, exist_ok=True)
     with path.open("w") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)

@@ -1,4 +1,4 @@
-"""Hosts frozen as they are, to boot others from in seconds: what was their own layer becomes one that is only read."""
+"""Snapshots from which hosts boot in seconds. Each host's writable layer becomes a read-only one."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from lab.hosts.cgroups import groups
 from lab.hosts.plan import NAME, SNAPSHOTS, Host, Lab, LabError
 from lab.hosts.run import locked, run
 
-# Written by playbooks/secrets.yml; the hosts inside a snapshot know these passwords and no others.
+# Written by playbooks/secrets.yml. A snapshot's hosts accept only these secrets.
 SECRETS = (Path("group_vars/all/vault.yml"), Path(".vault-password"), Path("group_vars/all/ca.crt"))
 
 
 def key(lab: Lab) -> str:
-    """Configuration inside a host names its peers' addresses: a snapshot fits the same hosts at the same addresses."""
+    """Hash the hosts' names, addresses and releases. A snapshot fits only those, as its files contain addresses."""
     text = json.dumps(sorted((host.name, str(host.address), host.debian) for host in lab.hosts))
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
@@ -33,7 +33,7 @@ def complete(place: Path) -> bool:
 
 
 def stacks_of(place: Path) -> dict[str, tuple[Path, ...]]:
-    """The layers of each host, by name."""
+    """Return the layers of each host, by name."""
     known = json.loads((place / "snapshot.json").read_text())["hosts"]
     return {host: tuple(map(Path, stack)) for host, stack in known.items()}
 
@@ -44,7 +44,7 @@ def names(lab: Lab) -> list[str]:
 
 
 def fitting(lab: Lab, inventory: Path) -> list[str]:
-    """Those whose hosts know the inventory's passwords: another checkout may have left one with its own."""
+    """List the snapshots that match the inventory's secrets. Another checkout may have left one with its own."""
     return [
         name
         for name in names(lab)
@@ -57,7 +57,7 @@ def copy_tree(source: Path, target: Path) -> None:
 
 
 def take(lab: Lab, inventory: Path, name: str) -> None:
-    """Shut the hosts down and freeze their disks."""
+    """Shut the hosts down and snapshot their disks."""
     place = folder(lab, name)
     ways = groups()
     if own := [host.name for host in lab.hosts if host.own_kernel]:
@@ -75,7 +75,7 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
         for host in lab.hosts:
             ways.clear(host)
             layers.unmount(host)
-        if place.exists():  # an earlier attempt broke off; whoever stands on its layers keeps them
+        if place.exists():  # left by an interrupted attempt; its layers must stay if they are in use
             if stuck := state.stacks_on(place):
                 raise LabError(f"The snapshot {name} is half made, and {', '.join(stuck)} stands on it: destroy that.")
             shutil.rmtree(place)
@@ -93,7 +93,7 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
 
 
 def keep(lab: Lab, inventory: Path, place: Path) -> None:
-    """What belongs to the hosts and lies outside of them: the way in, the packages, the secrets."""
+    """Save the state that is stored outside the hosts: SSH key, packages, extra disks and secrets."""
     outside = place / "lab"
     outside.mkdir(mode=0o700)
     for name in (lab.key.name, f"{lab.key.name}.pub", "source"):
@@ -110,7 +110,7 @@ def keep(lab: Lab, inventory: Path, place: Path) -> None:
 
 
 def restore(lab: Lab, inventory: Path, name: str) -> None:
-    """Make the lab's hosts as the snapshot holds them; create then starts them."""
+    """Create the lab's hosts from a snapshot, without starting them."""
     place = folder(lab, name)
     if not complete(place):
         known = ", ".join(names(lab)) or "none"
@@ -120,7 +120,7 @@ def restore(lab: Lab, inventory: Path, name: str) -> None:
         standing = {host.name: made.layers for host in lab.hosts if (made := state.record(host)) is not None}
         if standing:
             if all(stacks[host] == layers_now[-len(stacks[host]) :] for host, layers_now in standing.items()):
-                return  # it stands on this very snapshot: only what is missing is done
+                return  # the lab is already based on this snapshot
             raise LabError(f"The lab {lab.name} stands already, and not on the snapshot {name}: destroy it first.")
         outside = place / "lab"
         for path in SECRETS:
@@ -141,7 +141,7 @@ def restore(lab: Lab, inventory: Path, name: str) -> None:
 
 
 def rewind(lab: Lab, host: Host, name: str) -> None:
-    """One host of a lab that stands: off, and as the snapshot holds it."""
+    """Power off one host of an existing lab, and reset it to the snapshot."""
     place = folder(lab, name)
     if not complete(place):
         raise LabError(f"There is no snapshot {name} of these hosts (there is: {', '.join(names(lab)) or 'none'}).")
@@ -172,7 +172,7 @@ def same_source(lab: Lab, outside: Path, name: str) -> None:
             )
     elif kept.exists():
         shutil.copy2(kept, current)
-    if not any(lab.repository.iterdir()):  # the folder itself stays: hosts have it bound
+    if not any(lab.repository.iterdir()):  # keep the directory itself: hosts bind-mount it
         run(["cp", "-a", f"{outside / lab.repository.name}/.", lab.repository])
 
 

@@ -1,4 +1,4 @@
-"""What the lab remembers between two commands, under /var/lib/nebula-lab."""
+"""The lab's persistent state in /var/lib/nebula-lab."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 
 @dataclass(frozen=True)
 class Record:
-    """A host as it was made: it may have left the inventory since."""
+    """A host as it was created. It may since have been removed from the inventory."""
 
     host: Host
     layers: tuple[Path, ...]
@@ -36,7 +36,7 @@ def write(path: Path, content: object) -> None:
 
 
 def belongs_here(name: str) -> None:
-    """Two checkouts that use one lab would destroy each other's hosts."""
+    """Refuse a lab that belongs to another checkout, because the two would destroy each other's hosts."""
     path = STATE / name / "lab.json"
     if not path.exists():
         return
@@ -67,13 +67,13 @@ def save_host(host: Host, layers: tuple[Path, ...]) -> None:
 
 
 def debian(lab: str, host: str) -> str:
-    """That of the host as it stands; the usual one where there is none."""
+    """Return the Debian release of an existing host, or the default if the host does not exist."""
     path = STATE / lab / "hosts" / host / "host.json"
     return _debian(_load(path)) if path.exists() else DEBIAN
 
 
 def _debian(known: dict[str, Any]) -> str:
-    return str(known.get("debian", DEBIAN))  # labs that were made when there was one alone do not say it
+    return str(known.get("debian", DEBIAN))  # older labs did not record the release
 
 
 def record(host: Host) -> Record | None:
@@ -96,7 +96,7 @@ def record(host: Host) -> Record | None:
 
 
 def made(name: str) -> Lab | None:
-    """The lab as it stands, whatever the inventory says today; None if there is none."""
+    """Return the lab as it exists, regardless of the current inventory, or None."""
     folder = STATE / name
     if not (folder / "lab.json").exists():
         return None
@@ -109,7 +109,7 @@ def made(name: str) -> Lab | None:
 
 
 def others(name: str) -> list[Taken]:
-    """Subnets of the labs on this machine but NAME."""
+    """Return the subnets of all other labs on the lab server."""
     return [
         Taken(ipaddress.IPv4Network(_load(path)["subnet"]), f"the lab {path.parent.name}")
         for path in sorted(STATE.glob("*/lab.json"))
@@ -118,13 +118,13 @@ def others(name: str) -> list[Taken]:
 
 
 def needs_resolver(lab: Lab) -> bool:
-    """Whether the hosts fetch OpenNebula over the network by a name that only a resolver knows."""
+    """Return whether the hosts fetch OpenNebula from a remote repository, and so need DNS."""
     path = lab.folder / "source"
     return path.exists() and str(_load(path)["one_source"]).partition(":")[0] in ("upstream", "http", "https")
 
 
 def stacks_on(place: Path) -> list[str]:
-    """Labs and snapshots whose hosts stand on the layers in PLACE, which therefore must stay."""
+    """List the labs and snapshots that use the layers in `place`, which must therefore be kept."""
     found = set()
     for path in STATE.glob("*/hosts/*/host.json"):
         if any(place in Path(layer).parents for layer in _load(path)["layers"]):
