@@ -95,6 +95,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     stop_unit,
     unit_states,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
 
 DATA = Path("/var/lib/ceph/osd")
 PREPARE_TIMEOUT_S = 600.0
@@ -201,7 +202,9 @@ def reconcile(module: AnsibleModule) -> None:
     named = {name: devices.inspect(name) for name in module.params["disks"]}
     plan = plan_disks(host, named, devices.find_labelled(), cluster, select_wipes(host, module.params["wipe"]))
     if plan.refusals:
-        module.fail_json(msg=" ".join(f"Cannot use {one.name}: {one.problem}; {one.fix}." for one in plan.refusals))
+        module.fail_json(
+            msg="\n".join(end_sentence(f"Cannot use {one.name}: {one.problem}; {one.fix}") for one in plan.refusals)
+        )
     for warning in plan.warnings:
         module.warn(warning)
     actions, keep = list(describe(plan, named)), plan.keep

@@ -117,6 +117,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import
     make_plan,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.system.ping import PING_OVERHEAD, find_unresponsive
+from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
 
 # The role installs this program, and describes these directories in it.
 PROGRAM = "/usr/local/lib/nebula-ha/network-change"
@@ -352,7 +353,9 @@ def main() -> None:
         }
         module.exit_json(changed=False, **result)
     if plan.problems:
-        module.fail_json(msg="\n".join(f"{item.variable}: {item.problem}; {item.fix}." for item in plan.problems))
+        module.fail_json(
+            msg="\n".join(end_sentence(f"{item.variable}: {item.problem}; {item.fix}") for item in plan.problems)
+        )
     if state == "started" and plan.changed and not module.check_mode:
         start(module, host, plan)
     if module._diff:

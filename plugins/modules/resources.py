@@ -138,6 +138,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.vm_groups imp
     resolve_hosts,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.client import MERGE, Client
+from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
 from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change, first_look
 
 ONEADMIN = 0
@@ -444,7 +445,7 @@ def main() -> None:
             # Removed from the parameters, which Ansible returns with the result and prints with -vvv.
             wanted[name] = read(module.params.pop(name))
         except InvalidValueError as unfit:
-            errors.append(f"{name}: {unfit}.")
+            errors.append(end_sentence(f"{name}: {unfit}"))
     run_task(module, lambda client: reconcile(module, client, wanted), "\n".join(errors))
 
 

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ...module_utils.zone.client import CallError, CredentialsError
+from ...module_utils.zone.sentences import end_sentence
 from . import commands
 from .config import CONFIG, Config
 from .restore.control_plane import ControlPlaneRestore, read_position
@@ -93,7 +94,7 @@ def main(arguments: list[str]) -> int:
         for line in _execute(config, options):
             print(line, flush=True)
     except (BackupError, CallError, CredentialsError) as error:
-        print(f"{error}.", file=sys.stderr)
+        print(end_sentence(str(error)), file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         return 0 if options.command == "serve" else 1

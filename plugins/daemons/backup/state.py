@@ -10,6 +10,7 @@ from dataclasses import asdict, dataclass, fields
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils.backup.schedule import last_start
+from ...module_utils.zone.sentences import ends_in_literal
 
 # Zone attributes: the state, an operator's request for a backup, and the snapshot of an unconfirmed restore.
 STATE_ATTRIBUTE, REQUEST_ATTRIBUTE = "NEBULA_HA_BACKUP", "NEBULA_HA_BACKUP_REQUEST"
@@ -52,7 +53,8 @@ class State:
     @property
     def error(self) -> str:
         """What has failed in the last runs."""
-        return ". ".join(dict.fromkeys(filter(None, (self.control_error, self.vms_error))))
+        errors = dict.fromkeys(filter(None, (self.control_error, self.vms_error)))
+        return ". ".join(sorted(errors, key=ends_in_literal))
 
 
 @dataclass(frozen=True)

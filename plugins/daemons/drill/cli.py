@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ...module_utils.zone.client import CallError, CredentialsError, read_session
 from ...module_utils.zone.paths import ONE_AUTH
+from ...module_utils.zone.sentences import end_sentence
 from ..backup.config import Config
 from ..backup.system import BackupError
 from . import node, outage
@@ -66,7 +67,7 @@ def main(arguments: list[str]) -> int:
     try:
         seconds = _execute(options.step, options.node)
     except (BackupError, CallError, CredentialsError) as error:
-        print(json.dumps({"error": f"{error}."}))
+        print(json.dumps({"error": end_sentence(str(error))}))
         return 1
     print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))
     return 0

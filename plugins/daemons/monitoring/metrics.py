@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from ...module_utils.cloud.grouping import group_problems
 from ...module_utils.zone.problems import listed
 from ...module_utils.zone.protection import DOWN, PROTECTED, UNPROTECTED, abridge
+from ...module_utils.zone.sentences import end_sentence
 from ..events import Event
 from .collector import Snapshot
 from .incidents import Incident, Problem, Tracker, find_subject
@@ -96,7 +97,7 @@ def _restarts(found: Sequence[Event]) -> Iterator[Sample]:
 
 
 def _format_event(event: Event) -> str:
-    return f"{_format_time(event.time)}: {event.message}."
+    return end_sentence(f"{_format_time(event.time)}: {event.message}")
 
 
 def _format_time(seconds: float) -> str:

@@ -12,6 +12,7 @@ from dataclasses import asdict, replace
 
 from ...module_utils.zone.client import Client
 from ...module_utils.zone.protection import DOWN, PROTECTED, abridge, summarize_protection
+from ...module_utils.zone.sentences import end_sentence
 from .account import Account
 from .agent.protocol import Report
 from .agents import SSH_PORT, Agents, Reply, knock
@@ -94,10 +95,13 @@ def format_lines(found: Protection, mode: str, paused: bool) -> list[str]:
     if groups:
         lines += ["", _format_row(("STATE", "COUNT", "VMS, REASON AND REMEDY"))]
     for (state, reason, remedy), names in groups.items():
-        rows = (state, str(len(names)), abridge(names)), ("", "", f"{'It' if len(names) == 1 else 'Each'} {reason}.")
+        rows = (
+            (state, str(len(names)), abridge(names)),
+            ("", "", end_sentence(f"{'It' if len(names) == 1 else 'Each'} {reason}")),
+        )
         lines += [_format_row(row) for row in (*rows, ("", "", remedy))]
     problems = [*(one.message for one in found.nodes), *(one.message for one in found.conflicts)]
-    lines += ["", *(f"{message}." for message in problems)] if problems else []
+    lines += ["", *map(end_sentence, problems)] if problems else []
     # Users choose the names, which must not control the terminal.
     return ["".join(char if char.isprintable() else "?" for char in line) for line in lines]
 

@@ -9,6 +9,7 @@ import re
 from typing import Any, Dict, Iterator, List, Mapping, Optional, Set, Tuple
 
 from ..errors import InvalidValueError
+from ..zone.sentences import end_sentence
 from .attributes import Attributes, Value
 from .networks import check_driver
 from .ranges import check_ranges
@@ -43,7 +44,8 @@ def declared(value: Any) -> Dict[str, Attributes]:
 
 def combine_errors(errors: List[InvalidValueError]) -> InvalidValueError:
     """Join errors into one, each on its own line."""
-    return InvalidValueError(".\n   ".join([*map(str, errors[:-1]), errors[-1].problem]), errors[-1].fix)
+    lines = [end_sentence(str(error)) for error in errors[:-1]]
+    return InvalidValueError("\n   ".join([*lines, errors[-1].problem]), errors[-1].fix)
 
 
 class _ResourceReader:

@@ -87,7 +87,7 @@ def run_task(module: Module, task: Callable[[Client], None], fault: str = "") ->
     except CallError as error:
         module.fail_json(
             msg=f"Cannot query the zone: {error}. Run this on a front-end where oned is running, or start oned: "
-            "systemctl start opennebula."
+            "systemctl start opennebula"
         )
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any, Dict, Optional, Sequence
 
+from ..zone.sentences import end_sentence
 from .redaction import describe, is_sensitive, redact
 
 # Values that must never appear in a message.
@@ -51,7 +52,7 @@ class Finding:
         """The complete error message."""
         where = f"{self.host}: " if self.host else ""
         value = f" is {self.value}" if self.value else ""
-        return f"{where}{self.variable}{value}: {self.problem}; {self.fix}."
+        return end_sentence(f"{where}{self.variable}{value}: {self.problem}; {self.fix}")
 
     def redacted(self, secrets: Sequence[object]) -> Finding:
         """Return a copy without credentials, including secrets that were pasted into the wrong variable."""

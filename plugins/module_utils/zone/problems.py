@@ -244,7 +244,7 @@ KINDS: dict[str, Kind] = {
         WARNING,
         RUN,
         "A server reports its Raft state but cannot read the zone's configuration from its database.",
-        "On {name}: systemctl status mariadb; then read /var/log/one/oned.log.",
+        "On {name}, read /var/log/one/oned.log and run: systemctl status mariadb",
     ),
     "version_differs": row(
         WARNING,

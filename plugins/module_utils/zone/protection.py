@@ -9,6 +9,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
 from .problems import counted, listed
+from .sentences import end_sentence
 
 PROTECTED, UNPROTECTED, DOWN = "protected", "unprotected", "down"
 # The ways to fence a node.
@@ -61,7 +62,7 @@ class VmStatus:
     def predicate(self) -> str:
         """What follows the name of an unprotected or down VM in a sentence."""
         where = "" if self.node in self.reason else f" on {self.node}"
-        return f"is {f'down{where}' if self.state == DOWN else 'not protected'}: it {self.reason}."
+        return end_sentence(f"is {f'down{where}' if self.state == DOWN else 'not protected'}: it {self.reason}")
 
     def unprotected(self, cause: str, reason: str) -> VmStatus:
         """Return the VM as unprotected for one of the causes in REMEDIES."""

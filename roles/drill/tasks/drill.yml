@@ -10,7 +10,7 @@
 
 - name: Cancel an unconfirmed drill
   ansible.builtin.fail:
-    msg: No fault was injected, because 'yes' was not entered. For unattended runs, pass -e drill_confirm=true.
+    msg: No fault was injected, because 'yes' was not entered. For unattended runs, pass -e drill_confirm=true
   when:
     - __drill_answer is not skipped
     - __drill_answer.user_input | default('') | trim != 'yes'

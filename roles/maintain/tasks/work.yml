@@ -28,7 +28,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ inventory_hostname }} stays out of service, because 'done' was not entered. To return it to service, run the same command with
-      -e maintain_done=true.
+      -e maintain_done=true
   when:
     - __maintain_answer is not skipped
     - __maintain_answer.user_input | default('') | trim != 'done'

@@ -21,7 +21,7 @@
 - name: Cancel an unconfirmed removal
   ansible.builtin.fail:
     msg: >-
-      {{ __remove_hosts | join(', ') }} not removed, because 'yes' was not entered. For unattended runs, pass -e remove_confirmed=true.
+      {{ __remove_hosts | join(', ') }} not removed, because 'yes' was not entered. For unattended runs, pass -e remove_confirmed=true
   when:
     - __remove_answer is not skipped
     - __remove_answer.user_input | default('') | trim != 'yes'

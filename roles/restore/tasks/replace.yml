@@ -34,8 +34,8 @@
   ansible.builtin.fail:
     msg: >-
       The database was not replaced, because its dump failed on {{ __restore_dump_errors | join('; ') }}. Make room in /var/backups. If
-      the database is damaged, give it up on that front-end: systemctl stop opennebula; mariadb-admin --no-defaults --skip-ssl drop
-      {{ 'one_db_name' | nebula.ha.setting }}. Then repeat this run.
+      the database is damaged, drop it on that front-end before you repeat this run: systemctl stop opennebula; mariadb-admin
+      --no-defaults --skip-ssl drop {{ 'one_db_name' | nebula.ha.setting }}
   when: __restore_dump_errors | length > 0
   run_once: true
 

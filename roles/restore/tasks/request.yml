@@ -2,8 +2,8 @@
 - name: Require exactly one kind of restore
   ansible.builtin.fail:
     msg: >-
-      Nothing was restored. Give one of: -e restore_vm=ID_OR_NAME, -e restore_control_plane=true, -e restore_cloud=true,
-      -e restore_confirm=true. Add --check to see what would be lost.
+      Nothing was restored. Give one of `-e restore_vm=ID_OR_NAME`, `-e restore_control_plane=true`, `-e restore_cloud=true` and
+      `-e restore_confirm=true`. Add --check to see what would be lost.
   when: "[__restore_vm | length > 0, restore_control_plane | bool, restore_cloud | bool, restore_confirm | bool] | select | length != 1"
   run_once: true
 

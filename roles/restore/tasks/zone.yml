@@ -11,7 +11,7 @@
   ansible.builtin.fail:
     msg: >-
       Nothing was restored, because {{ __restore_lacking | join(', ') }} failed or never got the backup service. A front-end that is left
-      out would return with the old database. Repair it and run nebula.ha.site, or use -e restore_cloud=true, which deploys new hosts.
+      out would return with the old database. Repair it and run nebula.ha.site, or use `-e restore_cloud=true`, which deploys new hosts.
   when: __restore_lacking | length > 0 and not (ansible_check_mode and restore_cloud | bool)
   run_once: true
 

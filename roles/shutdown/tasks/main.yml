@@ -30,7 +30,7 @@
 
 - name: Cancel an unconfirmed shutdown
   ansible.builtin.fail:
-    msg: Nothing was shut down, because 'yes' was not entered. For unattended runs, pass -e shutdown_confirm=true.
+    msg: Nothing was shut down, because 'yes' was not entered. For unattended runs, pass -e shutdown_confirm=true
   when:
     - __shutdown_answer is not skipped
     - __shutdown_answer.user_input | default('') | trim != 'yes'

@@ -130,7 +130,7 @@ class ControlPlaneRestore:
                 yield f"The image {image} was restored{when}"
             else:
                 hint = f" {IN_USE}" if image.persistent else ""
-                yield f"The image {image} has no data in this backup, so delete it: oneimage delete {image.id}.{hint}"
+                yield f"The image {image} has no data in this backup.{hint} Delete it: oneimage delete {image.id}"
         if self._whole:
             yield from self._restore_vms(zone)
 

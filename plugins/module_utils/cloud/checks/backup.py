@@ -13,6 +13,7 @@ from typing import Any
 
 from ...backup.schedule import STATUS_FILE
 from ...zone.problems import ADVICE, RUN, WARNING, YOU, counted, row
+from ...zone.sentences import end_sentence
 from .. import probes
 from ..view import Checks, Problem, View
 from .vms import defuse
@@ -41,7 +42,7 @@ KINDS = {
         "Run nebula.ha.backup, or give those VMs the attribute NEBULA_HA_BACKUP=NO.",
     ),
     "restore_unconfirmed": row(
-        ADVICE, YOU, "restore not confirmed", "Check the VMs, then run nebula.ha.restore -e restore_confirm=true."
+        ADVICE, YOU, "restore not confirmed", "Check the VMs, then run nebula.ha.restore -e restore_confirm=true"
     ),
 }
 
@@ -110,7 +111,9 @@ def backups(view: View) -> Iterator[Problem]:
         age = "has never been backed up" if saved is None else f"was last backed up {format_age(view.now - saved)} ago"
         yield view.problem("backup_overdue", None, "frontends", f"The control plane {age}.")
     if status["error"]:
-        yield view.problem("backup_failed", None, "frontends", f"The last backup failed: {status['error']}.")
+        yield view.problem(
+            "backup_failed", None, "frontends", end_sentence(f"The last backup failed: {status['error']}")
+        )
     if overdue := [vm for vm in status["without"] if vm["overdue"]]:
         names = [f"{vm['name']} ({vm['id']}){' ' + vm['reason'] if vm['reason'] else ''}" for vm in overdue[:NAMED_VMS]]
         more = f"; and {len(overdue) - NAMED_VMS} more" if len(overdue) > NAMED_VMS else ""

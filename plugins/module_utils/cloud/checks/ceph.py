@@ -29,8 +29,8 @@ KINDS = {
         YOU,
         "blocklisted in Ceph",
         "If {name} has just returned from a failure, wait: VM failover removes the entry. Otherwise first destroy "
-        "every VM in its `virsh list` that `onevm list` shows on another host. Then run on a Ceph monitor: "
-        "{commands}. Finally power-cycle its VMs with disks in Ceph (onevm poweroff --hard, onevm resume).",
+        "every VM in its `virsh list` that `onevm list` shows on another host. Then run `{commands}` on a "
+        "Ceph monitor. Finally power-cycle its VMs with disks in Ceph (onevm poweroff --hard, onevm resume).",
     ),
     "ceph_full": row(WARNING, YOU, "Ceph pool full", "Delete unused images and VMs, or add capacity to Ceph."),
 }

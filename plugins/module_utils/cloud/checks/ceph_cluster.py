@@ -35,7 +35,7 @@ KINDS = {
         WARNING,
         YOU,
         "Ceph OSD down",
-        "Start {name} if it is off, or read there: journalctl -u 'ceph-osd@*'. If the disk has failed, replace it, "
+        "Start {name} if it is off, or read `journalctl -u 'ceph-osd@*'` there. If the disk has failed, replace it, "
         "update one_ceph_disks and run nebula.ha.site.",
     ),
     "ceph_unavailable": row(

@@ -24,7 +24,7 @@ KINDS = {
         WARNING,
         RUN,
         "runs leader services as a follower",
-        "On {name}: systemctl status nebula-health-agent nebula-leader-services.timer; "
+        "Check `systemctl status nebula-health-agent nebula-leader-services.timer` on {name}, and "
         "run nebula.ha.site if either is not running.",
     ),
 }

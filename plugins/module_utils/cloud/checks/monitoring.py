@@ -30,8 +30,8 @@ KINDS = {
         ADVICE,
         YOU,
         "alerts not delivered",
-        "On {name}: journalctl -u nebula-alertmanager. Correct the mail or webhook settings, "
-        "and run nebula.ha.test_alert.",
+        "Correct the mail or webhook settings, and run nebula.ha.test_alert. "
+        "On {name}: journalctl -u nebula-alertmanager",
     ),
 }
 

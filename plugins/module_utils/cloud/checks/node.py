@@ -12,6 +12,7 @@ from typing import Any
 from ...zone.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ...zone.model import HostState, host_dict
 from ...zone.problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
+from ...zone.sentences import end_sentence
 from .. import probes
 from ..model import Host
 from ..view import Checks, Problem, View
@@ -130,7 +131,7 @@ def failover(view: View) -> Iterator[Problem]:
     for host in view.of("frontends"):
         result = host.get_result("failover")
         for message in () if result is None else result.values.get("waits", ()):
-            yield view.problem("failover_waits", host, "nodes", f"{message}.")
+            yield view.problem("failover_waits", host, "nodes", end_sentence(message))
 
 
 def unknown_hosts(view: View) -> Iterator[Problem]:

@@ -24,6 +24,7 @@ from ...zone.protection import (
     find_critical_nodes,
     summarize_protection,
 )
+from ...zone.sentences import end_sentence
 from .. import probes
 from ..view import Checks, Problem, View
 from . import bmc
@@ -60,7 +61,7 @@ KINDS = {
         WARNING,
         RUN,
         "VM agent unresponsive",
-        "On {name}: systemctl status nebula-vm-agent; check that the front-ends reach its port.",
+        "Check that the front-ends reach the agent's port, and on {name}: systemctl status nebula-vm-agent",
         after=("machine_unreachable",),
     ),
     "node_disk_failed": row(WARNING, YOU, "root disk failed", "Move the VMs off {name}, and repair its root disk."),
@@ -158,7 +159,7 @@ def nodes(view: View) -> Iterator[Problem]:
         if host is not None and code is not None:
             # A watchdog without an error is usually about to be armed.
             serious = {"agent": status["mode"] == "act", "watchdog": bool(item["error"])}.get(item["kind"], True)
-            yield _advise_unless(serious, view.problem(code, host, "nodes", f"{item['message']}."))
+            yield _advise_unless(serious, view.problem(code, host, "nodes", end_sentence(item["message"])))
 
 
 def guests(view: View) -> Iterator[Problem]:

@@ -84,8 +84,8 @@ KINDS = {
         WARNING,
         RUN,
         "Sunstone unresponsive",
-        "On {name}: systemctl status opennebula-sunstone; read /var/log/one/sunstone.error.",
-        "On {name}: systemctl status opennebula-fireedge; read /var/log/one/fireedge.error.",
+        "On {name}, read /var/log/one/sunstone.error and run: systemctl status opennebula-sunstone",
+        "On {name}, read /var/log/one/fireedge.error and run: systemctl status opennebula-fireedge",
         down=True,
     ),
     "web_unsteady": row(
@@ -95,8 +95,8 @@ KINDS = {
         WARNING,
         RUN,
         "VM consoles unavailable",
-        "On {name}: systemctl restart opennebula-novnc; read /var/log/one/novnc.log.",
-        "On {name}: systemctl restart opennebula-guacd; read its journal: journalctl --unit opennebula-guacd",
+        "On {name}, read /var/log/one/novnc.log and run: systemctl restart opennebula-novnc",
+        "On {name}, read `journalctl -u opennebula-guacd` and run: systemctl restart opennebula-guacd",
     ),
     "web_without_cache": row(
         WARNING, RUN, "session caches unreachable", "Check the session caches, and the loopback proxy on {name}."

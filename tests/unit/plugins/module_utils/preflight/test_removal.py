@@ -25,7 +25,7 @@ def test_what_can_go(hosts: list[str]) -> None:
 @pytest.mark.parametrize(
     ("hosts", "said"),
     [
-        ([], "remove_host: it is not set; specify the host, as in -e remove_host=cache2."),
+        ([], "remove_host: it is not set; specify the host, as in -e remove_host=cache2"),
         (["cache9", "n1"], "is 'cache9': there is no such host"),
         (["cache9"], "choose one of cache1, cache2, fe1, fe2, fe3, lb1, n1, web1."),
         (["other"], "there is no such host in the cloud's inventory groups"),
