@@ -13,7 +13,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(scope="session")
 def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A folder with one small package, to be published to the hosts."""
+    """Build a directory with one small package, to publish to the hosts."""
     tree = tmp_path_factory.mktemp("tree")
     (tree / "DEBIAN").mkdir()
     (tree / "DEBIAN/control").write_text(
@@ -26,6 +26,6 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def before(inventory: Path) -> Footprint:
-    """What was there before the module's machines; `inventory` is the module's own."""
-    clear(inventory)  # of a run that was broken off
+    """Record the lab server's state before the module creates the hosts of its `inventory` fixture."""
+    clear(inventory)  # leftovers of an interrupted run
     return footprint()

@@ -1,4 +1,4 @@
-"""What a host keeps of the modules that Ansible sends."""
+"""The bytecode cache for Ansible modules on lab hosts."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lab.hosts import image
 
-# As Ansible's modules are run: an archive first on the path, a new process each time.
+# Run a module as Ansible does: from an archive at the front of sys.path, in a new process each time.
 RUN = """
 import sys
 sys.path.insert(0, {hosts!r})
@@ -33,17 +33,17 @@ def kept(tmp_path: Path) -> list[Path]:
     return sorted((tmp_path / "kept").iterdir())
 
 
-def test_a_module_is_compiled_once(tmp_path: Path) -> None:
+def test_module_is_compiled_once(tmp_path: Path) -> None:
     (tmp_path / "kept").mkdir()
     first, second = (f"def said():\n    return '{word}'\n" for word in ("one", "two"))
     assert run(tmp_path, first) == ["one", f"{tmp_path}/module.zip/module.py"]
     (of_first,) = kept(tmp_path)
     assert run(tmp_path, second)[0] == "two", "another source is not mistaken for the first"
     (of_second,) = set(kept(tmp_path)) - {of_first}
-    # What is kept is what runs: the one passed off as the other shows it.
+    # Swapping the cache entries proves that the cached code is what runs.
     of_first.write_bytes(of_second.read_bytes())
     assert run(tmp_path, first, "later.zip") == ["two", f"{tmp_path}/later.zip/module.py"]
 
 
-def test_a_module_runs_where_nothing_can_be_kept(tmp_path: Path) -> None:
+def test_module_runs_without_a_cache_directory(tmp_path: Path) -> None:
     assert run(tmp_path, "def said():\n    return 'one'\n")[0] == "one"

@@ -11,7 +11,7 @@ from lab.hosts.plan import LabError
 from lab.molecule import earlier
 
 
-def test_a_clone_without_the_commit_is_told_how_to_get_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_commit_error_suggests_unshallow_fetch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     subprocess.run(["git", "init", "--quiet", str(tmp_path)], check=True)
     (tmp_path / "versions.yml").write_text("formats: {1: 7bb42d9666ad}\n")
     monkeypatch.setattr(earlier, "CHECKOUT", tmp_path)

@@ -1,4 +1,4 @@
-"""Real machines, from create to nothing left. Needs root; about a minute on two cores when nobody else works there."""
+"""The lifecycle of real lab hosts, from create to destroy. Needs root, and about a minute on two idle cores."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def inventory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def hosts(inventory: Path, packages: Path, before: Footprint) -> Iterator[Path]:
-    """Two running machines; what fails in a test leaves none behind."""
+    """Start two hosts, and destroy them even if a test fails."""
     assert not (FOLDER / "lab.json").exists()
     try:
         done("create", inventory, source=packages)
@@ -63,20 +63,20 @@ def ssh(inventory: Path) -> list[str]:
     return ["ssh", "-F", "none", "-i", str(made.key), *ssh_options(made), "-o", "BatchMode=yes"]
 
 
-def test_the_user_comes_in_and_is_root_by_sudo_only(hosts: Path) -> None:
+def test_ssh_admits_the_operator_with_sudo_but_not_root(hosts: Path) -> None:
     assert on(hosts, "one1", "id -un; hostname; sudo -n id -un").split() == ["operator", "one1", "root"]
     root = subprocess.run([*ssh(hosts), f"root@{ONE}", "true"], capture_output=True, text=True, check=False)
     assert root.returncode == 255
     assert "Permission denied" in root.stderr
 
 
-def test_the_hosts_are_what_a_server_is(hosts: Path) -> None:
+def test_hosts_boot_systemd_with_unique_machine_ids(hosts: Path) -> None:
     assert on(hosts, "one1", "systemctl is-system-running --wait") == "running"
     assert on(hosts, "one1", "ps -p 1 -o comm=") == "systemd"
     assert on(hosts, "one1", "cat /etc/machine-id") != on(hosts, "one2", "cat /etc/machine-id")
 
 
-def test_the_hosts_can_carry_shares_guests_and_floating_addresses(hosts: Path) -> None:
+def test_hosts_support_fuse_tun_nonlocal_bind_and_cgroups_but_not_kvm(hosts: Path) -> None:
     assert on(hosts, "one1", "stat -c %F /dev/fuse /dev/net/tun; ls /dev/kvm 2>&1 || exit 0").split("\n") == [
         "character special file",
         "character special file",
@@ -94,18 +94,18 @@ def test_packages_come_from_the_mirror_and_from_the_published_repository(hosts: 
     assert "Read-only" in lab("shell", hosts, "one1", "--", "sudo touch /srv/one-repo/x").stderr
 
 
-def test_lists_of_the_base_do_not_look_fresh(hosts: Path) -> None:
+def test_base_image_apt_lists_look_outdated(hosts: Path) -> None:
     age = int(on(hosts, "one2", "echo $(( $(date +%s) - $(stat -c %Y /var/lib/apt/lists) ))"))
     assert age > 86400
 
 
-def test_a_second_create_changes_nothing(hosts: Path) -> None:
+def test_second_create_does_not_restart_hosts(hosts: Path) -> None:
     boots = [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
     done("create", hosts)
     assert boots == [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
 
 
-def test_another_source_is_refused_until_destroy(hosts: Path) -> None:
+def test_changing_the_package_source_requires_destroy(hosts: Path) -> None:
     environment = {**os.environ, "ONE_SOURCE": "standin"}
     command = [sys.executable, "-m", "lab.hosts", "create", "--inventory", str(hosts)]
     result = subprocess.run(command, cwd=CHECKOUT, env=environment, capture_output=True, text=True, check=False)
@@ -114,7 +114,7 @@ def test_another_source_is_refused_until_destroy(hosts: Path) -> None:
 
 
 @pytest.mark.parametrize(("fault", "mend", "state"), [("freeze", "thaw", "frozen"), ("cut", "heal", "cut")])
-def test_a_fault_hits_one_host_and_is_mended(hosts: Path, fault: str, mend: str, state: str) -> None:
+def test_fault_affects_one_host_and_can_be_undone(hosts: Path, fault: str, mend: str, state: str) -> None:
     assert answers(ONE)
     done(fault, hosts, "one1")
     assert not answers(ONE)
@@ -124,7 +124,7 @@ def test_a_fault_hits_one_host_and_is_mended(hosts: Path, fault: str, mend: str,
     assert wait(lambda: answers(ONE))
 
 
-def test_a_killed_machine_is_gone_at_once_and_starts_again(hosts: Path) -> None:
+def test_killed_host_stops_at_once_and_restarts_with_its_disk(hosts: Path) -> None:
     on(hosts, "one1", "echo kept | sudo tee /var/tmp/mark; sudo systemd-run --quiet --unit=busy sleep infinity")
     assert inside("one1")
     done("kill", hosts, "one1")
@@ -136,7 +136,7 @@ def test_a_killed_machine_is_gone_at_once_and_starts_again(hosts: Path) -> None:
     assert on(hosts, "one1", "cat /var/tmp/mark; systemctl is-active busy || exit 0").split() == ["kept", "inactive"]
 
 
-def test_a_frozen_machine_can_be_killed(hosts: Path) -> None:
+def test_frozen_host_can_be_killed(hosts: Path) -> None:
     done("freeze", hosts, "one2")
     done("kill", hosts, "one2")
     assert not inside("one2")
@@ -144,7 +144,7 @@ def test_a_frozen_machine_can_be_killed(hosts: Path) -> None:
     assert answers(TWO)
 
 
-def test_no_packet_leaves_when_the_bridge_is_gone(hosts: Path) -> None:
+def test_lab_subnet_is_unreachable_without_the_bridge(hosts: Path) -> None:
     def way(address: str) -> str:
         result = subprocess.run(["ip", "route", "get", address], capture_output=True, text=True, check=False)
         return result.stdout + result.stderr
@@ -187,8 +187,7 @@ def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
     done("create", hosts, "--from-snapshot", "first")
 
 
-def test_one_host_goes_back_to_its_snapshot(hosts: Path) -> None:
-    """The other one runs on as it is."""
+def test_rewind_resets_only_one_host_to_the_snapshot(hosts: Path) -> None:
     for host in ("one1", "one2"):
         on(hosts, host, "echo since | sudo tee /etc/mark")
     made = read_lab(hosts)
@@ -210,10 +209,10 @@ def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
         stderr=subprocess.DEVNULL,
     )
     done("freeze", hosts, "one1")
-    done("cut", hosts, "one2")  # its end of the shared connection cannot say goodbye
+    done("cut", hosts, "one2")  # the host's end of the SSH master connection cannot close it now
     here = left(before, footprint())
     assert here.keys() == before.keys(), f"the comparison is blind for {before.keys() - here.keys()}"
     done("destroy", hosts)
     assert left(before, footprint()) == {}
-    done("destroy", hosts)  # of nothing: no error
+    done("destroy", hosts)  # destroying a missing lab is not an error
     assert SNAPSHOTS.exists()

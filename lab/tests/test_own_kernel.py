@@ -25,12 +25,12 @@ def test_setting_and_nfs_group_give_a_host_its_own_kernel():
 @pytest.mark.parametrize(
     ("kernel", "group", "message"), [("True", "nodes", "shared or own"), ("own", SHARE, "container")]
 )
-def test_invalid_setting_is_refused(kernel, group, message):
+def test_invalid_lab_kernel_is_refused(kernel, group, message):
     with pytest.raises(LabError, match=message):
         plan(kernel, group)
 
 
-def test_hosts_file_has_the_installers_line():
+def test_hosts_file_maps_the_fqdn_like_debians_installer():
     assert "127.0.1.1 node1.lab.invalid node1\n" in machines.hosts_text(plan().host("node1"), {})
 
 
@@ -69,7 +69,7 @@ def test_environment_sets_the_racks_time_dilation(monkeypatch, given, factor):
     assert read_lab(Path(__file__).parents[2] / "molecule/rack/inventory").time_dilation == factor
 
 
-def test_host_keeps_its_kind_until_it_is_destroyed(tmp_path, monkeypatch):
+def test_changing_lab_kernel_requires_destroy(tmp_path, monkeypatch):
     monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
     host = plan().host("node1")
     host.folder.mkdir(parents=True)
@@ -79,6 +79,6 @@ def test_host_keeps_its_kind_until_it_is_destroyed(tmp_path, monkeypatch):
         state.record(replace(host, own_kernel=False))
 
 
-def test_snapshot_is_refused(tmp_path):
+def test_snapshot_of_hosts_with_own_kernel_is_refused(tmp_path):
     with pytest.raises(LabError, match="node1, nas"):
         snapshots.take(plan(), tmp_path, "any")

@@ -29,6 +29,6 @@ def test_a_plain_node_has_no_bridge(tmp_path, render):
     assert "10.213.96.12/24" in str(render(lab, lab.host("bare")))
 
 
-def test_an_unknown_value_is_refused(tmp_path):
+def test_unknown_lab_network_is_refused(tmp_path):
     with pytest.raises(LabError, match="lab_network of bare is 'flat': set it to bridged or plain"):
         read(tmp_path, "flat")

@@ -1,4 +1,4 @@
-"""What a lab is, before anything is made."""
+"""The lab's model and helper functions, without creating any host."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def lab() -> Lab:
     return make_lab("labdev", "10.213.92.0/24", TWO)
 
 
-def test_a_lab_has_its_hosts_in_order(lab: Lab) -> None:
+def test_lab_has_ordered_hosts_and_derived_link_names(lab: Lab) -> None:
     assert [host.name for host in lab.hosts] == ["one1", "one2"]
     assert lab.bridge == "br-labdev"
     assert lab.hosts[0].link == "vb-labdev-one1"
@@ -41,7 +41,7 @@ def test_a_lab_has_its_hosts_in_order(lab: Lab) -> None:
         ("lab", "10.213.92.0/24", {}, "names no host"),
     ],
 )
-def test_a_wrong_inventory_gets_a_sentence(name: str, subnet: str, addresses: dict[str, str], said: str) -> None:
+def test_invalid_inventory_gives_a_one_line_error(name: str, subnet: str, addresses: dict[str, str], said: str) -> None:
     with pytest.raises(LabError) as caught:
         make_lab(name, subnet, addresses)
     assert said in str(caught.value)
@@ -63,14 +63,14 @@ def test_hosts_are_found_by_their_group() -> None:
         ("cloud", "one_floating_address is 'cloud', which is no IPv4 address"),
     ],
 )
-def test_the_floating_address_is_nobody_elses(floating: str, said: str) -> None:
+def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, said: str) -> None:
     with pytest.raises(LabError) as caught:
         make_lab("lab", "10.213.92.0/24", TWO, floating=floating)
     assert said in str(caught.value)
 
 
-def test_an_answer_to_arp_names_its_holder() -> None:
-    """Neither our own question, nor an answer for another address, nor a stump of a frame is one."""
+def test_arp_reply_yields_the_holders_mac_address() -> None:
+    """Our own request, a reply for another address and a truncated frame are ignored."""
     wanted, other = ipaddress.IPv4Address("10.213.92.10"), ipaddress.IPv4Address("10.213.92.11")
     question = arp.request(bytes(6), other, wanted)
     body = arp.ARP.pack(1, arp.ETH_P_IP, 6, 4, arp.REPLY, bytes(range(6)), wanted.packed, bytes(6), other.packed)
@@ -81,7 +81,7 @@ def test_an_answer_to_arp_names_its_holder() -> None:
     assert arp.answer(reply[:20], wanted) is None
 
 
-def test_the_kernels_settings_come_back_with_the_last_lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kernel_settings_are_restored_after_the_last_lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     low, high = tmp_path / "low", tmp_path / "high"
     low.write_text("128\n")
     high.write_text("9000\n")
@@ -89,7 +89,7 @@ def test_the_kernels_settings_come_back_with_the_last_lab(tmp_path: Path, monkey
     monkeypatch.setattr(kernel, "STATE", tmp_path)
     monkeypatch.setattr(kernel, "LOCKS", tmp_path)
     kernel.ready()
-    kernel.ready()  # of a second lab: what it finds is not what a fresh machine had
+    kernel.ready()  # a second lab must not save the raised values as the originals
     assert (low.read_text(), high.read_text()) == ("500\n", "9000\n")
     kernel.restore(labs_left=True)
     assert low.read_text() == "500\n"
@@ -97,10 +97,10 @@ def test_the_kernels_settings_come_back_with_the_last_lab(tmp_path: Path, monkey
     assert (low.read_text(), high.read_text()) == ("128\n", "9000\n")
 
 
-def test_a_storage_server_has_its_packages_and_its_disk_and_nobody_else(
+def test_only_storage_servers_get_preinstalled_packages_and_a_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The installation of all others is what the tests of the roles are about."""
+    """On all other hosts, the installation is what the role tests exercise."""
     monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
     monkeypatch.setattr(image, "machine_apt", lambda suite: image.Apt(suite, (), (), ()))
     monkeypatch.setattr(image, "base", lambda apt: Path(f"/{apt.suite}"))
@@ -124,7 +124,7 @@ def test_a_storage_server_has_its_packages_and_its_disk_and_nobody_else(
     assert bound == [False, True, False, True]
 
 
-def test_the_zone_goes_down_before_the_share_and_its_first_server_last(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shutdown_order_is_nodes_then_frontends_reversed_then_storage(monkeypatch: pytest.MonkeyPatch) -> None:
     addresses = {name: f"10.213.92.{number}" for number, name in enumerate(("s1", "f1", "f2", "f3", "n1"), 11)}
     groups = {"s1": [SHARE], "n1": ["nodes"], **{name: ["frontends"] for name in ("f1", "f2", "f3")}}
     halted: list[str] = []
@@ -146,12 +146,12 @@ def test_cgroup_creation_can_be_retried_after_another_host_removed_the_parent(tm
     assert group.is_dir()
 
 
-def test_an_unknown_host_is_named(lab: Lab) -> None:
+def test_unknown_host_error_lists_the_known_hosts(lab: Lab) -> None:
     with pytest.raises(LabError, match="has no host one9: it has one1, one2"):
         lab.host("one9")
 
 
-def test_long_names_stay_apart_and_fit_the_kernel() -> None:
+def test_long_names_give_unique_links_within_the_kernel_limit() -> None:
     names = {f"front-end-number-{number}": f"10.213.92.{10 + number}" for number in range(1, 10)}
     made = make_lab("a-lab-with-a-long-name", "10.213.92.0/24", names)
     links = {host.link for host in made.hosts}
@@ -166,12 +166,12 @@ def test_lower_layers_come_newest_first() -> None:
 
 
 @pytest.mark.parametrize("name", ["/a:b", "/a,b", "/a\\b"])
-def test_a_folder_that_overlayfs_would_misread_is_refused(name: str) -> None:
+def test_path_with_overlayfs_separator_is_refused(name: str) -> None:
     with pytest.raises(LabError, match="its name holds"):
         layers.overlay_options([Path(name)], Path("/u"), Path("/w"))
 
 
-def test_more_layers_than_a_mount_can_name_are_refused() -> None:
+def test_too_many_layers_for_one_mount_are_refused() -> None:
     with pytest.raises(LabError, match="more than one mount can name"):
         layers.overlay_options(
             [Path(f"/var/cache/nebula-lab/{number:090}") for number in range(60)], Path("/u"), Path("/w")
@@ -188,7 +188,7 @@ ADDRESSES = [
 ]
 
 
-def test_a_free_subnet_passes(lab: Lab) -> None:
+def test_unused_subnet_has_no_conflict(lab: Lab) -> None:
     assert network.subnet_conflict(lab.subnet, network.taken_by_machine(ROUTES, ADDRESSES, lab)) is None
 
 
@@ -200,21 +200,21 @@ def test_a_free_subnet_passes(lab: Lab) -> None:
         ({"dst": "10.213.92.0/25", "type": "blackhole"}, "over blackhole"),
     ],
 )
-def test_a_subnet_in_the_machines_routes_is_refused(lab: Lab, route: dict[str, str], said: str) -> None:
+def test_subnet_overlapping_a_local_route_is_refused(lab: Lab, route: dict[str, str], said: str) -> None:
     wrong = network.subnet_conflict(lab.subnet, network.taken_by_machine([*ROUTES, route], ADDRESSES, lab))
     assert wrong is not None
     assert said in wrong
     assert "LAB_SUBNET" in wrong
 
 
-def test_a_subnet_in_the_machines_addresses_is_refused(lab: Lab) -> None:
+def test_subnet_overlapping_a_local_address_is_refused(lab: Lab) -> None:
     address = {"ifname": "docker0", "addr_info": [{"local": "10.213.92.1", "prefixlen": 16}]}
     wrong = network.subnet_conflict(lab.subnet, network.taken_by_machine(ROUTES, [*ADDRESSES, address], lab))
     assert wrong is not None
     assert "the address 10.213.92.1 on docker0" in wrong
 
 
-def test_what_the_lab_laid_itself_is_no_conflict(lab: Lab) -> None:
+def test_labs_own_routes_and_bridge_are_not_a_conflict(lab: Lab) -> None:
     own = [{"dst": "10.213.92.0/24", "dev": "br-labdev"}, {"dst": "10.213.92.0/24", "type": "unreachable"}]
     bridge = {"ifname": "br-labdev", "addr_info": [{"local": "10.213.92.1", "prefixlen": 24}]}
     assert (
@@ -223,14 +223,14 @@ def test_what_the_lab_laid_itself_is_no_conflict(lab: Lab) -> None:
     )
 
 
-def test_another_lab_in_the_subnet_is_refused(lab: Lab) -> None:
+def test_subnet_overlapping_another_lab_is_refused(lab: Lab) -> None:
     other = network.Taken(ipaddress.IPv4Network("10.213.92.128/25"), "the lab other")
     wrong = network.subnet_conflict(lab.subnet, [other])
     assert wrong is not None
     assert "the lab other" in wrong
 
 
-def test_the_lab_hides_behind_this_machine_only_towards_others(lab: Lab) -> None:
+def test_only_traffic_leaving_the_lab_is_masqueraded(lab: Lab) -> None:
     assert "ip saddr 10.213.92.0/24 ip daddr != 10.213.92.0/24 masquerade" in network.rules(lab)
     assert "table ip nebula_lab_labdev" in network.rules(lab)
 
@@ -245,7 +245,7 @@ HYBRID = """\
 UNIFIED = "30 1 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n"
 
 
-def test_the_hierarchies_of_a_hybrid_machine_are_found() -> None:
+def test_hybrid_cgroup_hierarchies_are_found() -> None:
     assert cgroups.mounted(HYBRID) == {
         "freezer": Path("/sys/fs/cgroup/freezer"),
         "name=systemd": Path("/sys/fs/cgroup/systemd"),
@@ -255,11 +255,11 @@ def test_the_hierarchies_of_a_hybrid_machine_are_found() -> None:
     }
 
 
-def test_the_hierarchy_of_a_unified_machine_is_found() -> None:
+def test_unified_cgroup_hierarchy_is_found() -> None:
     assert cgroups.mounted(UNIFIED) == {"": Path("/sys/fs/cgroup")}
 
 
-def test_sources_are_debians_own() -> None:
+def test_only_debian_apt_sources_are_inherited() -> None:
     text = (
         "http://mirror.example/debian/|bookworm|main|Debian\n"
         "http://mirror.example/debian/|bookworm|contrib|Debian\n"
@@ -274,7 +274,7 @@ def test_sources_are_debians_own() -> None:
     assert image.parse_targets(text, "trixie") == ("deb http://mirror.example/debian/ trixie main",)
 
 
-def test_another_release_comes_from_the_same_mirrors() -> None:
+def test_other_debian_release_uses_the_same_mirrors() -> None:
     text = (
         "http://mirror.example/debian/|bookworm|main|Debian\n"
         "http://mirror.example/debian/|bookworm-updates|main|Debian\n"
@@ -289,7 +289,7 @@ def test_another_release_comes_from_the_same_mirrors() -> None:
     )
 
 
-def test_options_are_those_of_the_way_to_the_mirror() -> None:
+def test_only_mirror_access_options_are_inherited_from_apt() -> None:
     text = (
         'Acquire "";\nAcquire::http::Proxy "http://proxy.example:3142";\nAcquire::https::CaInfo "";\n'
         'Acquire::Check-Valid-Until "false";\nAcquire::IndexTargets::deb::Packages::Optional "0";\n'
@@ -300,7 +300,7 @@ def test_options_are_those_of_the_way_to_the_mirror() -> None:
     )
 
 
-def test_mirror_and_proxy_are_the_names_to_resolve() -> None:
+def test_mirror_and_proxy_hostnames_are_extracted() -> None:
     sources = ("deb http://mirror.example:8080/debian/ bookworm main",)
     assert image.names_of(sources, ('Acquire::http::Proxy "http://proxy.example:3142";',)) == (
         "mirror.example",
@@ -308,7 +308,7 @@ def test_mirror_and_proxy_are_the_names_to_resolve() -> None:
     )
 
 
-def test_a_base_of_other_packages_has_another_key(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_base_image_key_depends_on_the_package_list(monkeypatch: pytest.MonkeyPatch) -> None:
     apt = image.Apt(suite="bookworm", sources=("deb http://mirror.example bookworm main",), options=(), names=())
     first = image.base_key(apt)
     assert image.base_key(apt) == first
@@ -316,17 +316,17 @@ def test_a_base_of_other_packages_has_another_key(monkeypatch: pytest.MonkeyPatc
     assert image.base_key(apt) != first
 
 
-def test_known_hosts_name_address_and_host(lab: Lab) -> None:
+def test_known_hosts_line_has_address_and_name(lab: Lab) -> None:
     assert access.known_line(lab.hosts[0], "ssh-ed25519 AAAA root@one1\n") == "10.213.92.11,one1 ssh-ed25519 AAAA\n"
 
 
-def test_a_host_knows_itself_and_the_mirror(lab: Lab) -> None:
+def test_hosts_file_lists_own_name_and_mirror(lab: Lab) -> None:
     text = machines.hosts_text(lab.hosts[0], {"mirror.example": "192.0.2.80"})
     assert "127.0.1.1 one1\n" in text
     assert text.endswith("192.0.2.80 mirror.example\n")
 
 
-def test_a_snapshot_fits_the_same_hosts_at_the_same_addresses_only(lab: Lab) -> None:
+def test_snapshot_key_depends_on_addresses_and_release_not_lab_name(lab: Lab) -> None:
     elsewhere = make_lab("labdev", "10.213.93.0/24", {"one1": "10.213.93.11", "one2": "10.213.93.12"})
     renamed = make_lab("other", "10.213.92.0/24", TWO)
     assert snapshots.key(lab) == snapshots.key(renamed)
@@ -334,9 +334,7 @@ def test_a_snapshot_fits_the_same_hosts_at_the_same_addresses_only(lab: Lab) -> 
     assert snapshots.key(lab) != snapshots.key(make_lab("labdev", "10.213.92.0/24", TWO, debian={"one1": "13"}))
 
 
-def test_a_snapshot_of_other_passwords_is_not_offered(
-    lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_snapshot_with_other_secrets_is_not_offered(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(snapshots, "SNAPSHOTS", tmp_path / "snapshots")
     place, inventory = snapshots.folder(lab, "zone"), tmp_path / "inventory"
     (place / "lab").mkdir(parents=True)

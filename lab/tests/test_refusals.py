@@ -1,4 +1,4 @@
-"""A machine that cannot hold the lab gets one sentence, and nothing is made."""
+"""An unsuitable lab server or an invalid inventory gives a one-line error, and nothing is created."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Usage = namedtuple("Usage", "total used free")
 
 @pytest.fixture
 def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Lab:
-    """A lab whose state lies in a scratch folder, on a machine that could hold it."""
+    """Build a lab with its state in a temporary directory, on a mocked server that meets all requirements."""
     for module in (checks, state):
         monkeypatch.setattr(module, "STATE", tmp_path / "state")
     for module in (checks, image):
@@ -45,11 +45,11 @@ def refusal(lab: Lab) -> str:
     return str(caught.value)
 
 
-def test_a_fit_machine_passes(lab: Lab) -> None:
+def test_suitable_server_passes_the_checks(lab: Lab) -> None:
     checks.check_machine(lab)
 
 
-def test_not_root(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_non_root_user_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert "run it as root" in refusal(lab)
 
@@ -59,38 +59,38 @@ def test_a_missing_tool_is_named_with_its_package(lab: Lab, monkeypatch: pytest.
     assert "apt-get install nftables" in refusal(lab)
 
 
-def test_no_overlayfs(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kernel_without_overlayfs_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "filesystems", lambda: {"ext4"})
     monkeypatch.setattr(checks, "succeeds", lambda command: False)
     assert "no overlayfs" in refusal(lab)
 
 
-def test_a_missing_device(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_device_is_named_with_its_kernel_module(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "DEVICES", {"/dev/none": "none"})
     monkeypatch.setattr(checks, "succeeds", lambda command: False)
     assert "no /dev/none, which its hosts need: use one whose kernel has the module none" in refusal(lab)
 
 
-def test_too_little_space(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_insufficient_disk_space_is_refused(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda path: Usage(0, 0, 2 * 1024**3))
-    assert "needs 2.5 GiB" in refusal(lab)  # a front-end, a host of a small kind, and the base
+    assert "needs 2.5 GiB" in refusal(lab)  # a front-end, a small host and the base image
     assert "2.0 GiB are free" in refusal(lab)
     (tmp_path / "cache/base-bookworm-1/root").mkdir(parents=True)
     checks.check_machine(lab)
     newer = replace(lab, hosts=tuple(replace(host, debian="13") for host in lab.hosts))
-    assert "needs 2.5 GiB" in refusal(newer)  # its base is another
+    assert "needs 2.5 GiB" in refusal(newer)  # Debian 13 needs its own base image
 
 
-def test_too_little_memory(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_insufficient_memory_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "memory_available", lambda meminfo: 649)
     assert "needs 650 MiB of memory and 649 MiB are free" in refusal(lab)
 
 
-def test_free_memory_is_what_can_be_had() -> None:
+def test_available_memory_is_read_from_memavailable() -> None:
     assert checks.memory_available("MemTotal: 4096000 kB\nMemFree: 1024 kB\nMemAvailable:    2048000 kB\n") == 2000
 
 
-def test_a_kernel_without_address_translation(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kernel_without_nat_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     def no_nat(lab: Lab) -> None:
         raise LabError("This machine's kernel refuses address translation.")
 
@@ -98,25 +98,27 @@ def test_a_kernel_without_address_translation(lab: Lab, monkeypatch: pytest.Monk
     assert "address translation" in refusal(lab)
 
 
-def test_a_lab_that_stands_elsewhere(lab: Lab, tmp_path: Path) -> None:
+def test_existing_lab_in_another_subnet_is_refused(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "state/lab"
     folder.mkdir(parents=True)
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.99.0/24", "checkout": str(state.CHECKOUT)}))
     assert "stands in 10.213.99.0/24" in refusal(lab)
 
 
-def test_a_lab_of_another_checkout(lab: Lab, tmp_path: Path) -> None:
+def test_lab_of_another_existing_checkout_is_refused(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "state/lab"
     folder.mkdir(parents=True)
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.92.0/24", "checkout": str(tmp_path)}))
     with pytest.raises(LabError, match=f"belongs to the checkout {tmp_path}"):
         state.belongs_here("lab")
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.92.0/24", "checkout": "/gone/away"}))
-    state.belongs_here("lab")  # a checkout that was removed cannot destroy its lab: any other may
+    state.belongs_here("lab")  # a deleted checkout cannot destroy its lab, so any other may
 
 
 @pytest.mark.parametrize("runs", [True, False])
-def test_the_abandoned_lab_of_another_checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, runs: bool) -> None:
+def test_abandoned_lab_can_be_destroyed_only_if_no_host_runs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, runs: bool
+) -> None:
     inventory = write_inventory(tmp_path / "inventory", "lab_name: lab\nlab_subnet: 10.213.92.0/24\n", HOSTS)
     monkeypatch.setattr(state, "STATE", tmp_path / "state")
     monkeypatch.setattr(checks, "check_root", lambda: None)
@@ -156,7 +158,7 @@ lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_SUBNET', default='10.213.92.0
 """
 
 
-def test_templates_in_the_inventory_work(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inventory_templates_are_evaluated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("ONE_SOURCE", raising=False)
     monkeypatch.setenv("LAB_SUBNET", "10.213.93.0/24")
     lab = read_lab(write_inventory(tmp_path, VARIABLES, HOSTS))
@@ -165,7 +167,7 @@ def test_templates_in_the_inventory_work(tmp_path: Path, monkeypatch: pytest.Mon
     assert not lab.source
 
 
-def test_one_source_goes_before_the_inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_source_variable_overrides_the_inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     inventory = write_inventory(tmp_path, VARIABLES + "lab_source: standin\n", HOSTS)
     monkeypatch.delenv("ONE_SOURCE", raising=False)
     assert read_lab(inventory).source == "standin"
@@ -173,7 +175,7 @@ def test_one_source_goes_before_the_inventory(tmp_path: Path, monkeypatch: pytes
     assert read_lab(inventory).source == "upstream"
 
 
-def test_each_host_has_the_debian_that_it_is_asked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_debian_release_is_set_per_host_or_by_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("LAB_DEBIAN", raising=False)
     monkeypatch.setattr(state, "STATE", tmp_path / "state")
     hosts = "all: {hosts: {old1: {ansible_host: 10.213.92.11}, new1: {ansible_host: 10.213.92.12, lab_debian: 13}}}"
@@ -190,8 +192,8 @@ def test_each_host_has_the_debian_that_it_is_asked_for(tmp_path: Path, monkeypat
         read_lab(inventory)
 
 
-def test_a_standing_host_keeps_its_debian(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """LAB_DEBIAN is given to create, and rarely to the verbs after it."""
+def test_existing_host_keeps_its_debian_release(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Users set LAB_DEBIAN for `create`, and rarely for later commands."""
     monkeypatch.delenv("LAB_DEBIAN", raising=False)
     inventory = write_inventory(tmp_path, "lab_name: lab\nlab_subnet: 10.213.92.0/24\n", HOSTS)
     new = replace(lab.host("one1"), debian="13")
@@ -217,15 +219,15 @@ CLOUD = {"frontends": 3, "sunstones": 3, "balancers": 2, "caches": 2, "nodes": 2
 
 
 @pytest.mark.parametrize(("folder", "others"), [("inventories/lab", 0), ("molecule/inventory", 2)])
-def test_the_labs_carry_the_whole_cloud(folder: str, others: int) -> None:
+def test_lab_inventories_contain_a_complete_cloud(folder: str, others: int) -> None:
     lab = read_lab(state.CHECKOUT / folder)
     assert {group: len(lab.of(group)) for group in CLOUD} == CLOUD
     assert len(lab.hosts) == 12 + others
     assert not [host.name for host in lab.of("spares") if host.groups & CLOUD.keys()]
 
 
-def test_hosts_come_as_the_file_names_them(tmp_path: Path) -> None:
-    """The first front-end has the first rank, also where its group is another's child."""
+def test_hosts_keep_the_order_of_the_inventory_file(tmp_path: Path) -> None:
+    """The first front-end keeps the first rank, even if its group is a child of another."""
     hosts = "b: {hosts: {b1: {ansible_host: 10.213.92.12}, a1: {ansible_host: 10.213.92.11}}}\n"
     hosts += "c: {children: {b: {}}}\na: {hosts: {c1: {ansible_host: 10.213.92.13}}}\n"
     lab = read_lab(write_inventory(tmp_path, VARIABLES, hosts))
@@ -233,8 +235,8 @@ def test_hosts_come_as_the_file_names_them(tmp_path: Path) -> None:
     assert [host.name for host in lab.of("c")] == ["b1", "a1"]
 
 
-def test_nobody_is_looked_for_outside_the_lab(lab: Lab) -> None:
-    """A packet for a host that is not made, or was made elsewhere, would leave this machine."""
+def test_host_that_is_not_created_at_its_address_is_never_contacted(lab: Lab) -> None:
+    """Packets for a host that does not exist, or was created at another address, would leave the lab server."""
     host = lab.host("one1")
     with pytest.raises(LabError, match="one1 is not made yet: run create"):
         made(lab, "one1")

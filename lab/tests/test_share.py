@@ -1,4 +1,4 @@
-"""The share: what is read of GlusterFS's answers, and a volume on real machines. The latter needs root."""
+"""The lab's shared storage: parsing GlusterFS output, and a volume on real lab hosts (which needs root)."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ MOUNT = (
 
 
 def status(*bricks: tuple[str, str, str]) -> str:
-    """As `gluster volume status one --xml` says it: server, path, 1 where a process serves it."""
+    """Build `gluster volume status one --xml` output from (server, path, status) tuples. Status 1 is online."""
     return f"<cliOutput><volStatus><volume>{''.join(map(node, bricks))}</volume></volStatus></cliOutput>"
 
 
@@ -44,14 +44,14 @@ def node(brick: tuple[str, str, str]) -> str:
     return "<node><hostname>{}</hostname><path>{}</path><status>{}</status></node>".format(*brick)
 
 
-def test_a_copy_is_served_by_a_process_of_its_own_server() -> None:
+def test_server_is_offline_unless_its_brick_is_online() -> None:
     made = make_lab("labdev", f"{PREFIX}.0/24", {name: f"{PREFIX}.{number}" for name, number in SERVERS.items()})
     healer = ("Self-heal Daemon", f"{PREFIX}.53", "1")
     up, down = (f"{PREFIX}.51", share.BRICK, "1"), (f"{PREFIX}.52", share.BRICK, "0")
     assert share.offline(status(up, down, healer), made.hosts) == ["share2", "share3"]
 
 
-def test_a_peer_counts_when_it_is_connected_and_befriended() -> None:
+def test_peer_counts_only_if_connected_and_in_the_cluster() -> None:
     told = "".join(
         f"<peer><hostname>{name}</hostname><connected>{connected}</connected><state>{state}</state></peer>"
         for name, connected, state in (("a", 1, 3), ("b", 0, 3), ("c", 1, 4))
@@ -67,7 +67,7 @@ def test_only_options_that_differ_are_set() -> None:
     assert share.started(info.replace("Created", "Started"))
 
 
-def test_two_copies_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_two_replicas_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     def never(*_: object) -> None:
         raise AssertionError("no machine may be made")
 
@@ -85,7 +85,7 @@ def inventory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def hosts(inventory: Path, packages: Path, before: Footprint) -> Iterator[Path]:
-    """A share and a front-end that has mounted it; what fails in a test leaves none behind."""
+    """Start the shared storage and a front-end that mounts it, and destroy them even if a test fails."""
     try:
         done("create", inventory, source=packages)
         on(inventory, "one1", "sudo apt-get -qq update && sudo apt-get -qq install -y glusterfs-client")
@@ -100,7 +100,7 @@ def write(hosts: Path, text: str) -> None:
 
 
 def copies(hosts: Path) -> list[str]:
-    """What the servers' own disks hold of the file, each with the number of its names: GlusterFS keeps two."""
+    """Return the file's content on each brick, with its number of hard links. GlusterFS keeps two."""
     look = f"sudo sh -c 'cd {share.BRICK}; cat mark; find . -samefile mark | wc -l'"
     return [" ".join(on(hosts, server, look).split()) for server in SERVERS]
 
@@ -108,7 +108,7 @@ def copies(hosts: Path) -> list[str]:
 class TestMachines:
     pytestmark = MARKS
 
-    def test_oneadmin_writes_and_every_server_has_it(self, hosts: Path) -> None:
+    def test_write_by_oneadmin_reaches_every_replica(self, hosts: Path) -> None:
         assert on(hosts, "one1", f"stat -c '%u %g' {MOUNTED}") == "9869 9869"
         write(hosts, "first")
         assert copies(hosts) == ["first 2"] * 3
@@ -121,22 +121,22 @@ class TestMachines:
         done("create", hosts)
         assert found() == first
 
-    def test_only_share_servers_have_its_packages(self, hosts: Path) -> None:
+    def test_only_storage_servers_have_the_glusterfs_server(self, hosts: Path) -> None:
         done("create", hosts)
         listed = on(hosts, "one1", "ls /var/lib/dpkg/info")
         assert "glusterfs-client.list" in listed
         assert "glusterfs-server.list" not in listed
 
-    def test_the_share_outlives_a_server(self, hosts: Path) -> None:
+    def test_volume_survives_the_loss_of_a_server(self, hosts: Path) -> None:
         done("kill", hosts, "share1")
         assert not inside("share1")
         write(hosts, "without")
         done("start", hosts, "share1")
-        done("create", hosts)  # awaits the volume
+        done("create", hosts)  # waits for the volume
         assert wait(lambda: copies(hosts) == ["without 2"] * 3, 60)
 
-    def test_a_host_that_writes_to_the_share_can_be_frozen_and_killed(self, hosts: Path) -> None:
-        """Its writers wait for a mount whose own process stands still, and the kernel cannot freeze who waits there."""
+    def test_host_writing_to_the_volume_can_be_frozen_and_killed(self, hosts: Path) -> None:
+        """The writers block on a mount whose FUSE process is frozen, and the kernel cannot freeze them there."""
         loop = f"while dd if=/dev/zero of={MOUNTED}/load bs=4k count=50 status=none; do :; done"
         on(hosts, "one1", f'sudo systemd-run --quiet --unit=load --property=RuntimeMaxSec=60 sh -c "{loop}"')
         for _ in range(3):
@@ -149,19 +149,19 @@ class TestMachines:
         done("start", hosts, "one1")
         on(hosts, "one1", MOUNT)
 
-    def test_arp_tells_every_holder_of_an_address(self, hosts: Path) -> None:
+    def test_arp_finds_every_holder_of_an_address(self, hosts: Path) -> None:
         known, shared = read_lab(hosts), f"{PREFIX}.10"
         assert list(arp.holders(known, known.host("one1").address, 1).values()) == ["one1"]
         assert arp.holders(known, ipaddress.IPv4Address(shared), 1) == {}
         for host in ("one1", "share2"):
             on(hosts, host, f"sudo ip address add {shared}/32 dev host0")
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
-        done("freeze", hosts, "share2")  # its kernel answers all the same
+        done("freeze", hosts, "share2")  # its kernel still replies
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
         done("thaw", hosts, "share2")
 
-    def test_the_share_is_in_a_snapshot(self, hosts: Path) -> None:
-        """With the files' second names, without which GlusterFS would write to one copy and read the other."""
+    def test_snapshot_includes_the_volume(self, hosts: Path) -> None:
+        """The hard links must survive, or GlusterFS would write to one copy of a file and read the other."""
         write(hosts, "kept")
         done("snapshot", hosts, "shared", "--stay-down")
         done("destroy", hosts)
@@ -172,7 +172,7 @@ class TestMachines:
         write(hosts, "renewed")
         assert copies(hosts) == ["renewed 2"] * 3
 
-    def test_destroy_leaves_nothing_of_a_mounted_share(self, hosts: Path, before: Footprint) -> None:
+    def test_destroy_leaves_nothing_of_a_mounted_volume(self, hosts: Path, before: Footprint) -> None:
         done("freeze", hosts, "share3")
         assert "frozen" in lab("status", hosts).stdout
         done("destroy", hosts)

@@ -1,4 +1,4 @@
-"""Which OpenNebula: chosen once, kept until destroy."""
+"""The source of the OpenNebula packages is chosen once and kept until the lab is destroyed."""
 
 from __future__ import annotations
 
@@ -35,61 +35,61 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_upstream_where_it_can_be_reached() -> None:
+def test_default_is_upstream_if_reachable() -> None:
     assert choose("", None, UPSTREAM, yes) == Choice("upstream", UPSTREAM, "upstream")
 
 
-def test_else_the_standin() -> None:
+def test_default_is_the_test_double_if_upstream_is_unreachable() -> None:
     assert choose("", None, UPSTREAM, no) == STANDIN
 
 
-def test_what_was_wanted_is_not_probed() -> None:
+def test_explicit_source_is_not_probed() -> None:
     assert choose("standin", None, UPSTREAM, never) == STANDIN
     assert choose("upstream", None, UPSTREAM, never).one_source == "upstream"
 
 
-def test_a_url_is_what_the_hosts_use() -> None:
+def test_url_source_is_passed_to_the_hosts() -> None:
     assert wanted_choice("http://packages.example/one", UPSTREAM).one_source == "http://packages.example/one"
 
 
-def test_a_folder_is_bound_into_the_hosts(folder: Path) -> None:
+def test_directory_source_is_mounted_in_the_hosts(folder: Path) -> None:
     assert wanted_choice(str(folder), UPSTREAM) == Choice("folder", str(folder), "/srv/one-repo")
 
 
-def test_a_folder_without_packages_is_refused(tmp_path: Path) -> None:
+def test_directory_without_packages_is_refused(tmp_path: Path) -> None:
     with pytest.raises(LabError, match=r"there is no \.deb file"):
         wanted_choice(str(tmp_path), UPSTREAM)
 
 
 @pytest.mark.parametrize("wanted", ["stand-in", "debs", "ftp://packages.example"])
-def test_a_word_that_means_nothing_is_refused(wanted: str) -> None:
+def test_unknown_source_is_refused(wanted: str) -> None:
     with pytest.raises(LabError, match="say upstream, standin, the URL"):
         wanted_choice(wanted, UPSTREAM)
 
 
-def test_the_lab_stays_with_its_choice() -> None:
+def test_stored_source_is_kept() -> None:
     assert choose("", STANDIN, UPSTREAM, never) == STANDIN
     assert choose("standin", STANDIN, UPSTREAM, never) == STANDIN
 
 
-def test_another_wish_is_refused_until_destroy(folder: Path) -> None:
+def test_changing_the_source_requires_destroy(folder: Path) -> None:
     with pytest.raises(LabError) as caught:
         choose(str(folder), STANDIN, UPSTREAM, never)
     assert "STAND-IN" in str(caught.value)
     assert "destroy the lab first" in str(caught.value)
 
 
-def test_the_standin_says_what_it_is() -> None:
+def test_test_double_is_labeled_as_not_opennebula() -> None:
     assert "NOT OpenNebula" in STANDIN.sentence()
 
 
-def test_upstream_is_named_in_one_place_only() -> None:
+def test_upstream_urls_come_from_the_role_defaults() -> None:
     url, key = source.upstream_addresses()
     assert url.startswith("https://")
     assert key.startswith(url)
 
 
-def test_a_server_that_never_answers_is_not_reachable() -> None:
+def test_unresponsive_server_counts_as_unreachable() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         begun = time.monotonic()
         assert not source.answers(f"http://127.0.0.1:{silent.getsockname()[1]}/key", seconds=0.5)
@@ -97,7 +97,7 @@ def test_a_server_that_never_answers_is_not_reachable() -> None:
 
 
 @pytest.mark.parametrize(("status", "reachable"), [("200 OK", True), ("404 Not Found", False)])
-def test_only_an_answer_that_has_the_key_counts(status: str, reachable: bool) -> None:
+def test_server_is_reachable_only_if_it_serves_the_key(status: str, reachable: bool) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def serve() -> None:
@@ -112,7 +112,7 @@ def test_only_an_answer_that_has_the_key_counts(status: str, reachable: bool) ->
         thread.join()
 
 
-def test_a_fingerprint_sees_content_and_names(tmp_path: Path) -> None:
+def test_fingerprint_depends_on_content_and_names(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("1")
     first = source.fingerprint([tmp_path / "a"], tmp_path)
     (tmp_path / "a").write_text("2")

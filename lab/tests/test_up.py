@@ -1,4 +1,4 @@
-"""What a person sees while `make lab` works."""
+"""The progress output of `make lab`."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LAB = make_lab(
 STANDIN = Choice("standin", "lab/standin", "/srv/one-repo")
 
 
-def test_phases_have_number_name_and_time(capsys: pytest.CaptureFixture[str]) -> None:
+def test_phase_line_shows_number_name_and_duration(capsys: pytest.CaptureFixture[str]) -> None:
     ticks = itertools.count(0, 1.5)
     up.perform(
         [up.Phase("The machines", lambda: "3 made"), up.Phase("The zone", lambda: None, waits=True)],
@@ -37,7 +37,7 @@ def test_phases_have_number_name_and_time(capsys: pytest.CaptureFixture[str]) ->
     assert lines[1].startswith("[2/2] The zone ....")
 
 
-def test_a_phase_that_fails_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
+def test_failed_phase_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
     def fail() -> str:
         raise LabError("No space.")
 
@@ -52,7 +52,7 @@ def test_a_phase_that_fails_ends_the_run(capsys: pytest.CaptureFixture[str]) -> 
     assert "[2/2]" not in out
 
 
-def test_phases_that_wait_for_nothing_run_side_by_side(capsys: pytest.CaptureFixture[str]) -> None:
+def test_independent_phases_run_in_parallel(capsys: pytest.CaptureFixture[str]) -> None:
     both = threading.Barrier(2, timeout=30)
 
     def meet() -> str:
@@ -63,7 +63,7 @@ def test_phases_that_wait_for_nothing_run_side_by_side(capsys: pytest.CaptureFix
     assert [line[:3] for line in capsys.readouterr().out.splitlines()] == ["[1/", "[2/"]
 
 
-def test_what_goes_on_meanwhile_has_to_be_done_in_the_end(capsys: pytest.CaptureFixture[str]) -> None:
+def test_background_phase_failure_is_raised_at_the_end(capsys: pytest.CaptureFixture[str]) -> None:
     begun = threading.Event()
 
     def share() -> str:
@@ -79,7 +79,7 @@ def test_what_goes_on_meanwhile_has_to_be_done_in_the_end(capsys: pytest.Capture
     assert "goes on meanwhile" in capsys.readouterr().out
 
 
-def test_first_and_last_screen_say_which_opennebula() -> None:
+def test_first_and_last_screen_name_the_package_source() -> None:
     for screen in (up.first_screen(LAB, STANDIN), up.last_screen(LAB, STANDIN, 125)):
         assert "STAND-IN" in screen
         assert "NOT OpenNebula" in screen
@@ -94,14 +94,14 @@ def test_the_first_screen_groups_the_hosts() -> None:
     ]
 
 
-def test_the_last_screen_says_what_to_type_next() -> None:
+def test_last_screen_lists_the_next_commands() -> None:
     screen = up.last_screen(LAB, STANDIN, 125)
     assert "2 min 5 s" in screen
     for command in ("make lab-shell HOST=one1", "make lab-status", "make lab-destroy"):
         assert command in screen
 
 
-def test_the_first_screen_says_how_long_it_takes_as_the_readme_does(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_time_estimate_matches_the_readme_and_grows_with_load(monkeypatch: pytest.MonkeyPatch) -> None:
     readme = (Path(__file__).resolve().parents[2] / "README.md").read_text(encoding="utf-8")
     assert f"in about {up.MINUTES} minutes" in " ".join(readme.split())
     monkeypatch.setattr(up, "busyness", lambda: 1.0)
@@ -110,7 +110,7 @@ def test_the_first_screen_says_how_long_it_takes_as_the_readme_does(monkeypatch:
     assert f"about {up.MINUTES * 3} while this machine is as busy" in up.first_screen(LAB, STANDIN)
 
 
-def test_a_busy_machine_is_given_more_time_and_what_is_waited_for_is_named(
+def test_wait_is_announced_and_extended_under_load(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     now = [0.0]

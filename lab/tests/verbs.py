@@ -1,4 +1,4 @@
-"""The lab's verbs as a person types them, and all that a lab of these tests can leave on this machine."""
+"""Run the lab's commands as a user does, and list what the test lab can leave behind on the lab server."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def on(inventory: Path, host: str, command: str) -> str:
 def answers(address: str) -> bool:
     """Return whether sshd sends its banner within a second.
 
-    The socket binds to the lab's gateway, so that no packet takes this machine's default route once the lab is gone.
+    The socket binds to the lab's gateway, so that no packet takes the default route once the lab is gone.
     """
     with contextlib.suppress(OSError), socket.create_connection((address, 22), 1, (GATEWAY, 0)) as connection:
         return connection.recv(4) == b"SSH-"
@@ -83,31 +83,29 @@ Footprint = dict[str, set[str]]
 
 
 def commands(*marks: str) -> set[str]:
-    """Processes whose command line or control group holds one of MARKS."""
+    """Return the processes whose command line or control group contains one of `marks`."""
     found = set()
     for folder in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             line = (folder / "cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace").strip()
             text = line + (folder / "cgroup").read_text()
-            if line and any(
-                mark in text for mark in marks
-            ):  # without a line it is dead, only its parent must still ask
+            if line and any(mark in text for mark in marks):  # a process without a command line is a zombie
                 found.add(f"{line} {folder}")
     return found
 
 
 def inside(host: str) -> set[str]:
-    """Processes of a machine, whichever of the two ways its control group was made."""
+    """Return a host's processes, with either cgroup implementation."""
     return commands(f"nebula-lab/{NAME}/{host}", f"nebula-lab-{NAME}-{host}.service")
 
 
 def ours(items: Iterable[str]) -> set[str]:
-    """Those of this lab: other labs come and go on this machine as they like."""
+    """Keep only this lab's items, because other labs on the same server may come and go."""
     return {item for item in items if any(own in item for own in (f"/{NAME}", f"-{NAME}", f"_{NAME}", f"{PREFIX}."))}
 
 
 def footprint() -> Footprint:
-    """All that this lab can leave on this machine, by kind."""
+    """Return everything that this lab can leave on the lab server, by kind."""
     routes = json.loads(output("ip", "-j", "-4", "route", "show", "table", "all"))
     return {
         "mounts": ours(line.split()[4] for line in Path("/proc/self/mountinfo").read_text().splitlines()),
@@ -122,19 +120,19 @@ def footprint() -> Footprint:
 
 
 def left(before: Footprint, after: Footprint) -> Footprint:
-    """What is there after and was not before."""
+    """Return the items that are in `after` but not in `before`."""
     return {kind: items for kind in after if (items := after[kind] - before[kind])}
 
 
 def clear(inventory: Path) -> None:
-    """The lab and its snapshots away."""
+    """Destroy the lab and delete its snapshots."""
     done("destroy", inventory)
     for name in done("snapshots", inventory).split():
         done("forget", inventory, name)
 
 
 def write_inventory(folder: Path, hosts: dict[str, dict[str, int]]) -> Path:
-    """An inventory of this lab: hosts by group, each with its number in the subnet."""
+    """Write an inventory for this lab. `hosts` maps groups to host names and their numbers in the subnet."""
     (folder / "group_vars/all").mkdir(parents=True)
     (folder / "group_vars/all/lab.yml").write_text(f"lab_name: {NAME}\nlab_subnet: {SUBNET}\n")
     tree = {
