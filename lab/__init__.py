@@ -1,1 +1,1 @@
-"""Nebula HA's lab: machines, package sources and a zone on one machine. Not part of the built collection."""
+"""Nebula HA's lab: hosts, package sources and a zone on a single server. Not part of the built collection."""

@@ -1,6 +1,6 @@
-"""A Ceph of one machine, as a site may have one: its daemons, a pool, and the user whose key the cloud gets.
+"""A single-host Ceph that simulates a site's existing cluster: daemons, a pool, and a user for the cloud.
 
-Nothing of it is a role, and it is no model for a Ceph that people rely on.
+This is not a role, and not a model for a production Ceph.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ auth_allow_insecure_global_id_reclaim = false
 osd_memory_target = 939524096
 bluestore_block_size = 8589934592
 """
-# Does what is missing. Its disk outlives the root folder, of which snapshots keep the rest.
+# An idempotent setup script. The OSD's data is on the second disk, which outlives the root file system.
 MAKE = """\
 set -e
 cat >/etc/ceph/ceph.conf <<END
@@ -74,7 +74,7 @@ ceph auth print-key client.{user}
 
 
 def provide(lab: Lab, inventory: Path) -> str:
-    """The machine made and Ceph on it started; in a few words what there is. Its key lies beside the lab's own."""
+    """Create the host, start Ceph, and return a short summary. The Ceph key is saved beside the lab's SSH key."""
     servers = lab.of(CEPH)
     if len(servers) != 1:
         raise LabError(f"{CEPH} has {len(servers)} hosts: the lab makes a Ceph of one.")

@@ -1,6 +1,6 @@
-"""The share that front-ends and nodes mount: a GlusterFS volume, a copy on each of the lab's share servers.
+"""The shared storage for front-ends and nodes: a GlusterFS volume with a replica on each share server.
 
-A site has its storage before the collection comes; this is the lab's. Nothing of it is a role.
+It simulates the storage that a site has before it runs the collection, so it is not a role.
 """
 
 from __future__ import annotations
@@ -16,24 +16,24 @@ from lab.hosts.run import run, succeeds, wait_for
 VOLUME = "one"
 BRICK = "/srv/disk/one"
 OPTIONS = {
-    "network.ping-timeout": "5",  # how long writers stand still when a server hangs
-    # When a dead client's locks are given up: after 42 s otherwise, and no guest starts elsewhere before.
+    "network.ping-timeout": "5",  # how long writes stall when a server hangs
+    # Release a dead client's locks sooner than the default 42 s, because its VMs cannot start elsewhere until then.
     "server.tcp-user-timeout": "8",
     "server.keepalive-time": "3",
     "server.keepalive-interval": "1",
     "server.keepalive-count": "5",
-    # With it a guest can lose a synced write when its node is cut off for some seconds (GlusterFS 10.3).
+    # With write-behind, a VM can lose a synced write if its node is partitioned for seconds (GlusterFS 10.3).
     "performance.write-behind": "off",
-    "storage.owner-uid": "9869",  # oneadmin, on every machine of OpenNebula
+    "storage.owner-uid": "9869",  # oneadmin's ID on every OpenNebula host
     "storage.owner-gid": "9869",
 }
-# Two copies that differ could not tell which is right.
+# Two replicas could not resolve a split brain.
 REPLICAS = (1, 3)
 SECONDS = 60.0
 
 
 def provide(lab: Lab, inventory: Path) -> str:
-    """The share's servers made, started, and the volume served by all of them; in a few words what there is."""
+    """Create and start the share servers, wait until all serve the volume, and return a short summary."""
     servers = lab.of(SHARE)
     if len(servers) not in REPLICAS:
         raise LabError(f"{SHARE} has {len(servers)} hosts: give it one or three, each of which keeps a copy.")
@@ -44,7 +44,7 @@ def provide(lab: Lab, inventory: Path) -> str:
 
 
 def make(lab: Lab, servers: Sequence[Host]) -> None:
-    """Do what is missing between running servers and a served volume; its options are set before it starts."""
+    """Create and start the volume on running servers, idempotently. Its options are set before it starts."""
     first = servers[0]
     for server in servers:
         wait_for(
@@ -72,10 +72,10 @@ def make(lab: Lab, servers: Sequence[Host]) -> None:
 
 
 def served(lab: Lab, servers: Sequence[Host]) -> bool:
-    """Whether all copies of the volume can be written to."""
+    """Return whether all bricks of the volume are online."""
     try:
         return not offline(asked(lab, servers[0], "volume", "status", VOLUME, "--xml"), servers)
-    except LabError:  # the daemon is not up yet, or there is no such volume
+    except LabError:  # glusterd is not up yet, or the volume does not exist
         return False
 
 
@@ -88,7 +88,7 @@ def asked(lab: Lab, host: Host, *words: str) -> str:
 
 
 def join(lab: Lab, first: Host, others: Sequence[Host]) -> None:
-    """All servers in one pool; a volume can be made when each of them is connected to all others."""
+    """Join all servers into one pool, and wait until all are connected, as creating a volume requires."""
     pool = asked(lab, first, "peer", "status", "--xml")
     for other in others:
         if str(other.address) not in peers(pool):
@@ -103,7 +103,7 @@ def join(lab: Lab, first: Host, others: Sequence[Host]) -> None:
 
 
 def peers(status: str) -> set[str]:
-    """Addresses of those that are connected and befriended, out of `gluster peer status --xml`."""
+    """Parse the addresses of the connected cluster members from `gluster peer status --xml`."""
     befriended = "3"
     return {
         peer.findtext("hostname", "")
@@ -117,7 +117,7 @@ def started(info: str) -> bool:
 
 
 def missing(info: str, options: dict[str, str]) -> dict[str, str]:
-    """Those of OPTIONS that the volume does not have, out of `gluster volume info --xml`."""
+    """Return the options that differ from those in `gluster volume info --xml`."""
     found = {
         option.findtext("name"): option.findtext("value") for option in ElementTree.fromstring(info).iter("option")
     }
@@ -125,7 +125,7 @@ def missing(info: str, options: dict[str, str]) -> dict[str, str]:
 
 
 def offline(status: str, servers: Sequence[Host]) -> list[str]:
-    """Servers whose copy is not served, out of `gluster volume status --xml`."""
+    """Return the servers whose brick is not online in `gluster volume status --xml`."""
     served = {
         node.findtext("hostname")
         for node in ElementTree.fromstring(status).iter("node")

@@ -1,6 +1,6 @@
-"""Which OpenNebula the lab installs, and the package repository that its hosts find at /srv/one-repo.
+"""Select the OpenNebula packages that the lab installs, and publish them to its hosts at /srv/one-repo.
 
-ONE_SOURCE says it: upstream, the URL of an apt repository, a folder of .deb files, or standin. The choice stays until
+ONE_SOURCE is upstream, the URL of an apt repository, a directory of .deb files, or standin. The choice is kept until
 the lab is destroyed.
 """
 
@@ -32,8 +32,8 @@ PROBE_SECONDS = 5.0
 @dataclass(frozen=True)
 class Choice:
     kind: str  # upstream, url, folder or standin
-    origin: str  # where this machine has it from
-    one_source: str  # what the hosts' inventory says
+    origin: str  # where the lab server gets the packages
+    one_source: str  # the value of one_source for the hosts
 
     def sentence(self) -> str:
         return {
@@ -45,7 +45,7 @@ class Choice:
 
 
 def wanted_choice(wanted: str, upstream: str) -> Choice:
-    """What a value of ONE_SOURCE means."""
+    """Parse a value of ONE_SOURCE."""
     if wanted == "upstream":
         return Choice("upstream", upstream, "upstream")
     if wanted == "standin":
@@ -63,7 +63,7 @@ def wanted_choice(wanted: str, upstream: str) -> Choice:
 
 
 def choose(wanted: str, stored: Choice | None, upstream: str, reachable: Callable[[], bool]) -> Choice:
-    """What the lab stands with, else what is WANTED, else upstream where it can be reached, else the stand-in."""
+    """Return the stored choice, else `wanted`, else upstream if it is reachable, else the test double."""
     if stored is not None:
         if wanted and (asked := wanted_choice(wanted, upstream)) != stored:
             raise LabError(
@@ -77,13 +77,13 @@ def choose(wanted: str, stored: Choice | None, upstream: str, reachable: Callabl
 
 
 def upstream_addresses() -> tuple[str, str]:
-    """Upstream's repository and its key, from the one place that says so."""
+    """Read upstream's repository and key URLs from the repository role's defaults."""
     defaults = yaml.safe_load((CHECKOUT / "roles/repository/defaults/main.yml").read_text())
     return str(defaults["repository_upstream_url"]), str(defaults["repository_upstream_key"])
 
 
 def answers(url: str, seconds: float = PROBE_SECONDS) -> bool:
-    """Whether URL can be fetched from here; a resolver that does not answer counts as no after SECONDS."""
+    """Return whether `url` can be fetched within `seconds`, including name resolution."""
     found: list[bool] = []
 
     def ask() -> None:
@@ -92,7 +92,7 @@ def answers(url: str, seconds: float = PROBE_SECONDS) -> bool:
             with urllib.request.urlopen(request, timeout=seconds) as answer:  # noqa: S310
                 found.append(answer.status == 200)
 
-    thread = threading.Thread(target=ask, daemon=True)  # a name look-up knows no timeout: it is left behind
+    thread = threading.Thread(target=ask, daemon=True)  # DNS lookups have no timeout, so the thread is abandoned
     thread.start()
     thread.join(seconds)
     return bool(found and found[0])
@@ -106,7 +106,7 @@ def stored(lab: Lab) -> Choice | None:
 
 
 def settle(lab: Lab, wanted: str) -> Choice:
-    """Choose, and write the choice down; the lab's folder is there."""
+    """Choose the source and save the choice. The lab's directory must exist."""
     upstream, key = upstream_addresses()
     choice = choose(wanted, stored(lab), upstream, lambda: answers(key))
     write(lab.folder / "source", asdict(choice))
@@ -114,11 +114,11 @@ def settle(lab: Lab, wanted: str) -> Choice:
 
 
 def publish(lab: Lab, choice: Choice) -> None:
-    """Make the hosts' repository, if this choice has one and it is not there yet."""
+    """Build the hosts' local repository, if this source needs one and it is not up to date."""
     if choice.kind == "folder":
         publish_folder(Path(choice.origin), lab.repository, origin="OpenNebula")
     elif choice.kind == "standin":
-        with locked(CACHE / ".standin.lock"):  # nobody may replace what we copy
+        with locked(CACHE / ".standin.lock"):  # no other process may replace the packages during the copy
             publish_folder(standin(), lab.repository, origin="OpenNebula stand-in (test double, NOT OpenNebula)")
 
 
@@ -130,7 +130,7 @@ def fingerprint(paths: Iterable[Path], base: Path) -> str:
 
 
 def standin() -> Path:
-    """The stand-in's packages, built when its sources changed."""
+    """Return the directory of the test double's packages, and rebuild them if their sources changed."""
     base = CHECKOUT / "lab/standin"
     sources = [
         path
@@ -149,9 +149,9 @@ def standin() -> Path:
 
 
 def publish_folder(packages: Path, target: Path, origin: str) -> None:
-    """A flat apt repository of PACKAGES in TARGET, signed with a key that lives only as long as this takes.
+    """Publish `packages` as a flat apt repository in `target`, signed with a throwaway key.
 
-    TARGET itself stays: running hosts have it bound.
+    The directory `target` itself is kept, because running hosts bind-mount it.
     """
     debs = sorted(packages.glob("*.deb"))
     stamp = target / ".published"
@@ -162,7 +162,7 @@ def publish_folder(packages: Path, target: Path, origin: str) -> None:
         old.unlink()
     for deb in debs:
         shutil.copyfile(deb, target / deb.name)
-    # apt-ftparchive names files as it is told them: run inside, so that the paths are the repository's.
+    # apt-ftparchive writes paths as given, so run it inside the repository to get relative ones.
     (target / "Packages").write_text(run(["apt-ftparchive", "packages", "."], cwd=target))
     release = run(
         [
@@ -176,7 +176,7 @@ def publish_folder(packages: Path, target: Path, origin: str) -> None:
     (target / "Release").write_text(release)
     sign(target)
     for path in target.iterdir():
-        path.chmod(0o644)  # apt reads it as its own user
+        path.chmod(0o644)  # apt reads the files as an unprivileged user
     stamp.write_text(mark)
 
 
@@ -199,4 +199,4 @@ def sign(target: Path) -> None:
             run([*gpg, "--clearsign", "--output", target / "InRelease", target / "Release"])
             (target / "key.asc").write_text(run([*gpg, "--armor", "--export"]))
         finally:
-            run(["gpgconf", "--homedir", home, "--kill", "all"])  # its agent would outlive the key
+            run(["gpgconf", "--homedir", home, "--kill", "all"])  # otherwise gpg-agent would outlive the key

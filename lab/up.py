@@ -1,4 +1,4 @@
-"""python -m lab.up --inventory DIR: a healthy cloud on this machine, or a sentence that says why not."""
+"""Deploy a healthy cloud on the lab server, or report why that failed: python -m lab.up --inventory DIR"""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from lab.hosts.inventory import read_lab
 from lab.hosts.plan import CEPH, SHARE, Host, Lab, LabError
 from lab.hosts.run import busyness
 
-NAME_WIDTH = 44  # as plugins/callback/phases.py, whose lines follow
-MINUTES = 5  # of a first run on 2 idle cores; the README says so, too
-# A machine that shares busy cores with eleven others may need most of a minute to answer; ansible.cfg gives it 10 s.
+NAME_WIDTH = 44  # matches plugins/callback/phases.py, whose output follows
+MINUTES = 5  # duration of a first run on 2 idle cores, as stated in the README
+# A host that shares busy cores with eleven others may take nearly a minute to respond. ansible.cfg allows 10 s.
 SSH = "-o ControlMaster=auto -o ControlPersist=60s -o ConnectTimeout=90 -o ServerAliveInterval=30"
 
 
 @dataclass(frozen=True)
 class Phase:
     name: str
-    act: Callable[[], str | None]  # its result in a few words; None where the phase prints its own
-    waits: bool = False  # for those before it; the others run side by side
-    awaited: bool = True  # by those that wait; else it only has to be done in the end
+    act: Callable[[], str | None]  # returns a short summary, or None if the phase prints its own
+    waits: bool = False  # wait for the earlier phases; otherwise run in parallel with them
+    awaited: bool = True  # waiting phases wait for this one; otherwise it only has to finish by the end
 
 
 def heading(number: int, total: int, name: str) -> str:
@@ -59,7 +59,7 @@ def perform(phases: Sequence[Phase], clock: Callable[[], float] = time.monotonic
                     print(f"{seconds:6.1f} s  {result}", flush=True)
         finally:
             for future in early.values():
-                future.result()  # what failed beside the others is why they fail
+                future.result()  # a background phase's failure is the cause of the others', so raise it
 
 
 def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.CHECKOUT) -> None:
@@ -67,7 +67,7 @@ def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.
     settings = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg"), "ANSIBLE_SSH_ARGS": SSH}
     environment = {**os.environ, **settings}
     command = [str(Path(sys.executable).parent / "ansible-playbook"), f"--inventory={inventory.resolve()}"]
-    # As an option: the commands on the last screen repeat it, and a new shell would not have it from its environment
+    # Pass the file as an option: the final report repeats the options, and a new shell would lack a variable.
     password = inventory / ".vault-password"
     if password.exists():
         command.append(f"--vault-password-file={password.resolve()}")
@@ -104,7 +104,7 @@ def cloud(inventory: Path) -> None:
 
 
 def kinds(lab: Lab) -> dict[str, list[Host]]:
-    """The hosts by what they are: a line for those that are in the same groups."""
+    """Group the hosts by their inventory groups, one entry per line of output."""
     found: dict[str, list[Host]] = {}
     for host in lab.hosts:
         found.setdefault(", ".join(sorted(host.groups - {"all", "ungrouped"})) or "others", []).append(host)
@@ -126,7 +126,7 @@ def first_screen(lab: Lab, choice: source.Choice) -> str:
 
 
 def _delay() -> str:
-    """What other work on this machine makes of that. Half of a run is waiting, which takes no longer then."""
+    """Estimate the run time under the current load. Half of a run is waiting, which load does not slow down."""
     factor = (1 + busyness()) / 2
     return f", and about {MINUTES * factor:.0f} while this machine is as busy as it is" if factor > 1.2 else ""
 
@@ -157,7 +157,7 @@ def main(arguments: list[str]) -> None:
     checks.check_machine(lab)
     machines.lay(lab, inventory)
     choice = source.settle(lab, lab.source)
-    # Machines that stood before mount the share when they boot; new ones do so late in the deployment
+    # Existing hosts mount the shared storage at boot. New ones mount it late in the deployment.
     stood = any(state.record(host) for host in lab.hosts)
     print(first_screen(lab, choice), flush=True)
     perform(
