@@ -1,1 +1,1 @@
-"""The contract: a zone is driven into the recorded situations and answers as the recorded zone did."""
+"""Contract tests: drive a zone into the recorded situations, and compare its responses with the recordings."""

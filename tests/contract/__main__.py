@@ -35,7 +35,7 @@ def say(line: str = "") -> None:
 
 
 def debs(lab: Lab, source: str) -> tuple[list[str], str, Timers]:
-    """The packages there are, what they are, and how long their warm-up is."""
+    """Return the package files, a description of them, and the timers that suit them."""
     if source == "standin":
         built = [deb.name for deb in build_all(lab.repository, [RELEASE])]
         return built, f"the stand-in {VERSION}", STANDIN
@@ -52,7 +52,7 @@ def debs(lab: Lab, source: str) -> tuple[list[str], str, Timers]:
 
 
 def of(names: Sequence[str], files: Sequence[str]) -> list[str]:
-    """The files that hold these packages."""
+    """Return the files that belong to these packages."""
     return [file for file in files if file.partition("_")[0] in names]
 
 
@@ -63,7 +63,7 @@ def lab_node(lab: Lab, timers: Timers) -> Node:
 
 
 def report(recordings: Mapping[str, Recording], differences: Mapping[str, Sequence[str]]) -> bool:
-    """Every recording is compared or listed; says how many, and whether all is well."""
+    """Print the counts and differences. Return whether every recording is either equal or listed as excluded."""
     reasons: Counter[str] = Counter()
     lost, both = [], []
     for name, recording in recordings.items():
@@ -93,7 +93,7 @@ def report(recordings: Mapping[str, Recording], differences: Mapping[str, Sequen
 
 
 def wrongly_installed(machine: Machine) -> list[str]:
-    """Where owners and modes on a machine are not those that the packages declare."""
+    """List the paths whose owner or mode differs from what the packages declare."""
     home = "/var/lib/one"
     want = {mode.path: f"{mode.mode:o} {mode.owner}" for package in FRONT_END for mode in modes(package)}
     want |= {f"{home}/.one/one_auth": "600 oneadmin:oneadmin", f"{home}/.ssh/id_rsa": "600 oneadmin:oneadmin"}
@@ -103,7 +103,7 @@ def wrongly_installed(machine: Machine) -> list[str]:
 
 
 def report_sent(sent: Mapping[str, Sequence[str]]) -> bool:
-    """What servers send each other; an answer does not show it."""
+    """Report on the requests between servers, which no response reveals."""
     wrong = [name for name, found in sent.items() if found]
     say(f"{len(sent)} requests between servers compared, {len(sent) - len(wrong)} of them equal")
     for name in wrong:
@@ -127,7 +127,7 @@ def main(arguments: Sequence[str]) -> int:
         checks.check_root()
         lab = read_lab(chosen.inventory)
         state.belongs_here(lab.name)
-        if not chosen.keep:  # machines that an earlier run kept may hold other packages
+        if not chosen.keep:  # hosts kept by an earlier run may have other packages
             hosts.destroy(lab.name)
         checks.check_machine(lab)
         hosts.create(lab, chosen.inventory)

@@ -1,4 +1,4 @@
-"""Compares an answer with a recorded one. Pure; every difference is a sentence."""
+"""Compare a response with a recorded one, and describe each difference. No I/O."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ _RECORDED_NAME = re.compile(r"\b(?:ob|fe)([123])\b")
 
 @dataclass(frozen=True)
 class Zone:
-    """The zone compared: addresses in the recorded order, numbers bound in this situation; exact masks nothing."""
+    """The zone under test: addresses in recorded order, and recorded numbers mapped to its own. `exact`
+    disables masks.
+    """
 
     addresses: tuple[str, ...] = ()
     bound: Mapping[str, str] = field(default_factory=dict)
@@ -26,7 +28,7 @@ class Zone:
 
 @dataclass(frozen=True)
 class Token:
-    """A tag, a text or a CDATA, with the path of elements that it lies in."""
+    """A tag, text or CDATA section, with the path of its enclosing elements."""
 
     kind: str
     text: str
@@ -34,7 +36,7 @@ class Token:
 
 
 def tokens(document: str) -> list[Token]:
-    """A document as written: an empty element is not <x/>, CDATA is not text, whitespace counts."""
+    """Tokenize XML literally: <x></x> differs from <x/>, CDATA differs from text, and whitespace counts."""
     found: list[Token] = []
     stack: list[str] = []
     counts: list[dict[str, int]] = [{}]
@@ -52,14 +54,14 @@ def tokens(document: str) -> list[Token]:
             number = counts[-1].get(tag, 0) + 1
             counts[-1][tag] = number
             found.append(Token("start", tag, "/".join(stack)))
-            # Only repeated elements below a pool need telling apart.
+            # Only the repeated children of a pool need an index.
             stack.append(f"{tag}[{number}]" if stack and stack[0].endswith("_POOL") and len(stack) == 1 else tag)
             counts.append({})
     return found
 
 
 def recorded_to_zone(text: str, zone: Zone) -> str:
-    """A recorded text in the zone's addresses, names and bound numbers."""
+    """Translate recorded addresses, names and numbers to those of the zone under test."""
 
     def address(match: re.Match[str]) -> str:
         return zone.addresses[int(match.group(1) or match.group(2)) - 1]
@@ -73,7 +75,7 @@ def recorded_to_zone(text: str, zone: Zone) -> str:
 
 
 def _as_many(want: str, have: str) -> tuple[str, str]:
-    """Of what one machine has more of than the other, only the first."""
+    """Keep only the first of each repeated element whose count differs between the two documents."""
     for tag in REPEATED_ELEMENTS:
         if want.count(f"<{tag}>") != have.count(f"<{tag}>"):
             several = re.compile(rf"(<{tag}>.*?</{tag}>)(?:<{tag}>.*?</{tag}>)+", re.DOTALL)
@@ -127,7 +129,7 @@ def _relations(want: str, have: str) -> list[str]:
 
 
 def compare(method: str, want: Answer, have: Answer, zone: Zone) -> list[str]:
-    """What differs; empty when the zone answers as recorded."""
+    """Return the differences between a recorded and an actual response."""
     if want.failed or have.failed:
         return [] if want.failed == have.failed else [f"{want.failed or 'an answer'} is {have.failed or have}"]
     if want.fault or have.fault:
@@ -141,7 +143,7 @@ def compare(method: str, want: Answer, have: Answer, zone: Zone) -> list[str]:
             differences += _documents(method, expected, actual, zone)
             if re.fullmatch(RAFT, method):
                 differences += _relations(expected, actual)
-        # The flag and the errno are never bound: only texts, ids and terms are.
+        # The success flag and errno are never translated, unlike strings, IDs and terms.
         elif position in {0, 2} and kind != "string":
             if expected != actual:
                 differences.append(f"{'success' if position == 0 else 'errno'} {expected} is {actual}")

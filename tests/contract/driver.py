@@ -1,4 +1,4 @@
-"""Drives three lab hosts over ssh: installs what answers, starts, stops, configures, cuts. Knows no recordings."""
+"""Control three lab hosts over SSH: install, start, stop, configure and partition. Independent of the recordings."""
 
 from __future__ import annotations
 
@@ -14,23 +14,25 @@ from pathlib import Path
 from lab.hosts import access
 from lab.hosts.plan import Host, Lab
 
-PASSWORD = "throwaway-oneadmin"  # the recorded zone's: its hash is part of recorded answers
+PASSWORD = "throwaway-oneadmin"  # the recorded zone's password, whose hash appears in recorded responses
 PACKAGES = ("mariadb-server", "rsync")
-# Neither is asked anything here, and both would write into the log while indexes are compared.
+# These units are not tested here, and could write to the Raft log while its indexes are compared.
 UNUSED = ("opennebula-hem", "opennebula-scheduler", "opennebula-showback.timer", "opennebula-ssh-socks-cleaner.timer")
 START_ATTEMPTS = 3
 SHIPPED = "/root/oned.conf.shipped"
-LOST = "02:00:00:00:00:01"  # nobody's hardware address
+LOST = "02:00:00:00:00:01"  # a MAC address that no host has
 
 
 class DriverError(Exception):
-    """A machine did not do what it was told; the message names it, the command and what it said."""
+    """A command failed on a host. The message has the host, the command and its output."""
 
 
 @dataclass(frozen=True)
 class Timers:
-    """The zone's own clocks in milliseconds; waits follow from them. The first server asks for votes first, so that a
-    situation can choose its leader."""
+    """The zone's Raft timers in milliseconds, from which all waits are derived.
+
+    The first server has the shortest election timeout, so that a situation can choose its leader.
+    """
 
     warmup: int
     election: tuple[int, int, int]
@@ -38,12 +40,12 @@ class Timers:
     xmlrpc: int
 
     def leader(self) -> float:
-        """Seconds within which a leader is there: warm-up, the slowest timer, and a second election."""
+        """Return the seconds to wait for a leader: warm-up, the longest election timeout, and a second election."""
         return (self.warmup + 3 * self.election[-1]) / 1000 + 20
 
 
 STANDIN = Timers(1000, (2000, 3000, 4000), 300, 500)
-# Real servers share two cores with their own drivers; quicker timers give elections that nobody asked for.
+# Real servers share two cores with their drivers, so shorter timers cause spurious elections.
 REAL = Timers(15000, (4000, 6000, 8000), 500, 1000)
 
 
@@ -57,7 +59,7 @@ class Machine:
         self._password = database_password
 
     def run(self, command: str, stdin: bytes = b"", timeout: float = 300) -> bytes:
-        """A command as root. What is secret comes through stdin, never through the command line."""
+        """Run a command as root. Pass secrets on stdin, never on the command line."""
         line = access.ssh(self.lab, self.host)
         shared = ["-o", "ControlMaster=auto", "-o", f"ControlPath={self.lab.masters}/%C", "-o", "ControlPersist=60"]
         full = [*line[:1], *shared, *line[1:], "sudo", "-n", "bash", "-euo", "pipefail", "-c", f"'{quoted(command)}'"]
@@ -75,7 +77,7 @@ class Machine:
         main = next(deb for deb in debs if deb.startswith("opennebula_"))
         self.run(f"dpkg-deb --fsys-tarfile /srv/one-repo/{main} | tar -xOf - ./etc/one/oned.conf >{SHIPPED}")
         self.run(f"systemctl mask {' '.join(UNUSED)} 2>/dev/null")
-        # Situations restart oned more often than a zone in use, and a stop that hangs must end.
+        # The tests restart oned more often than production does, and a hung stop must time out.
         self.run(
             "mkdir -p /etc/systemd/system/opennebula.service.d; "
             "cat >/etc/systemd/system/opennebula.service.d/contract.conf; systemctl daemon-reload",
@@ -85,12 +87,12 @@ class Machine:
         self.run("cat >/etc/mysql/mariadb.conf.d/99-contract.cnf; systemctl restart mariadb", isolation)
 
     def prepare_standin(self) -> None:
-        """Only the stand-in reads this. One of its traps springs by chance, as the real one's: no recording met it."""
+        """Configure the test double. Disable one oned bug that it reproduces at random, which no recording shows."""
         settings = f"STANDIN_WARMUP_MS={self.timers.warmup}\nSTANDIN_WITHOUT=borrowed_term\n"
         self.run("cat >/etc/default/opennebula-standin", settings.encode())
 
     def configure(self, server_id: int) -> None:
-        """oned.conf with the recorded database block, timers that choose the leader, and this server's id."""
+        """Write oned.conf with the recorded database settings, staggered election timeouts and this server's ID."""
         text = self.run(f"cat {SHIPPED}").decode()
         database = (
             'DB = [ BACKEND = "mysql", SERVER = "localhost", PORT = 0, USER = "oneadmin", '
@@ -115,7 +117,7 @@ class Machine:
         self.run("cat >/etc/one/oned.conf", text.encode())
 
     def start(self) -> None:
-        """Started and ready. A real oned gives up when its drivers are slow to start, on a busy machine they are."""
+        """Start oned, with retries: a real oned exits if its drivers start slowly, as they do on a busy host."""
         for attempt in range(START_ATTEMPTS):
             try:
                 self.run("systemctl start opennebula", timeout=120)
@@ -131,7 +133,7 @@ class Machine:
         return self.run(f"mariadb --batch --skip-column-names {database}", statements.encode()).decode()
 
     def fresh(self) -> None:
-        """No zone: an empty database, and of the credentials only the recorded oneadmin's."""
+        """Reset the server to an empty database, with only the recorded oneadmin credentials."""
         self.stop()
         self.sql(
             "DROP DATABASE IF EXISTS opennebula; CREATE DATABASE opennebula;"
@@ -161,7 +163,7 @@ class Machine:
         self.run("tar -C /var/lib/one -xpf -", archive)
 
     def cut(self, *addresses: str) -> None:
-        """Away from its peers but not from us: what it sends to them goes to a card that nobody has."""
+        """Partition the host from its peers but not from the test, by mapping their addresses to an unused MAC."""
         for address in addresses:
             self.run(f"ip neigh replace {address} lladdr {LOST} dev host0 nud permanent")
 
@@ -173,7 +175,7 @@ class Machine:
 def quiet_install(machine: Machine, packages: Sequence[str]) -> None:
     quiet = "DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0"
     machine.run(f"{quiet} update", timeout=600)
-    kept = "--reinstall -o Dpkg::Options::=--force-confold"  # machines kept from another run
+    kept = "--reinstall -o Dpkg::Options::=--force-confold"  # the hosts may be kept from an earlier run
     machine.run(f"{quiet} install --no-install-recommends {kept} {' '.join(packages)} >/dev/null", timeout=900)
 
 
@@ -182,19 +184,19 @@ def quoted(command: str) -> str:
 
 
 def machines(lab: Lab, timers: Timers) -> list[Machine]:
-    """The zone's hosts in the inventory's order."""
+    """Return the zone's hosts in inventory order."""
     return [Machine(lab, host, i + 1, timers, secrets.token_hex(12)) for i, host in enumerate(lab.of("frontends"))]
 
 
 def each(all_machines: Sequence[Machine], action: str, *arguments: object) -> None:
-    """The same on all at once."""
+    """Call the same method on all hosts in parallel."""
     with ThreadPoolExecutor(len(all_machines)) as pool:
         for future in [pool.submit(getattr(machine, action), *arguments) for machine in all_machines]:
             future.result()
 
 
 def hand_out(lab: Lab, debs: Iterable[Path]) -> list[str]:
-    """Put packages where the hosts see them; returns their names."""
+    """Copy packages to the hosts' repository, and return their file names."""
     names = []
     for deb in debs:
         shutil.copyfile(deb, lab.repository / deb.name)

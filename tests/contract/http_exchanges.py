@@ -1,4 +1,6 @@
-"""Recorded exchanges with the web services, and the comparison with an answer. Pure but for `ask`."""
+"""Recorded HTTP exchanges with the web services, and their comparison with live responses. Only `ask` sends
+requests.
+"""
 
 from __future__ import annotations
 
@@ -24,14 +26,14 @@ HEADERS = (
     "connection",
     "location",
 )
-# What is not compared: the length and words of pages, dates, and of `Server` more than that it is there.
-ENDS = {"HOUR": 3600, "MONTH": 30 * 24 * 3600 - 1}  # when a cookie ends, in seconds from the answer
+# Not compared: the length and text of pages, dates, and the value of `Server`.
+ENDS = {"HOUR": 3600, "MONTH": 30 * 24 * 3600 - 1}  # cookie lifetimes, in seconds from the response
 END_MARGIN = 60
-SLOW = 2.0  # a request that took longer waited for memcached: twice a second, and a pause
+SLOW = 2.0  # a slower request waited for memcached: two one-second timeouts and a pause
 PATIENCE = 6.0
-LOGIN = 15.0  # the recorded logins took up to 2.1 s, on a machine of their own
+LOGIN = 15.0  # the recorded logins took up to 2.1 s on a dedicated host
 
-# Bodies that only need a form, and why.
+# Bodies that only have to match a pattern, each with the reason.
 BODIES = {
     "memcache: api-datastore-csrf-timeout": (
         r'\{"DATASTORE_POOL":\{"DATASTORE":\[\{"ID":"2","UID":"0",.*"NAME":"system".*',
@@ -58,13 +60,13 @@ LISTED = (
 
 
 def reason(name: str) -> str | None:
-    """Why a recording is not compared; None when it must be."""
+    """Return why a recording is excluded from the comparison, or None if it must be compared."""
     return next((why for names, why in LISTED if re.fullmatch(names, name)), None)
 
 
 @dataclass(frozen=True)
 class Reply:
-    """An answer: `page` says login or index, else there is a body."""
+    """An HTTP response. For an HTML page, `page` is its kind (login or index) and replaces the body."""
 
     status: int
     headers: Mapping[str, str]
@@ -87,7 +89,7 @@ class Exchange:
 
 
 def load(path: Path = FILE) -> dict[str, Exchange]:
-    """Every exchange by name, in the recorded order; one without an answer is kept for the count only."""
+    """Load all exchanges by name, in recorded order. Those without a response are only counted."""
     found = {}
     for line in path.read_text().splitlines():
         row = json.loads(line)
@@ -99,23 +101,23 @@ def load(path: Path = FILE) -> dict[str, Exchange]:
 
 @dataclass
 class Names:
-    """Recorded SESSIONID-n and CSRFTOKEN-n, and what stands for them here."""
+    """A mapping from the recorded placeholders SESSIONID-n and CSRFTOKEN-n to this run's values."""
 
     known: dict[str, str] = field(default_factory=dict)
 
     def live(self, text: str) -> str:
-        """A recorded text with this run's values; a session that nobody gave us is an unknown one."""
+        """Substitute this run's values in a recorded string. An unbound placeholder becomes an unknown session."""
         return re.sub(r"(?:SESSIONID|CSRFTOKEN)-\d", lambda m: self.known.get(m[0], "f" * 64), text)
 
     def bind(self, recorded: str, value: str) -> bool:
-        """Whether VALUE is, or from now on stands for, the recorded name."""
+        """Bind `value` to the placeholder, and return whether that is consistent with earlier bindings."""
         if recorded not in self.known and value in self.known.values():
             return False
         return self.known.setdefault(recorded, value) == value
 
 
 def ask(address: str, port: int, exchange: Exchange, names: Names) -> Reply:
-    """Repeat an exchange."""
+    """Replay a recorded request, and return the response."""
     headers = {name: names.live(value) for name, value in exchange.headers.items()}
     if "Authorization" in headers:
         pair = headers["Authorization"].removeprefix("Basic ")
@@ -134,7 +136,7 @@ def ask(address: str, port: int, exchange: Exchange, names: Names) -> Reply:
 
 
 def described(reply: Reply, now: float | None = None) -> Reply:
-    """A live answer in the recorded form: which page, its token, a cookie's end in words."""
+    """Normalize a live response to the recorded form: page kind, CSRF token and symbolic cookie expiry."""
     headers = {name: value for name, value in reply.headers.items() if name in HEADERS}
     if "set-cookie" in headers:
         headers["set-cookie"] = re.sub(
@@ -154,7 +156,7 @@ def _end(date: str, now: float) -> str:
 
 
 def compare(exchange: Exchange, have: Reply, names: Names, proxied: bool = False) -> list[str]:
-    """Every difference as a sentence."""
+    """Describe each difference between the recorded and the actual response."""
     want = exchange.answer
     assert want is not None, f"{exchange.name} has no recorded answer"
     found = []
@@ -162,7 +164,7 @@ def compare(exchange: Exchange, have: Reply, names: Names, proxied: bool = False
         found.append(f"status {want.status} is {have.status}")
     for name in HEADERS:
         if proxied and name == "connection":
-            continue  # the balancer's own
+            continue  # the balancer sets this header
         expected, actual = want.headers.get(name), have.headers.get(name)
         if name == "set-cookie" and expected and actual:
             found += _cookie(expected, actual, names)

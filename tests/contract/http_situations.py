@@ -1,7 +1,7 @@
-"""The web services driven through what was recorded: sessions in memory, in memcached, behind balancers, without cache.
+"""Replay the web recordings: sessions in memory, in memcached, behind balancers, and with memcached down.
 
-ob1 and ob2 carry Sunstone (the recorded fe1, fe2), ob3 memcached and the first balancer, ob2 the second; ob1 is a
-zone of one.
+ob1 and ob2 run Sunstone (fe1 and fe2 in the recordings). ob3 runs memcached and the first balancer, and ob2 the second.
+ob1 is a single-server zone.
 """
 
 from __future__ import annotations
@@ -25,18 +25,18 @@ from .plan import SituationError
 
 SUNSTONE, FLOW, GATE, MEMCACHED = 9869, 2474, 5030, 11211
 PACKAGES = ("opennebula-sunstone", "opennebula-flow", "opennebula-gate")
-# The Ruby ones are what the recorded Sunstone ran on: its HTTP server, its client of memcached.
+# The Ruby packages are the recorded Sunstone's HTTP server and memcached client.
 NEEDED = ("memcached", "haproxy", "ruby-dalli", "ruby-connection-pool", "thin")
 VERSION = Exchange("", method="GET", path="/version")
 RECOVERY = Path(__file__).parent / "recordings/6.10.5.memcached.json"
 FORWARD = 20.0
-# Recorded seconds and these, for machines that share two cores: how long until a login holds again.
+# How many seconds earlier or later than recorded logins may work again, on hosts that share two cores.
 EARLIER, LATER = 8.0, 10.0
 
 
 @dataclass
 class Web:
-    """Asks and compares; a difference is kept, so that one run shows them all."""
+    """Replay and compare exchanges. Differences are collected, so that one run shows them all."""
 
     machines: Sequence[Machine]
     debs: Sequence[str]
@@ -49,7 +49,7 @@ class Web:
         return self.machines[server - 1]
 
     def place(self, to: str) -> tuple[str, int]:
-        """Where a recorded address is: balancers with forwardfor listen beside those without."""
+        """Map a recorded target to an address and port. Each balancer has ports with and without forwardfor."""
         server, port = {
             "fe1": (1, SUNSTONE),
             "fe2": (2, SUNSTONE),
@@ -76,7 +76,7 @@ class Web:
             self.say(f"             {difference}")
 
     def situation(self, prefix: str, do: Mapping[str, Callable[[], None]] | None = None) -> None:
-        """All exchanges of a file in their order; something is done before, or after, the named ones."""
+        """Replay the exchanges with this prefix in order. `do` maps names to actions to run before them."""
         self.names = Names()
         for name in self.exchanges:
             if name.startswith(f"{prefix}: ") and reason(name) is None:
@@ -99,14 +99,14 @@ class Web:
             return False
 
     def holds(self, server: int) -> bool:
-        """Whether a new login at this machine leads to the page behind it."""
+        """Return whether a new login on this server gives access to the main page."""
         login = replace(self.exchanges["memcache: login-ok"], name="")
         cookie = ask(*self.place(f"ob{server}"), login, Names()).headers.get("set-cookie", "").partition(";")[0]
         page = replace(self.exchanges["memcache: root-after-login"], headers={"Cookie": cookie})
         return bool(cookie) and ask(*self.place(f"ob{server}"), page, Names()).page == "index"
 
     def restart(self, sessions: str, *servers: int) -> None:
-        """Sunstone anew, with sessions there, and asked until it answers."""
+        """Restart Sunstone with the given session store, and wait until it responds."""
         for server in servers:
             machine = self.number(server)
             machine.run(
@@ -125,7 +125,7 @@ class Web:
             self.await_("memcached listens", lambda: _open((self.number(3).address, MEMCACHED)))
 
     def unreachable(self) -> None:
-        """The cache's machine is gone for the web machines: packets to it go to a card that nobody has."""
+        """Make the cache's host unreachable for the web hosts, by mapping its address to an unused MAC."""
         for server in (1, 2):
             self.number(server).cut(self.number(3).address)
 
@@ -135,13 +135,13 @@ class Web:
 
 
 def prepare(web: Web) -> None:
-    """The web's packages, a zone of one on ob1, its credentials on all, memcached and two balancers."""
+    """Install the web packages, memcached and two balancers. Start a zone on ob1, and copy its credentials to all."""
     each(web.machines, "stop")
     quiet = "DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 install --no-install-recommends"
     kept = "--reinstall -o Dpkg::Options::=--force-confnew"
     files = " ".join(f"/srv/one-repo/{deb}" for deb in web.debs)
     each(web.machines, "run", f"{quiet} {kept} {files} {' '.join(NEEDED)} >/dev/null", b"", 900)
-    for unit in PACKAGES:  # situations restart them more often than a cloud in use
+    for unit in PACKAGES:  # the tests restart these units more often than production does
         folder = f"/etc/systemd/system/{unit}.service.d"
         limit = b"[Unit]\nStartLimitIntervalSec=0\n"
         each(web.machines, "run", f"mkdir -p {folder}; cat >{folder}/contract.conf; systemctl daemon-reload", limit)
@@ -165,7 +165,7 @@ def balancer(servers: str) -> str:
 
 
 def memory(web: Web) -> None:
-    """As shipped, but for the endpoint: sessions in memory, lost at the other machine and after a restart."""
+    """With the default in-memory store, a session is unknown on other hosts and lost after a restart."""
     web.restart("memory", 1, 2, 3)
     web.situation("memory", {"root at fe1 after its restart": lambda: web.restart("memory", 1)})
     for server in (1, 2, 3):
@@ -176,7 +176,7 @@ def memory(web: Web) -> None:
 
 
 def memcache(web: Web) -> None:
-    """Sessions in memcached, and when its keys end."""
+    """Check sessions in memcached, and the expiry of their keys."""
     web.restart("memcache", 1, 2)
     recorded = json.loads(RECOVERY.read_text())["keys"]
 
@@ -196,7 +196,7 @@ def memcache(web: Web) -> None:
 
 
 def read_keys(machine: Machine) -> list[int]:
-    """Seconds until each key of Sunstone's ends, -1 for never."""
+    """Return the seconds until each of Sunstone's memcached keys expires, or -1 for never."""
     program = (
         "import socket,time\n"
         f"s = socket.create_connection(('127.0.0.1', {MEMCACHED}), 5)\n"
@@ -213,7 +213,7 @@ def read_keys(machine: Machine) -> list[int]:
 
 
 def compare_keys(want: Sequence[int], have: Sequence[int]) -> list[str]:
-    """Whether as many keys end as soon: never, within an hour, within a month."""
+    """Compare the numbers of keys that expire never, within an hour, and within a month."""
 
     def kinds(ends: Sequence[int]) -> Counter[str]:
         return Counter("never" if end < 0 else "an hour" if end <= 3700 else "a month" for end in ends)
@@ -222,12 +222,12 @@ def compare_keys(want: Sequence[int], have: Sequence[int]) -> list[str]:
 
 
 def forwarded(web: Web) -> None:
-    """Behind two balancers, with and without the client's address."""
+    """Check requests through two balancers, with and without forwarding of the client's address."""
     web.situation("forwarded")
 
 
 def stopped(web: Web) -> None:
-    """memcached stopped, and back empty."""
+    """Stop memcached, and restart it empty."""
     web.await_("a login holds", lambda: web.holds(1) and web.holds(2))
     web.situation(
         "stopped",
@@ -240,7 +240,7 @@ def stopped(web: Web) -> None:
 
 
 def unreachable(web: Web) -> None:
-    """The cache's machine gone; afterwards the same session is back."""
+    """Make the cache's host unreachable. The same session must work again afterwards."""
     first = "memcached machine unreachable, GET / with cookie, try 0, +0.0s"
     poll = web.exchanges["unreachable: poll"]
 
@@ -256,7 +256,7 @@ def unreachable(web: Web) -> None:
 
 
 def recovery(web: Web) -> None:
-    """How long until a login holds again: the client library asks a cache that was down after 30 s."""
+    """Measure when logins work again. The client library retries a failed cache after 30 s."""
     recorded = json.loads(RECOVERY.read_text())["seconds_until_a_login_holds"]
 
     def within(name: str, server: int) -> None:
@@ -284,7 +284,7 @@ def recovery(web: Web) -> None:
 
 @contextmanager
 def loopback(machine: Machine, port: int) -> Iterator[tuple[str, int]]:
-    """A service that listens on a machine's loopback only, from here."""
+    """Yield a local SSH tunnel to a service that listens only on a host's loopback interface."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         local = probe.getsockname()[1]
@@ -308,7 +308,7 @@ def loopback(machine: Machine, port: int) -> Iterator[tuple[str, int]]:
 
 
 def cloud(web: Web) -> None:
-    """OneFlow and OneGate, on every server, on the loopback only."""
+    """Check that OneFlow and OneGate respond on every server, and only on the loopback interface."""
     for server in (1, 2, 3):
         machine = web.number(server)
         machine.run("systemctl restart opennebula-flow opennebula-gate")
@@ -346,12 +346,12 @@ SITUATIONS: tuple[tuple[str, Callable[[Web], None]], ...] = (
     ("web: memcached stopped", stopped),
     ("web: memcached unreachable", unreachable),
 )
-# Each of its three figures is half a minute of waiting.
+# Each of the three measurements waits about 30 s.
 LONG = (("web: memcached back", recovery),)
 
 
 def report(web: Web) -> bool:
-    """Every recording is compared or listed; says how many, and whether all is well."""
+    """Print the counts and differences. Return whether every recording is either equal or listed as excluded."""
     why = {name: reason(name) for name in web.exchanges}
     lost = [name for name, listed in why.items() if listed is None and name not in web.differences]
     wrong = [name for name, found in web.differences.items() if found]
@@ -370,7 +370,7 @@ def report(web: Web) -> bool:
 
 
 def run(machines: Sequence[Machine], debs: Sequence[str], say: Callable[[str], None], quick: bool = False) -> bool:
-    """All of it, or all that waits for nothing; a situation that is lost is said and turns the result red."""
+    """Run all situations, or with `quick` all but the slow ones. Failing to set one up fails the run."""
     web = Web(machines, debs, say)
     began = time.monotonic()
     for title, situation in SITUATIONS if quick else SITUATIONS + LONG:

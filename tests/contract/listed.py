@@ -1,4 +1,4 @@
-"""Recordings that are not compared, and why. A recording must be compared or stand here, never both."""
+"""Recordings excluded from the comparison, with reasons. Each must be either compared or listed here, never both."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ HOOKS = "the stand-in keeps no log of the hooks that it ran"
 BROKEN = "that a broken zone reads is compared with its users and zone; a host's state depends on its last look"
 OTHER = "this pool is not part of this issue's calls"
 
-# (methods, names, why)
+# (method pattern, name pattern, reason)
 LISTED: tuple[tuple[str, str, str], ...] = (
     (r"one\.(vm|vmpool|image|imagepool|template)\..*", ".*", GUESTS),
     (r"one\.host(pool)?\..*", r"ha3-hostcut\..*|.*\.(with-vm|after-failover|mixed)|ha3-cut\..*", GUESTS),
@@ -20,7 +20,7 @@ LISTED: tuple[tuple[str, str, str], ...] = (
 
 
 def reason(method: str, name: str) -> str | None:
-    """Why a recording is not compared; None when it must be."""
+    """Return why a recording is excluded from the comparison, or None if it must be compared."""
     for methods, names, why in LISTED:
         if re.fullmatch(methods, method) and re.fullmatch(names, name):
             return why

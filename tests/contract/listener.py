@@ -1,4 +1,4 @@
-"""A server of the zone that only listens: what the others send it is compared with what the recorded servers sent."""
+"""A passive zone member that captures the other servers' requests, for comparison with the recorded ones."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ ANSWER = (
     "<value><boolean>1</boolean></value><value><i4>{term}</i4></value><value><i4>0</i4></value>"
     "</data></array></value></param></params></methodResponse>"
 )
-# Which argument is the sender's term.
+# The position of the sender's term among each method's arguments.
 TERM = {"one.zone.replicate": 2, "one.zone.voterequest": 0}
 
 
 @dataclass(frozen=True)
 class Heard:
-    """One call that reached us; the secret is not kept."""
+    """A received call, without its session secret."""
 
     method: str
     arguments: tuple[Typed, ...]
@@ -31,13 +31,13 @@ class Heard:
 
 @dataclass
 class Listener:
-    """What was heard, and where."""
+    """The listener's URL and the calls that it has received."""
 
     url: str
     heard: list[Heard] = field(default_factory=list)
 
     def first(self, recording: Recording, statement: str | None = None) -> Heard | None:
-        """The first call of a method, with a statement that begins so; an empty one is a heartbeat's."""
+        """Return the first call of the recorded method whose SQL starts with `statement`. "" selects a heartbeat."""
         for call in list(self.heard):
             said = call.arguments[-1][1]
             fits = statement is None or (said.startswith(statement) if statement else not said)
@@ -53,7 +53,7 @@ def read_call(body: bytes) -> Heard:
 
 @contextmanager
 def listening(address: str) -> Iterator[Listener]:
-    """Listen on a free port and agree to everything."""
+    """Listen on a free port, and acknowledge every request."""
     heard: list[Heard] = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -81,7 +81,7 @@ def listening(address: str) -> Iterator[Listener]:
 
 
 def compare_call(recording: Recording, heard: Heard, bound: Mapping[str, str]) -> list[str]:
-    """Types as recorded; a recorded 0 or -1 as it stands, other numbers any; a statement with this zone's ids."""
+    """Compare a request with its recording: types, the numbers 0 and -1, and the SQL with this zone's IDs."""
     want, have = recording.arguments, heard.arguments
     if [kind for kind, _ in want] != [kind for kind, _ in have]:
         return [f"types {[kind for kind, _ in want]} are {[kind for kind, _ in have]}"]
@@ -89,12 +89,12 @@ def compare_call(recording: Recording, heard: Heard, bound: Mapping[str, str]) -
     for position, ((kind, expected), (_, actual)) in enumerate(zip(want, have, strict=True)):
         if kind == "string":
             for old, new in bound.items():
-                expected = re.sub(rf"(?<!\w){old}(?!\w)", new, expected)  # noqa: PLW2901 (once an id)
+                expected = re.sub(rf"(?<!\w){old}(?!\w)", new, expected)  # noqa: PLW2901 (one pass per ID)
             if expected != actual:
                 differences.append(f"argument {position + 1}: {expected!r} is {actual!r}")
         elif re.fullmatch(r"-?\d+", actual) is None:
             differences.append(f"argument {position + 1}: {actual!r} is no number")
-        # The first id is 0 too, so a sender's id of 0 says nothing.
+        # The first server's ID is also 0, so a recorded sender ID of 0 is not significant.
         elif expected in {"0", "-1"} and position > 2 and actual != expected:
             differences.append(f"argument {position + 1}: {expected} is {actual}")
     return differences

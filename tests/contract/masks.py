@@ -1,7 +1,7 @@
-"""The ONE table of what is not compared as it stands, and why. Everything else of an answer is compared to the byte.
+"""The only table of values that are not compared literally, with reasons. All else must match byte for byte.
 
-A mask does not skip a value: the zone's value must still have the form that is named here. RELATIONS keep how two
-numbers of one document compare, so that a follower behind its leader is not mistaken for one that is level with it.
+A masked value is not skipped: it must still match the pattern given here. RELATIONS preserves the order of two numbers
+in one document, so that a lagging follower is not mistaken for one that has caught up.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class Mask:
-    """Values at a path of a method's payload that only need the form of the recorded one."""
+    """Values at a path in a method's payload that only have to match a pattern."""
 
     method: str
     path: str
@@ -56,10 +56,10 @@ MASKS = (
 # Pairs of numbers in one Raft status whose order is compared although the numbers are masked.
 RELATIONS = (("COMMIT", "LOG_INDEX"), ("LOG_TERM", "TERM"))
 
-# Replaced on both sides before comparing, never blanked:
+# Descriptions of the substitutions made before comparing. No value is blanked.
 ADDRESSES = "addresses and names of the recorded front-ends stand for those of the zone's, in their order"
 IDENTIFIERS = "ids, terms and indexes that an earlier call of the situation gave: the recorded number stands for it"
 REPEATED = "cores, huge pages, NUMA nodes, measurements: where one machine has more of them, the first counts"
-# Those, the innermost first.
+# The elements that REPEATED describes, innermost first.
 REPEATED_ELEMENTS = ("CORE", "HUGEPAGE", "NODE", "NUMA_NODE", "MONITORING")
 HEADERS = "HTTP headers and durations are not part of an answer: dates, lengths and the machine's speed"

@@ -1,4 +1,4 @@
-"""The recorded node, kvm1: a lab host with libvirt that oneadmin of a front-end reaches. Knows no recordings."""
+"""The recorded node kvm1: a lab host with libvirt that a front-end's oneadmin can reach."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from dataclasses import dataclass
 from .driver import Machine, quiet_install
 
 NAME = "kvm1"
-# Without a machine behind its address: nobody answers there.
+# A node whose address no host has, so it never responds.
 UNREACHABLE = "kvm2"
 PACKAGES = ("libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", "pciutils", "procps")
-# What the real probes are written in, and read with.
+# The Ruby library that the real monitoring probes need.
 PROBES = ("ruby-sqlite3",)
 LSPCI = "/usr/bin/lspci"
 
 
 @dataclass(frozen=True)
 class Node:
-    """kvm1, and the addresses under which front-ends look for the recorded nodes."""
+    """The host kvm1, and the addresses to which front-ends resolve the recorded nodes."""
 
     machine: Machine
     addresses: Mapping[str, str]
@@ -27,7 +27,7 @@ class Node:
         quiet_install(self.machine, [*PACKAGES, *PROBES, *(f"/srv/one-repo/{deb}" for deb in debs)])
 
     def welcome(self, front_end: Machine) -> None:
-        """The front-end's oneadmin may come in, knows the machine, and finds it by name."""
+        """Authorize the front-end's oneadmin on the node, and give the front-end its host key and name."""
         key = front_end.run("cat /var/lib/one/.ssh/id_rsa.pub")
         self.machine.run(
             "install -d -m 700 -o oneadmin -g oneadmin /var/lib/one/.ssh; cd /var/lib/one/.ssh; "

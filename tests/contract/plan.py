@@ -1,4 +1,4 @@
-"""The situations, in an order with few fresh starts: solo, one, two, three servers, faults, recovery."""
+"""The recorded situations, ordered to need few fresh starts: solo, one, two and three servers, faults, recovery."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ from .recording import Answer, Recording, Typed, call
 SOLO, CANDIDATE, FOLLOWER, LEADER = 0, 1, 2, 3
 SESSION = "oneadmin:throwaway-oneadmin"
 ANSWER_TIMEOUT = 10.0
-# A call that never answers is told from a slow one: the recorded client gave up after 8 s and 10 s.
+# Seconds after which a call counts as hung rather than slow. The recorded client gave up after 8 s and 10 s.
 HANGS = 4.0
 UNKNOWN_METHOD = -506
-# A real leader takes 9 s to the first answer of a node, and tries an unreachable one several times.
+# A real leader takes 9 s to get a node's first response, and retries an unreachable node several times.
 NODE_TIMEOUT = 150.0
 IN_ERROR = "<STATE>3</STATE>"
 
 
 class SituationError(Exception):
-    """The zone did not come into the state that the next recordings need."""
+    """The zone did not reach the state that the next recordings need."""
 
 
 @dataclass
 class Raft:
-    """What a server says of itself."""
+    """A server's Raft status."""
 
     server_id: int
     state: int
@@ -46,7 +46,7 @@ class Raft:
 
 @dataclass
 class Runner:
-    """Asks the zone and compares; a difference is kept, not raised, so that one run shows them all."""
+    """Replay and compare calls. Differences are collected instead of raised, so that one run shows them all."""
 
     servers: Sequence[Machine]
     recordings: Mapping[str, Recording]
@@ -64,7 +64,7 @@ class Runner:
         return Zone(tuple(machine.address for machine in self.servers), bound, exact)
 
     def arguments(self, recording: Recording, bound: Mapping[str, str]) -> tuple[Typed, ...]:
-        """The recorded arguments with this zone's addresses, and its numbers for the bound ones."""
+        """Translate the recorded arguments to this zone's addresses and numbers."""
 
         def live(kind: str, value: str) -> Typed:
             if kind != "string":
@@ -83,7 +83,7 @@ class Runner:
         timeout: float | None = None,
         exact: bool = False,
     ) -> Answer:
-        """Repeat a recorded call on a server (the recorded one, unless told) and compare what it answers."""
+        """Replay a recorded call on the recorded server, or on `at`, and compare the response."""
         recording = self.recordings[name]
         if name in self.differences:
             raise SituationError(f"{name} is compared twice")
@@ -108,7 +108,7 @@ class Runner:
             self.say(f"             {difference}")
 
     def ask(self, server: int, method: str, *arguments: Typed, timeout: float = ANSWER_TIMEOUT) -> Answer:
-        """A call that belongs to the situation, not to the comparison."""
+        """Make a setup call, whose response is not compared."""
         return call(self.number(server).url, f"one.{method}", SESSION, arguments, timeout)
 
     def must(self, server: int, method: str, *arguments: Typed) -> str:
@@ -142,7 +142,7 @@ class Runner:
         self.await_(f"ob{server} is {names[state]}", lambda: self.in_state(server, state), self.timers.leader())
 
     def leader(self, servers: Sequence[int]) -> int | None:
-        """Who leads these: state 3, the highest term, the others following in that term."""
+        """Return the only leader among these servers, provided that all others follow it in the same term."""
         rafts = {server: self.raft(server) for server in servers}
         known = {server: raft for server, raft in rafts.items() if raft is not None}
         if len(known) < len(servers):
@@ -160,7 +160,7 @@ class Runner:
         return found
 
     def level(self, servers: Sequence[int]) -> None:
-        """All hold and have committed the same last record; a write moves a follower that is behind."""
+        """Wait until all servers have committed the same last record. A write makes a lagging follower catch up."""
 
         def same() -> bool:
             found = [self.raft(server) for server in servers]
@@ -174,17 +174,19 @@ class Runner:
         self.await_(f"{servers} are level", same, self.timers.leader())
 
     def write(self, server: int) -> None:
-        """A harmless write that leaves nothing behind."""
+        """Create and delete a document, which advances the log and leaves nothing behind."""
         made = self.must(server, "document.allocate", ("string", 'NAME = "harmless"'), ("int", "4200"))
         self.must(server, "document.delete", ("int", made), ("boolean", "0"))
 
     def lead(self, wanted: int, servers: Sequence[int]) -> None:
-        """Let one lead: the quickest wins any election, another only while the quicker ones are stopped."""
+        """Make `wanted` the leader. The shortest timeout wins any election, so servers with shorter ones are
+        stopped.
+        """
         for _ in range(6):
             leader = self.await_leader(servers)
             if leader == wanted:
                 return
-            if wanted == min(servers):  # whose timer is the shortest
+            if wanted == min(servers):  # it has the shortest election timeout
                 self.elect(servers)
                 continue
             self.number(leader).stop()
@@ -193,7 +195,9 @@ class Runner:
         raise SituationError(f"ob{wanted} never led")
 
     def elect(self, servers: Sequence[int]) -> None:
-        """A new election among servers that all run: a request with a higher term deposes the leader, as recorded."""
+        """Force an election among running servers: as recorded, a vote request with a higher term deposes the
+        leader.
+        """
         leader = self.await_leader(servers)
         before = self.raft(leader)
         if before is None:
@@ -210,7 +214,7 @@ class Runner:
         self.await_("a new term has a leader", newer, self.timers.leader())
 
     def settled(self, servers: Sequence[int]) -> None:
-        """Whoever follows has heard how far the leader has committed."""
+        """Wait until every server has committed its whole log."""
 
         def heard() -> bool:
             found = [self.raft(server) for server in servers]
@@ -219,7 +223,7 @@ class Runner:
         self.await_(f"{servers} have committed what they hold", heard, self.timers.leader())
 
     def new_term(self, leader: int, servers: Sequence[int]) -> None:
-        """A new election won by the leader, and no write since: its log ends in an older term."""
+        """Make `leader` win a new election without a later write, so that its log ends in an older term."""
         self.level(servers)
         if leader == 1:
             self.elect(servers)
@@ -230,7 +234,7 @@ class Runner:
 
 
 def solo(z: Runner) -> None:
-    """The first start: one server, nothing configured but the database."""
+    """The first start: one server, with only its database configured."""
     first = z.number(1)
     each(z.servers, "fresh")
     first.configure(-1)
@@ -253,8 +257,8 @@ def solo(z: Runner) -> None:
     z.check("err.zone.delserver.unknown")
     z.check("solo.zone.delserver.1")
     z.check("solo.zone.resetserver.0")
-    # A new leader monitors its datastores and writes what it finds; without them a new term stays without a write. The
-    # stand-in's leader does not, and knows no such call.
+    # A new leader monitors its datastores and writes the results. Delete them, so that a new term has no write. The
+    # test double neither monitors them nor implements this call.
     for datastore in ("2", "1", "0"):
         gone = z.ask(1, "datastore.delete", ("int", datastore))
         if not gone.success and (gone.fault is None or gone.fault[0] != UNKNOWN_METHOD):
@@ -262,7 +266,7 @@ def solo(z: Runner) -> None:
 
 
 def one(z: Runner) -> None:
-    """The only server of its zone leads it."""
+    """A single server that leads its zone."""
     first = z.number(1)
     first.stop()
     first.configure(0)
@@ -273,7 +277,7 @@ def one(z: Runner) -> None:
 
 
 def two(z: Runner) -> None:
-    """The second is added and not there yet: no majority; then it joins from a dump."""
+    """A second server is added but not started, so there is no quorum. It then joins from a dump."""
     z.check("ha2.zone.addserver")
     z.check("ha2.zone.info.second-not-started")
     z.check("ha2.write-no-quorum.group.allocate")
@@ -285,7 +289,7 @@ def two(z: Runner) -> None:
 
 
 def join(z: Runner, server: int, server_id: int, dump: bytes) -> None:
-    """A server takes a dump and the first one's credentials, gets its id and starts."""
+    """Load a dump and the first server's credentials on a server, set its ID, and start it."""
     machine = z.number(server)
     machine.stop()
     machine.restore(dump)
@@ -295,7 +299,7 @@ def join(z: Runner, server: int, server_id: int, dump: bytes) -> None:
 
 
 def three(z: Runner) -> None:
-    """The third joins from a dump that is older than its own server-add: it stays one record behind."""
+    """The third server joins from a dump taken before it was added, so it stays one record behind."""
     z.write(1)
     z.level([1, 2])
     dump = z.number(1).dump()
@@ -322,7 +326,7 @@ def three(z: Runner) -> None:
 
 
 def new_id(z: Runner, name: str, at: int | None = None, **more: Mapping[str, str]) -> dict[str, str]:
-    """A recorded allocate whose id is the zone's own: returns recorded id -> the zone's."""
+    """Replay an allocate call, and return a mapping from the recorded ID to this zone's."""
     recording = z.recordings[name]
     wanted = recording.answer.payload if recording.answer else ""
     server = at or recording.server or 1
@@ -334,7 +338,7 @@ def new_id(z: Runner, name: str, at: int | None = None, **more: Mapping[str, str
 
 
 def calls(z: Runner) -> None:
-    """Users, groups and documents on a healthy zone; the floating address stands for the leader."""
+    """Users, groups and documents on a healthy zone. Calls recorded at the virtual IP go to the leader."""
     z.level([1, 2, 3])
     new_id(z, "ha3.follower-write.group.allocate", 2)
     group = new_id(z, "ha3.group.allocate", 1)
@@ -387,7 +391,7 @@ def calls(z: Runner) -> None:
 
 
 def passwords(z: Runner) -> None:
-    """A user's token and passwords: a new one ends the token and the old."""
+    """A user's login token and passwords: a new password invalidates the token and the old password."""
     user = new_id(z, "ha3-passwd.user.allocate")
     z.check("ha3-passwd.old.before")
     for name in ("user.passwd.space", "user.passwd.empty", "user.passwd.not-found", "user.login.other-group"):
@@ -405,7 +409,7 @@ def token_password(z: Runner) -> str:
 
 
 def down(z: Runner) -> None:
-    """One away, two away, and a restart alone."""
+    """One server down, then two, then a restart of the remaining one."""
     z.new_term(1, [1, 2, 3])
     z.number(3).stop()
     z.check("ha3-down1.zone.info")
@@ -433,7 +437,7 @@ def down(z: Runner) -> None:
 
 
 def wrong_id(z: Runner) -> None:
-    """A server with an id that the zone does not give it: looks healthy, or turns solo and diverges."""
+    """A server with the wrong ID either looks healthy, or runs solo and diverges."""
     third = z.number(3)
     for server_id in (7, 1):
         follow_as(z, server_id)
@@ -452,7 +456,7 @@ def wrong_id(z: Runner) -> None:
 
 
 def follow_as(z: Runner, server_id: int) -> None:
-    """The third follows the first under another id; when an election gave two leaders of one term, once more."""
+    """Make the third server follow the first under another ID. Retry if an election gives two leaders in one term."""
     third = z.number(3)
     z.level([1, 2, 3])
     for attempt in range(3):
@@ -484,14 +488,14 @@ def committed(z: Runner, server: int) -> bool:
 
 
 def rebuild(z: Runner, server: int, server_id: int, leader: int) -> None:
-    """A server starts over from the leader's database."""
+    """Rebuild a server from the leader's database."""
     join(z, server, server_id, z.number(leader).dump())
     z.await_leader([1, 2, 3])
     z.level([1, 2, 3])
 
 
 def wrong_credentials(z: Runner) -> None:
-    """A follower whose one_auth is another: the zone works, its own clients do not."""
+    """A follower with a different one_auth: the zone works, but that server's local clients do not."""
     third = z.number(3)
     third.stop()
     third.credentials("another-password")
@@ -511,7 +515,7 @@ def wrong_credentials(z: Runner) -> None:
 
 @contextmanager
 def away(z: Runner, server: int) -> Iterator[None]:
-    """A server without a way to its peers; we still reach it."""
+    """Partition a server from its peers, while the test can still reach it."""
     peers = [machine.address for machine in z.servers if machine.number != server]
     z.number(server).cut(*peers)
     try:
@@ -521,7 +525,7 @@ def away(z: Runner, server: int) -> Iterator[None]:
 
 
 def cut_leader(z: Runner) -> None:
-    """The leader is cut off with writes pending, another leads, the old one returns."""
+    """The leader is partitioned with pending writes, another server takes over, and the old leader rejoins."""
     before = {"247": z.must(1, "document.allocate", ("string", 'NAME = "before-cut"'), ("int", "4200"))}
     z.level([1, 2, 3])
     z.check("ha3-cut.raftstatus.before.leader", 1)
@@ -565,7 +569,7 @@ def pending_record(z: Runner, server: int) -> bool:
 
 
 def lag(z: Runner) -> None:
-    """A follower is cut off, asks for votes that nobody hears, and comes back."""
+    """A follower is partitioned, requests votes in vain, and rejoins."""
     z.new_term(1, [1, 2, 3])
     with away(z, 3):
         z.await_state(3, CANDIDATE)
@@ -580,7 +584,7 @@ def lag(z: Runner) -> None:
 
 
 def out_of_window(z: Runner) -> None:
-    """A follower whose next record no other server has any more; it is rebuilt from a dump and reset."""
+    """A follower's next record is purged from all other logs. The follower is rebuilt from a dump and reset."""
     z.level([1, 2, 3])
     z.number(3).stop()
     for _ in range(3):
@@ -590,7 +594,7 @@ def out_of_window(z: Runner) -> None:
     if last is None:
         raise SituationError("ob2 does not say where its log ends")
     for server in (1, 2):
-        # What oned's own purge does with a window of two records.
+        # Simulate oned's own purge with a retention of two records.
         z.number(server).sql(f"DELETE FROM logdb WHERE log_index >= 0 AND log_index < {last.index - 1}", "opennebula")
     z.elect([1, 2])
     z.number(3).start()
@@ -608,7 +612,7 @@ def out_of_window(z: Runner) -> None:
 
 
 def deleted(z: Runner) -> None:
-    """A server is removed through a follower and comes back; the leader removes itself and comes back with a new id."""
+    """A server is removed through a follower and re-added. Then the leader removes itself and rejoins with a new ID."""
     z.new_term(2, [1, 2, 3])
     z.check("ha3.zone.delserver.via-follower")
     z.await_("ob1 knows", lambda: "ob3" not in z.must(1, "zone.info", ("int", "0"), ("boolean", "0")), 10)
@@ -644,7 +648,7 @@ def deleted(z: Runner) -> None:
 
 
 def administration(z: Runner) -> None:
-    """The zone disabled, renamed, behind a floating address."""
+    """The zone is disabled, renamed, and given a virtual IP as its endpoint."""
     z.check("ha3.zone.enable-false")
     z.check("ha3-disabled.write")
     z.check("ha3-disabled.zone.info")
@@ -656,7 +660,7 @@ def administration(z: Runner) -> None:
 
 
 def wire(z: Runner) -> None:
-    """The calls between servers, sent by us; the last ones disturb the zone, so they come last."""
+    """Raft calls between servers, sent by the test. Those that disturb the zone come last."""
     leader, follower, other = 1, 2, 3
     z.lead(leader, [1, 2, 3])
     z.write(leader)
@@ -679,13 +683,13 @@ def wire(z: Runner) -> None:
     z.check("raft.fedreplicate.by-hand.standalone", follower)
 
     def replicate(name: str, server: int, *, at: int, before: int, age: int = 0) -> None:
-        """The recorded call with this zone's numbers; `before` is the term said of the record before."""
+        """Replay the call with this zone's numbers. `before` is the term claimed for the preceding record."""
         mine = str(term - age)
         sql = z.recordings[name].arguments[-1][1]
         entry, entry_term = (str(at), mine) if sql else ("0", "0")
         previous, previous_term = (str(at - 1), str(before)) if sql else ("0", "0")
         kinds = [kind for kind, _ in z.recordings[name].arguments]
-        # A harmless statement in place of the recorded one, which belongs to that zone's data.
+        # Use a harmless statement, because the recorded one depends on the recorded zone's data.
         statement = "REPLACE INTO pool_control (tablename, last_oid) VALUES ('contract', 1)" if sql else ""
         values = [str(now.server_id), str(index), mine, entry, entry_term, previous, previous_term, "-1", statement]
         numbers = dict(recorded) if not age else {"16": mine, "17": str(term)}
@@ -696,7 +700,7 @@ def wire(z: Runner) -> None:
     replicate("raft.replicate.heartbeat.leader-term-n-is-outdated-n", other, at=0, before=0, age=1)
     replicate("raft.replicate.record.leader-term-n-is-outdated-n", other, at=index + 1, before=term, age=1)
     replicate("raft.replicate.record.error-loading-previous-log-record", other, at=index + 50, before=term)
-    # Records that the leader knows nothing of stay: its next ones have their indexes and their term.
+    # Records unknown to the leader remain, because its next records have the same indexes and term.
     replicate("raft.replicate.record.ok", other, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.2", follower, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.3", other, at=index + 2, before=term)
@@ -707,8 +711,8 @@ def wire(z: Runner) -> None:
 
 
 def votes(z: Runner) -> None:
-    """Votes by hand. One granted or a higher term makes the zone elect anew."""
-    # Whoever is away during an election has not voted in its term.
+    """Vote requests sent by the test. A granted vote or a higher term triggers a new election."""
+    # A server that is down during an election has not voted in that term.
     z.number(3).stop()
     z.new_term(1, [1, 2])
     z.number(3).start()
@@ -737,7 +741,7 @@ def votes(z: Runner) -> None:
 
 
 def requests(z: Runner) -> None:
-    """A fourth server that only listens hears what the others send."""
+    """Add a fourth, passive server that captures the requests of the others."""
     with listening(z.gateway) as ear:
 
         def hear(name: str, statement: str | None = None, bound: Mapping[str, str] | None = None) -> None:
@@ -770,7 +774,7 @@ def z_id(z: Runner, server: int) -> int:
 
 
 def new_zone(z: Runner) -> None:
-    """All servers anew at once; the first leads."""
+    """Recreate the zone with all three servers at once, led by the first."""
     each(z.servers, "fresh")
     first = z.number(1)
     first.configure(-1)
@@ -792,7 +796,7 @@ def new_zone(z: Runner) -> None:
 
 
 def datastores(z: Runner) -> None:
-    """Datastores change their drivers, to shared ones and back; what looks wrong but is accepted is ignored."""
+    """Datastores switch to shared drivers and back. Some invalid updates are accepted but ignored."""
     new_zone(z)
     z.check("ha3.datastorepool.info.fresh", 1)
     z.check("ha3.datastorepool.info", 1)
@@ -816,7 +820,7 @@ def datastores(z: Runner) -> None:
 
 
 def hooks(z: Runner) -> None:
-    """Hooks of both kinds are kept; one is changed, replaced, renamed, deleted."""
+    """Hooks of both types are stored. One is updated, replaced, renamed and deleted."""
     z.check("solo.hookpool.info")
     for name in ("allocate.host-state", "allocate.vm-state", "allocate.api"):
         z.check(f"ha3.hook.{name}")
@@ -826,7 +830,7 @@ def hooks(z: Runner) -> None:
     z.check("ha3.hookpool.info")
     for hook in ("0", "1", "2"):
         z.must(1, "hook.delete", ("int", hook))
-    for machine in z.servers:  # the other recorded hook was the first of another zone
+    for machine in z.servers:  # the next recorded hook was the first in another zone
         machine.sql("DELETE FROM pool_control WHERE tablename = 'hook_pool'", "opennebula")
     z.check("ha3.hook.allocate.probe", 1)
     z.check("ha3.hook.info.probe", 1)
@@ -845,7 +849,7 @@ def hooks(z: Runner) -> None:
 
 
 def await_host(z: Runner, host: int, what: str) -> None:
-    """What the leader's document of a host holds, sooner or later."""
+    """Wait until the leader's document for a host contains `what`."""
 
     def there() -> bool:
         return what in z.must(1, "host.info", ("int", str(host)), ("boolean", "0"))
@@ -854,7 +858,7 @@ def await_host(z: Runner, host: int, what: str) -> None:
 
 
 def lost_hosts(z: Runner) -> None:
-    """Hosts of names that nobody knows are kept, and are errors; disabled, offline, enabled."""
+    """Hosts with unresolvable names are stored and go to ERROR. One is disabled, set offline and enabled."""
     z.check("ha3.follower-read.hostpool")
     for name in ("no-name", "empty-im", "cluster-not-found"):
         z.check(f"err.host.allocate.{name}", 1)
@@ -876,12 +880,12 @@ def lost_hosts(z: Runner) -> None:
 
 
 def a_node(z: Runner) -> None:
-    """A node without lspci, one that does not answer, one that nobody knows, one of no driver; one that works."""
+    """Nodes that lack lspci, are unreachable, are unresolvable or have an unknown driver, and then a working one."""
     node, first = z.node, z.number(1)
     if node is None:
         raise SituationError("there is no node")
     z.level([1, 2, 3])
-    for machine in z.servers:  # the recorded hosts were the first of another zone
+    for machine in z.servers:  # the recorded hosts were the first in another zone
         machine.sql("DELETE FROM pool_control WHERE tablename = 'host_pool'", "opennebula")
     silent = [node.addresses[name] for name in (NAME, UNREACHABLE)]
     node.hide_lspci()

@@ -1,4 +1,4 @@
-"""The recordings, and answers in the same form. An answer is typed: a boolean is not an int, an i8 is not an i4."""
+"""Load recordings, and parse live responses into the same form. Types are kept: boolean, i4 and i8 all differ."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Typed = tuple[str, str]
 
 @dataclass(frozen=True)
 class Answer:
-    """What a call came to: values, a fault, or no answer at all ("refused" or "hung")."""
+    """The result of a call: values, an XML-RPC fault, or no response ("refused" or "hung")."""
 
     values: tuple[Typed, ...] = ()
     fault: tuple[int, str] | None = None
@@ -41,7 +41,7 @@ class Answer:
 
 @dataclass(frozen=True)
 class Recording:
-    """One recorded call. Server is the number of the recorded front-end, 0 for a floating or loopback address."""
+    """One recorded call. `server` is the number of the recorded front-end, or 0 for a virtual or loopback address."""
 
     name: str
     method: str
@@ -52,7 +52,7 @@ class Recording:
 
 
 def load(path: Path = FILE) -> dict[str, Recording]:
-    """Every recording by name; one without an answer is kept for the count only."""
+    """Load all recordings by name. Those without a response are only counted."""
     found = {}
     for line in path.read_text().splitlines():
         row = json.loads(line)
@@ -71,7 +71,7 @@ def load(path: Path = FILE) -> dict[str, Recording]:
 
 
 def request(method: str, session: str, arguments: tuple[Typed, ...]) -> bytes:
-    """The body of a call."""
+    """Build the body of an XML-RPC call."""
     values = [("string", session), *arguments]
     params = "".join(f"<param><value><{kind}>{escape(value)}</{kind}></value></param>" for kind, value in values)
     return (
@@ -80,12 +80,12 @@ def request(method: str, session: str, arguments: tuple[Typed, ...]) -> bytes:
 
 
 def typed(value: ET.Element) -> Typed:
-    """A value element; without a type it is a string, as XML-RPC has it."""
+    """Parse a value element. In XML-RPC, a value without a type is a string."""
     return (value[0].tag, value[0].text or "") if len(value) else ("string", value.text or "")
 
 
 def parse(body: bytes) -> Answer:
-    """The answer in a body."""
+    """Parse the body of an XML-RPC response."""
     root = ET.fromstring(body)
     fault = root.find("fault/value/struct")
     if fault is not None:
@@ -98,7 +98,7 @@ def parse(body: bytes) -> Answer:
 
 
 def call(url: str, method: str, session: str, arguments: tuple[Typed, ...], timeout: float) -> Answer:
-    """Ask a server; a refused connection and a hanging call are answers too."""
+    """Call a server. A refused connection or a timeout is returned as a result too."""
     place = urlsplit(url)
     connection = http.client.HTTPConnection(place.hostname or "", place.port or 80, timeout=timeout)
     try:

@@ -1,4 +1,4 @@
-"""That the comparison can fail: every kind of change to an answer is found, in every recording that is compared."""
+"""The comparison can fail: it detects every kind of change to a response, in every compared recording."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from tests.contract.recording import Answer, Recording, call, load, parse, reque
 
 RECORDINGS = load()
 COMPARED = {name: r for name, r in RECORDINGS.items() if listed.reason(r.method, name) is None}
-# The recorded zone itself, as a zone to compare with.
+# The recorded zone itself, as the zone under test.
 RECORDED = Zone(("10.98.0.1", "10.98.0.2", "10.98.0.3"))
 
 
 def answer_of(name: str) -> tuple[Recording, Answer]:
     recording = COMPARED[name]
     assert recording.answer is not None
-    # Names and addresses of the second recorded zone, as this zone has them.
+    # Translate the second recorded zone's names and addresses to those of the first.
     values = tuple(
         (kind, re.sub(r"\bfe([123])\b", r"ob\1", value).replace("10.213.77.1", "10.98.0."))
         for kind, value in recording.answer.values
@@ -43,7 +43,7 @@ def with_value(answer: Answer, position: int, kind: str, value: str) -> Answer:
     return dataclasses.replace(answer, values=tuple(values))
 
 
-# Recorded values of which nothing is asked: the database's password and the hooks' address.
+# Recorded values that may differ arbitrarily: the database password and the hooks' address.
 FREE = {f"<![CDATA[{text}]]>" for text in ("dbpass", "leader host0 10.98.0.100/24", "follower host0 10.98.0.100/24")}
 DOCUMENTS = sorted(name for name in COMPARED if answer_of(name)[1].payload.startswith("<"))
 VALUES = sorted(name for name in COMPARED if answer_of(name)[1].values)
@@ -55,7 +55,7 @@ def test_a_recording_equals_itself(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", VALUES)
-def test_another_flag_errno_or_type_differs(name: str) -> None:
+def test_changed_success_flag_errno_or_type_is_detected(name: str) -> None:
     _, answer = answer_of(name)
     flag = "0" if answer.success else "1"
     assert differences(name, with_value(answer, 0, "boolean", flag))
@@ -69,7 +69,7 @@ def test_another_flag_errno_or_type_differs(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in VALUES if name not in DOCUMENTS])
-def test_another_text_or_number_differs(name: str) -> None:
+def test_changed_string_or_number_is_detected(name: str) -> None:
     _, answer = answer_of(name)
     for position in (1, 3):
         if position < len(answer.values):
@@ -79,7 +79,7 @@ def test_another_text_or_number_differs(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_a_missing_or_moved_element_differs(name: str) -> None:
+def test_missing_duplicated_or_moved_element_is_detected(name: str) -> None:
     _, answer = answer_of(name)
     payload = answer.payload
     leaves = list(re.finditer(r"<(\w+)>(?:[^<]|<!\[CDATA\[.*?\]\]>)*</\1>", payload, re.DOTALL))
@@ -96,10 +96,10 @@ def test_a_missing_or_moved_element_differs(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_every_value_counts_or_is_masked(name: str) -> None:
+def test_every_value_is_compared_or_masked(name: str) -> None:
     _, answer = answer_of(name)
     parts = re.split(r"(<!\[CDATA\[.*?\]\]>|(?<=>)[^<]+(?=<))", answer.payload, flags=re.DOTALL)
-    # A configuration has 700 values; some thirty of them, spread over it, are enough.
+    # A configuration has 700 values. About 30, evenly spread, are enough.
     for position in range(1, len(parts), 2 * max(1, len(parts) // 60)):
         old = parts[position]
         new = old.replace("]]>", "~]]>") if old.startswith("<!") else old + "~"
@@ -107,7 +107,7 @@ def test_every_value_counts_or_is_masked(name: str) -> None:
         assert old in FREE or differences(name, with_value(answer, 1, "string", changed)), old
 
 
-def test_cdata_is_not_text_and_an_empty_element_is_not_a_short_one() -> None:
+def test_cdata_empty_element_syntax_and_whitespace_are_significant() -> None:
     name = "solo.zonepool.info"
     payload = answer_of(name)[1].payload
     for changed in (
@@ -128,7 +128,7 @@ def raft(name: str, **fields: int) -> list[str]:
     return differences(name, with_value(answer, 1, "string", payload))
 
 
-def test_a_raft_status_may_have_other_numbers_but_not_other_relations() -> None:
+def test_raft_numbers_may_differ_but_not_their_relations() -> None:
     leader = "ha3.zone.raftstatus.leader-ob1"
     assert raft(leader, TERM=9, LOG_TERM=9, COMMIT=500, LOG_INDEX=500) == []
     assert raft(leader, COMMIT=11) == ["COMMIT was equal to LOG_INDEX and is below it"]
@@ -140,7 +140,7 @@ def test_a_raft_status_may_have_other_numbers_but_not_other_relations() -> None:
     assert raft("ha3.zone.raftstatus.follower-ob2", VOTEDFOR=-2)
 
 
-def test_exact_masks_nothing() -> None:
+def test_exact_comparison_disables_masks() -> None:
     name = "ha1.zone.raftstatus.leader"
     _, answer = answer_of(name)
     changed = with_value(answer, 1, "string", answer.payload.replace("<TERM>1<", "<TERM>2<"))
@@ -148,7 +148,7 @@ def test_exact_masks_nothing() -> None:
     assert differences(name, changed, dataclasses.replace(RECORDED, exact=True))
 
 
-def test_a_masked_value_keeps_its_form() -> None:
+def test_masked_value_must_match_its_pattern() -> None:
     name = "solo.user.info"
     _, answer = answer_of(name)
     other = re.sub(r"(<TOKEN_PASSWORD><!\[CDATA\[)\w+", r"\g<1>" + "0" * 64, answer.payload)
@@ -166,13 +166,13 @@ def test_bound_numbers_are_replaced_and_compared() -> None:
     assert differences(name, answer, dataclasses.replace(RECORDED, bound={"102": "100"}))
 
 
-def test_refused_is_not_hung() -> None:
+def test_refused_and_hung_calls_are_distinguished() -> None:
     assert differences("ha3-down2.write", Answer(failed="refused")) == ["hung is refused"]
     assert differences("ha3-down1.zone.raftstatus.down", Answer(failed="hung")) == ["refused is hung"]
     assert differences("ha3-down2.write", Answer((("boolean", "1"), ("i4", "7"), ("i4", "0"))))
 
 
-def test_addresses_stand_for_the_zone_s_own_in_their_order() -> None:
+def test_swapped_server_addresses_are_detected() -> None:
     name = "ha3.zonepool.info"
     _, answer = answer_of(name)
     other = {"2": "3", "3": "2"}
@@ -180,7 +180,9 @@ def test_addresses_stand_for_the_zone_s_own_in_their_order() -> None:
     assert differences(name, with_value(answer, 1, "string", swapped))
 
 
-def test_the_report_is_red_for_what_is_lost_wrong_or_both(capsys: pytest.CaptureFixture[str]) -> None:
+def test_report_fails_on_uncompared_differing_or_excluded_but_compared_recordings(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     good: dict[str, list[str]] = {name: [] for name in COMPARED}
     assert report(RECORDINGS, good)
     counted = f"{len(RECORDINGS)} recordings: {len(COMPARED)} compared, {len(COMPARED)} of them equal"
@@ -192,11 +194,11 @@ def test_the_report_is_red_for_what_is_lost_wrong_or_both(capsys: pytest.Capture
     assert not report(RECORDINGS, good | {"solo.aclpool.info": []})
 
 
-def test_every_recording_that_is_not_listed_has_an_answer_to_compare() -> None:
+def test_every_compared_recording_has_a_response() -> None:
     assert {name for name, recording in COMPARED.items() if recording.answer is None} == set()
 
 
-def test_the_wire_is_read_as_it_was_written() -> None:
+def test_xml_rpc_parsing_keeps_types_and_escaping() -> None:
     body = (
         b"<?xml version='1.0'?><methodResponse><params><param><value><array><data><value><boolean>0</boolean></value>"
         b"<value><string>&lt;A&gt;&lt;/A&gt;</string></value><value>bare</value><value><i8>-1</i8></value>"
@@ -212,7 +214,7 @@ def test_the_wire_is_read_as_it_was_written() -> None:
     assert b"<value><string>a&amp;b</string></value>" in request("m", "s", (("string", "a&b"),))
 
 
-def test_tokens_know_where_they_are() -> None:
+def test_tokens_carry_their_element_path() -> None:
     found = tokens("<A_POOL><B><C>1</C></B><B><C><![CDATA[<x>]]></C></B></A_POOL>")
     assert [(t.kind, t.text, t.path) for t in found if t.kind in {"text", "cdata"}] == [
         ("text", "1", "A_POOL/B[1]/C"),
@@ -224,13 +226,13 @@ RECORD = "raft.replicate.record.ok.3"
 
 
 def heard(name: str, **changes: str) -> Heard:
-    """The recorded request with other values, by position."""
+    """Return the recorded request with some arguments replaced, by position."""
     recording = COMPARED[name]
     arguments = [(kind, changes.get(f"a{i}", value)) for i, (kind, value) in enumerate(recording.arguments)]
     return Heard(recording.method, tuple(arguments))
 
 
-def test_a_request_may_have_other_numbers_but_not_other_types_zeros_or_statements() -> None:
+def test_request_numbers_may_differ_but_not_types_sentinels_or_sql() -> None:
     assert compare_call(COMPARED[RECORD], heard(RECORD, a1="7", a2="3", a3="9"), {}) == []
     assert compare_call(COMPARED[RECORD], heard(RECORD, a7="0"), {}) == ["argument 8: -1 is 0"]
     assert compare_call(COMPARED[RECORD], heard(RECORD, a8="DO 0"), {})
@@ -243,13 +245,13 @@ def test_a_request_may_have_other_numbers_but_not_other_types_zeros_or_statement
     assert compare_call(COMPARED[beat], dataclasses.replace(call, arguments=call.arguments[:-1]), {})
 
 
-def test_a_statement_is_compared_with_this_zone_s_id() -> None:
+def test_request_sql_is_compared_after_id_translation() -> None:
     statement = COMPARED[RECORD].arguments[-1][1].replace("242", "5")
     assert compare_call(COMPARED[RECORD], heard(RECORD, a8=statement), {"242": "5"}) == []
     assert compare_call(COMPARED[RECORD], heard(RECORD, a8=statement), {"242": "6"})
 
 
-def test_the_listener_keeps_what_it_hears_without_the_secret() -> None:
+def test_listener_records_calls_without_the_secret() -> None:
     with listening("127.0.0.1") as ear:
         recording = COMPARED[RECORD]
         answer = call(ear.url, recording.method, "oneadmin:secret", recording.arguments, 5)

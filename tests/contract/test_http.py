@@ -1,4 +1,4 @@
-"""That the comparison of web exchanges can fail: every kind of change to an answer is found."""
+"""The comparison of web exchanges can fail: it detects every kind of change to a response."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ IDS = {
     for kind in ("SESSIONID", "CSRFTOKEN")
     for n in range(1, 9)
 }
-# Of these the recording holds a part, or what is not compared.
+# Sample bodies for the recordings that are truncated or only matched against a pattern.
 FORMS = {
     "memory: host at fe1": '{"HOST_POOL":{}}',
     "memcache: api-datastore-csrf-timeout": '{"DATASTORE_POOL":{"DATASTORE":[{"ID":"2","UID":"0","NAME":"system"}]}}',
@@ -30,7 +30,7 @@ FORMS = {
 
 
 def answer(name: str) -> Reply:
-    """The recorded answer as this run would get it."""
+    """Return the recorded response as this run would receive it."""
     want = COMPARED[name].answer
     assert want is not None
     live = Names(dict(IDS))
@@ -43,14 +43,14 @@ def differences(name: str, have: Reply, proxied: bool = False) -> list[str]:
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_a_recording_equals_itself_and_no_other_status(name: str) -> None:
+def test_recording_equals_itself_and_changed_status_is_detected(name: str) -> None:
     have = answer(name)
     assert differences(name, have) == []
     assert differences(name, replace(have, status=have.status + 1))
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_every_header_counts(name: str) -> None:
+def test_every_header_is_compared(name: str) -> None:
     have = answer(name)
     for key in have.headers:
         assert differences(name, replace(have, headers={k: v for k, v in have.headers.items() if k != key})), key
@@ -61,7 +61,7 @@ def test_every_header_counts(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_another_page_body_or_length_differs(name: str) -> None:
+def test_changed_page_body_or_length_is_detected(name: str) -> None:
     have = answer(name)
     assert differences(name, replace(have, page="other" if have.page else "login"))
     if not have.page:
@@ -76,7 +76,7 @@ def cookie(name: str, old: str, new: str) -> list[str]:
     return differences(name, replace(have, headers={**have.headers, "set-cookie": text.replace(old, new)}))
 
 
-def test_a_cookie_is_its_name_its_session_its_end_and_its_flags() -> None:
+def test_cookie_name_session_expiry_and_flags_are_compared() -> None:
     assert cookie("memcache: api-host-csrf", "rack.session", "sunstone")
     assert cookie("memcache: api-host-csrf", IDS["SESSIONID-1"], "b" * 64)
     assert cookie("memcache: api-host-csrf", IDS["SESSIONID-1"], "b")
@@ -85,7 +85,7 @@ def test_a_cookie_is_its_name_its_session_its_end_and_its_flags() -> None:
     assert cookie("memcache: login-ok-remember", "; expires=MONTH", "")
 
 
-def test_a_name_stands_for_one_value_and_a_value_for_one_name() -> None:
+def test_placeholders_and_values_bind_one_to_one() -> None:
     names = Names()
     assert names.bind("SESSIONID-1", "a")
     assert names.bind("SESSIONID-1", "a")
@@ -94,14 +94,14 @@ def test_a_name_stands_for_one_value_and_a_value_for_one_name() -> None:
     assert names.live("x=SESSIONID-1; SESSIONID-3") == f"x=a; {'f' * 64}"
 
 
-def test_a_page_with_another_token_differs() -> None:
+def test_changed_csrf_token_is_detected() -> None:
     have = answer("memcache: other-fe-root")
     assert have.token
     assert differences("memcache: other-fe-root", replace(have, token="c" * 64))
     assert differences("memcache: other-fe-root", replace(have, token=""))
 
 
-def test_a_request_waits_for_the_cache_when_the_recorded_one_did() -> None:
+def test_cache_wait_time_must_match_the_recording() -> None:
     waited = "unreachable: memcached machine unreachable, GET / with cookie, try 0, +0.0s"
     did_not = "unreachable: memcached machine unreachable, GET / with cookie, try 1, +2.1s"
     assert differences(waited, replace(answer(waited), seconds=0.1))
@@ -109,7 +109,7 @@ def test_a_request_waits_for_the_cache_when_the_recorded_one_did() -> None:
     assert differences(did_not, replace(answer(did_not), seconds=2.1))
 
 
-def test_behind_a_balancer_the_connection_is_its_own() -> None:
+def test_connection_header_is_ignored_behind_a_balancer() -> None:
     have = answer("forwarded: host via lb1 with forwardfor")
     assert differences(
         "forwarded: host via lb1 with forwardfor", replace(have, headers={**have.headers, "connection": "x"})
@@ -119,7 +119,7 @@ def test_behind_a_balancer_the_connection_is_its_own() -> None:
 
 
 @pytest.mark.parametrize(("seconds", "word"), [(3600, "HOUR"), (30 * 24 * 3600 - 1, "MONTH"), (1800, "1800 s")])
-def test_an_answer_is_described_in_the_recorded_words(seconds: int, word: str) -> None:
+def test_live_response_is_normalized_to_the_recorded_form(seconds: int, word: str) -> None:
     expires = formatdate(NOW + seconds, usegmt=True)
     headers = {"set-cookie": f"sunstone=x; path=/; expires={expires}; HttpOnly", "date": "now", "server": "thin"}
     found = described(Reply(200, headers, "short"), NOW)
@@ -135,19 +135,19 @@ def test_an_answer_is_described_in_the_recorded_words(seconds: int, word: str) -
         ("<html>csrftoken = ''</html>", "other", ""),
     ],
 )
-def test_a_page_is_known_by_what_it_is_for(body: str, page: str, token: str) -> None:
+def test_html_page_is_classified_as_login_index_or_other(body: str, page: str, token: str) -> None:
     found = described(Reply(200, {}, body), NOW)
     assert (found.page, found.token, found.body) == (page, token, "")
 
 
-def test_keys_differ_by_number_and_end() -> None:
+def test_cache_keys_are_compared_by_count_and_expiry() -> None:
     assert compare_keys([-1, 3600], [3555, -1]) == []
     assert compare_keys([-1, 3600], [-1])
     assert compare_keys([-1, 3600], [-1, 2591999])
     assert compare_keys([-1, 3600], [-1, -1])
 
 
-def test_a_recording_that_is_neither_compared_nor_listed_is_red() -> None:
+def test_report_fails_on_a_recording_neither_compared_nor_excluded() -> None:
     said: list[str] = []
 
     def web(differences: Mapping[str, list[str]]) -> Web:
@@ -161,7 +161,7 @@ def test_a_recording_that_is_neither_compared_nor_listed_is_red() -> None:
     assert not report(web({**everything, "keys: x": ["other"]}))
 
 
-def test_every_reason_and_form_is_of_use() -> None:
+def test_every_exclusion_and_body_pattern_matches_a_recording() -> None:
     for names, why in LISTED:
         assert why
         assert any(re.fullmatch(names, name) for name in EXCHANGES), names
