@@ -1,21 +1,21 @@
-"""The figures of docs/figures.md: a cloud from a clean clone, a second run, what users feel of faults and of changes.
+"""Measure the figures of docs/figures.md: a deployment from a clean clone, a second run, and outages users notice.
 
     python tools/bench.py [ROUNDS]
-    python tools/bench.py drill         only the faults
-    python tools/bench.py planned       planned restarts, PLANNED_TRIALS of each: ten where it says nothing
-    python tools/bench.py guests        nodes that die with virtual machines on them; one that was interrupted goes on
-    python tools/bench.py ceph          the same with disks in Ceph, and without management boards
+    python tools/bench.py drill           only the leader faults
+    python tools/bench.py planned         planned restarts, PLANNED_TRIALS of each (default 10)
+    python tools/bench.py guests          failures of nodes with VMs; resumes an interrupted measurement
+    python tools/bench.py ceph            the same with disks in Ceph, and without BMCs
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
-    python tools/bench.py watchdog      a node without a BMC is cut off, and its watchdog fences it
-    python tools/bench.py scale         the HA manager with 50 nodes and 2,000 VMs; needs no lab
-    python tools/bench.py suite         make test, beside that of the commit from which it was shortened
-    python tools/bench.py site          runs of site.yml, beside those of the commit from which they were shortened
+    python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
+    python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
+    python tools/bench.py suite           make test, compared with the commit LONG_SUITE
+    python tools/bench.py site            runs of site.yml, compared with the commit LONG_SITE
 
-A round clones this checkout's last commit and starts with no base image and no package of ours; the caches of apt and
-pip are the machine's own. The lab must not exist: it is made and destroyed in every round.
+Each round clones this checkout's last commit, and starts without base images or our built packages. It uses the
+server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
 
-The leader's faults are tried as DRILL_PROFILES says (tests/faults/drill.py). Their bars are the scenario's own; a
-broken one makes this fail once all figures are told. Every trial's figures are in tests/output/bench-drill.json.
+DRILL_PROFILES selects the trials of leader faults (tests/faults/drill.py). The scenario's own limits apply: if one is
+exceeded, this script fails after printing all figures. Each trial's figures are in tests/output/bench-drill.json.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 FIGURE = re.compile(r"[a-z][^│\n]*\b(?:back after|writes acknowledged|requests, ).*")
-# `default` leaves the snapshot from which the others start.
+# `default` creates the snapshot from which the others start.
 SCENARIOS = ("default", "drill", "grow")
-# As molecule leaves the cloud first: each further one is a run of site.yml.
+# The profile that molecule deploys comes first. Each further one costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
 OUTPUT = ROOT / "tests" / "output"
-# Its make test took 49 minutes on a fresh machine with two cores.
+# The baseline for `suite`. Its make test took 49 minutes on a fresh server with two cores.
 LONG_SUITE = "7bb42d9"
-# The last one before its roles were rebuilt to need fewer tasks.
+# The baseline for `site`: the last commit before the roles were rebuilt with fewer tasks.
 LONG_SITE = "e93f2c6"
 RECAP = re.compile(r"\bok=(\d+) .*\bskipped=(\d+)")
 SITE = [
@@ -52,7 +52,7 @@ SITE = [
 
 
 def told_and_timed(command: list[str], cwd: Path, environment: dict[str, str]) -> tuple[str, float]:
-    """What a command says, and the seconds that it takes; one that fails ends the measurement."""
+    """Return a command's output and duration in seconds. A failure aborts the benchmark."""
     start = time.monotonic()
     done = subprocess.run(
         command, cwd=cwd, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
@@ -64,12 +64,12 @@ def told_and_timed(command: list[str], cwd: Path, environment: dict[str, str]) -
 
 
 def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
-    """Seconds that a command takes."""
+    """Return a command's duration in seconds."""
     return told_and_timed(command, cwd, environment)[1]
 
 
 def lab_round() -> tuple[float, float]:
-    """Seconds of `make lab` from a clean clone, and of a second one."""
+    """Return the durations of `make lab` from a clean clone and of a second run."""
     with tempfile.TemporaryDirectory(prefix="nebula-bench-") as scratch:
         clone = Path(scratch) / "clone"
         environment = {**os.environ, "NEBULA_LAB_CACHE": f"{scratch}/cache"}
@@ -81,19 +81,19 @@ def lab_round() -> tuple[float, float]:
 
 
 def line(what: str, seconds: list[float]) -> str:
-    """A row: median, and what it is the median of."""
+    """Format a row with the median and the individual values."""
     return f"{what:<42} {statistics.median(seconds):6.0f} s  (of {', '.join(f'{one:.0f}' for one in seconds)})"
 
 
 def spread(values: Sequence[float | None]) -> str:
-    """Smallest, middle and largest; what never ended is larger than all."""
+    """Format min/median/max. None, an outage that never ended, counts as infinite."""
     numbers = sorted(float("inf") if value is None else value for value in values)
     shown = [numbers[0], statistics.median(numbers), numbers[-1]]
     return "/".join("never" if number == float("inf") else f"{number:.2f}" for number in shown)
 
 
 def told(records: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    """Lines of a table: a row for each profile and fault."""
+    """Yield the lines of a table with a row for each profile and fault."""
     groups: dict[tuple[str, str], list[Mapping[str, Any]]] = {}
     for record in records:
         groups.setdefault((record["profile"], record["fault"]), []).append(record)
@@ -131,21 +131,21 @@ def told(records: Iterable[Mapping[str, Any]]) -> Iterator[str]:
 
 
 def aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
-    """Lines of a table, the first of them its heads."""
+    """Yield the rows, of which the first is the header, with aligned columns."""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
         yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
 
 
 def lost(trials: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    """Cells for the writes that failed, of the client that gives up early and of the one that waits."""
+    """Yield the cells for the failed writes of the short-timeout and the long-timeout client."""
     found = list(trials)
     for client in ("impatient", "patient"):
         yield spread([one[client] for one in found]).replace(".00", "")
 
 
 def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool, list[dict[str, Any]]]:
-    """Run a scenario that writes a line for each trial: whether every bar held, and the lines."""
+    """Run a scenario that logs one record per trial. Return whether it met all limits, and the records."""
     lines = OUTPUT / f"{name}.jsonl"
     if anew:
         lines.unlink(missing_ok=True)
@@ -157,7 +157,7 @@ def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool,
 
 
 def planned() -> bool:
-    """What two clients see of planned restarts, the one that gives up early and the one that waits."""
+    """Measure planned restarts as seen by a short-timeout and a long-timeout client."""
     held, records = trials("planned", {"PLANNED_TRIALS": os.environ.get("PLANNED_TRIALS", "10")})
     changes: dict[str, list[Mapping[str, Any]]] = {}
     for record in records:
@@ -171,7 +171,7 @@ def planned() -> bool:
 
 
 def guests(scenario: str) -> bool:
-    """Virtual machines whose node is struck: how long a client waits for the next answer."""
+    """Measure how long a VM's client gets no response after the VM or its node fails."""
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
     whole = {"GUESTS_WHOLE": "1", "KERNEL_WHOLE": "1"}
@@ -210,7 +210,7 @@ def scale() -> int:
 
 
 def drill() -> bool:
-    """The leader's faults, many times; whether every bar held."""
+    """Measure repeated leader faults. Return whether all limits were met."""
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
     held, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200", "DRILL_WHOLE": "1"})
     (OUTPUT / "bench-drill.json").write_text(json.dumps(records, indent=2) + "\n", encoding="utf-8")
@@ -219,11 +219,11 @@ def drill() -> bool:
 
 
 def everything(rounds: int) -> None:
-    """The figures of all but the drill, a line each."""
+    """Measure and print all figures except those of the drill, one per line."""
     first, again = zip(*(lab_round() for _ in range(rounds)), strict=True)
     print(line("make lab, clean clone", list(first)), flush=True)
     print(line("make lab, everything there", list(again)), flush=True)
-    wide = {**os.environ, "COLUMNS": "200", "DRILL_WHOLE": "1"}  # molecule breaks lines where its terminal ends
+    wide = {**os.environ, "COLUMNS": "200", "DRILL_WHOLE": "1"}  # molecule wraps lines at the terminal width
     steps = [sys.executable, "tools/test.py", *(f"molecule-{name}" for name in SCENARIOS)]
     print(f"{'the scenarios ' + ', '.join(SCENARIOS):<42} {timed(steps, ROOT, wide):6.0f} s")
     for name in SCENARIOS[1:]:
@@ -235,7 +235,7 @@ def everything(rounds: int) -> None:
 
 
 def suite() -> bool:
-    """Tell what `make test` takes of a clean clone of either commit, one after the other; whether this one's passed."""
+    """Time `make test` in clean clones of the baseline and of HEAD. Return whether HEAD passed."""
     took = []
     for commit in (LONG_SUITE, "HEAD"):
         with tempfile.TemporaryDirectory(prefix="nebula-bench-") as clone:
@@ -250,7 +250,7 @@ def suite() -> bool:
 
 
 def site_runs(commit: str) -> dict[str, float]:
-    """What site.yml takes on the lab's machines: the first run, one without a change, one with another setting."""
+    """Time site.yml in the lab: the first run, a run without changes, and a run with one changed setting."""
     with tempfile.TemporaryDirectory(prefix="nebula-bench-") as clone:
         plain = {**os.environ, "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default"}
         timed(["git", "clone", "--quiet", str(ROOT), clone], ROOT, plain)
@@ -267,14 +267,14 @@ def site_runs(commit: str) -> dict[str, float]:
 
 
 def site() -> None:
-    """Tell what runs take now and took before, a line each."""
+    """Print the figures of site.yml for the baseline and for HEAD, one per line."""
     before, after = site_runs(LONG_SITE), site_runs("HEAD")
     for what, took in after.items():
         print(f"{what:<28} {before[what]:6.0f} -> {took:6.0f}  {took / before[what]:.0%}", flush=True)
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Measure and tell."""
+    """Run the selected benchmark."""
     if list(arguments) == ["suite"]:
         return 0 if suite() else 1
     if list(arguments) == ["scale"]:

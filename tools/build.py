@@ -1,6 +1,6 @@
-"""Builds the collection, installs it from the file into a scratch folder, and lets its playbooks be parsed by name.
+"""Build the collection, install the tarball in a temporary directory, and syntax-check its playbooks by name.
 
-Dependencies come from .cache/collections, so that it works without Galaxy.
+Dependencies come from .cache/collections, so this works without Galaxy.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 DEPENDENCIES = ROOT / ".cache" / "collections"
 PLAYBOOKS = tuple(f"nebula.ha.{path.stem}" for path in sorted((ROOT / "playbooks").glob("*.yml")))
-# What a user of the collection must not receive
+# Paths that must not be in the built collection.
 PRIVATE = ("lab/", "molecule/", "tests/", "tools/", "inventories/lab/", "requirements-dev", "requirements.in", ".")
 
 
@@ -35,7 +35,7 @@ def run(command: list[str], folder: Path, environment: dict[str, str] | None = N
 
 
 def build(target: Path) -> Path:
-    """The tarball of what git knows: a checkout may hold anything besides."""
+    """Build the tarball from tracked files only, because a checkout may contain anything else."""
     tracked = run(["git", "ls-files", "-z"], ROOT).split("\0")
     copy = target / "source"
     for name in filter(None, tracked):
@@ -67,7 +67,7 @@ def main() -> int:
         tarball = build(scratch)
         files = check_contents(tarball)
         collections = scratch / "collections"
-        # From a folder without our ansible.cfg, as a user does
+        # Run from a directory without our ansible.cfg, as a user does.
         empty = scratch / "empty"
         empty.mkdir()
         (empty / "ansible.cfg").touch()
@@ -93,7 +93,7 @@ def main() -> int:
 
 
 def dependencies(scratch: Path) -> Path:
-    """The collections this one depends on, without the link to this checkout, which would hide the built one."""
+    """Link the collection's dependencies, without the link to this checkout, which would hide the built collection."""
     tree = scratch / "dependencies" / "ansible_collections"
     tree.mkdir(parents=True)
     for namespace in (DEPENDENCIES / "ansible_collections").iterdir():

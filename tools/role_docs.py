@@ -1,8 +1,8 @@
-"""Writes what the documentation repeats of the code, for `make docs`.
+"""Generate the files that are derived from the code, for `make docs`.
 
-Every role's defaults/main.yml. Tables of every role's README (variables, ports), of docs/health.md (codes), of
-docs/upstream.md (workarounds) and of docs/reference.md (playbooks, roles, plugins), a picture of each inventory in
-docs/layouts.md, and the codes that the module zone_health returns.
+These are each role's defaults/main.yml; the tables in each role's README (variables, ports), docs/health.md (codes),
+docs/upstream.md (workarounds) and docs/reference.md (playbooks, roles, plugins); a diagram of each inventory in
+docs/layouts.md; and the list of codes that the module zone_health returns.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ ZONE_HEALTH = ROOT / "plugins" / "modules" / "zone_health.py"
 REFERENCE = ROOT / "docs" / "reference.md"
 INSTALL = ROOT / "docs" / "install.md"
 UPSTREAM = ROOT / "docs" / "upstream.md"
-# Each inventory that users start from has its picture in docs/layouts.md.
+# Each example inventory has a diagram in docs/layouts.md.
 LAYOUTS = {
     ROOT / "inventories" / name: ROOT / "docs" / f"layout-{name}.svg"
     for name in ("compact", "example", "hyperconverged", "study")
@@ -58,7 +58,7 @@ SOURCES = {
 
 
 def sentence(description: str | list[str]) -> str:
-    """A description of ansible-doc as Markdown."""
+    """Convert an ansible-doc description to Markdown."""
     text = description if isinstance(description, str) else " ".join(description)
     return re.sub(r"\b[CVO]\(([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", "\\|")
 
@@ -111,7 +111,7 @@ def port_table(role: Path) -> str:
 
 
 def replaced(readme: str, heading: str, body: str) -> str:
-    """The README with this section as given; one without it gets it at its end."""
+    """Replace the body of a Markdown section, or append the section if it is missing."""
     if not re.search(rf"^{heading}$", readme, re.MULTILINE):
         return f"{readme.rstrip()}\n\n{heading}\n\n{body}\n"
     head, rest = re.split(rf"^{heading}\n", readme, maxsplit=1, flags=re.MULTILINE)
@@ -121,12 +121,12 @@ def replaced(readme: str, heading: str, body: str) -> str:
 
 
 def rendered(readme: str, role: Path) -> str:
-    """The README with its sections Variables and Ports as spec and table of ports have them."""
+    """Update a README's Variables and Ports sections from the argument spec and the port table."""
     return replaced(replaced(readme, "## Variables", table(role)), "## Ports", port_table(role))
 
 
 def code_table(codes: Iterable[str], meaning: str) -> str:
-    """These codes of the table of problems; what a sentence fills in stands in capitals."""
+    """Render a table of these problem codes. Placeholders in the next steps are shown in capitals."""
     rows = []
     for code in codes:
         kind = checks.KINDS[code]
@@ -137,14 +137,14 @@ def code_table(codes: Iterable[str], meaning: str) -> str:
 
 
 def health(text: str) -> str:
-    """docs/health.md with every code that the report may have."""
+    """Update docs/health.md with every problem code."""
     cloud = [code for code in checks.KINDS if code not in problems.KINDS]
     text = replaced(text, "## Zone problem codes", code_table(problems.KINDS, "Meaning"))
     return replaced(text, "## Host and service problem codes", code_table(cloud, "Host status"))
 
 
 def returned(source: str) -> str:
-    """The module zone_health with every code of a zone in its RETURN."""
+    """Update the RETURN block of the module zone_health with every zone problem code."""
     indent = " " * 8
     text = f"One of {', '.join(problems.KINDS)}."
     filled = textwrap.fill(text, 120, initial_indent=indent, subsequent_indent=indent)
@@ -152,7 +152,7 @@ def returned(source: str) -> str:
 
 
 def playbook_rows() -> list[str]:
-    """Every playbook with the first paragraph of the remark at its top."""
+    """List every playbook with the first paragraph of its header comment."""
     rows = []
     for path in sorted((ROOT / "playbooks").glob("*.yml")):
         lines = path.read_text(encoding="utf-8").splitlines()[1:]
@@ -162,7 +162,7 @@ def playbook_rows() -> list[str]:
 
 
 def role_rows() -> list[str]:
-    """Every role with the sentence of its spec."""
+    """List every role with the short description from its argument spec."""
     rows = []
     for role in roles():
         specs = load_entry_points(role)
@@ -172,7 +172,7 @@ def role_rows() -> list[str]:
 
 
 def plugin_rows(folder: str) -> list[str]:
-    """Every documented plugin of a folder with its own short description."""
+    """List every documented plugin in a directory with its short description."""
     rows = []
     for path in sorted((ROOT / "plugins" / folder).glob("*.py")):
         found = re.search(
@@ -185,7 +185,7 @@ def plugin_rows(folder: str) -> list[str]:
 
 
 def reference(text: str) -> str:
-    """docs/reference.md with every playbook, role and plugin that is there."""
+    """Update docs/reference.md with every playbook, role and plugin."""
     tables = {
         "Playbooks": ("Playbook", playbook_rows()),
         "Roles": ("Role", role_rows()),
@@ -199,7 +199,7 @@ def reference(text: str) -> str:
 
 
 def upstream(text: str) -> str:
-    """docs/upstream.md with every workaround and what switches it off."""
+    """Update docs/upstream.md with every workaround and its switch."""
     rows = [
         f"| {row.number} | {row.notice} | {row.releases} | {', '.join(f'`{role}`' for role in row.roles)} "
         f"| {f'`{row.name}`' if row.name else row.switch} |"
@@ -210,7 +210,7 @@ def upstream(text: str) -> str:
 
 
 def layout(inventory: Path) -> str:
-    """The picture of an inventory's cloud, of which no machine was asked."""
+    """Render the diagram of an inventory's cloud, without contacting any host."""
     hosts = InventoryManager(DataLoader(), [str(inventory / "hosts.yml")])
     values = yaml.safe_load((inventory / "group_vars/all/cloud.yml").read_text(encoding="utf-8"))
     named = {"floating_address": "one_floating_address", "share": "one_datastore_source"}
@@ -224,7 +224,7 @@ def layout(inventory: Path) -> str:
 
 
 def sizes(text: str) -> str:
-    """docs/install.md with what preflight wants of a machine at least."""
+    """Update docs/install.md with the minimum memory and disk space that preflight requires."""
     named = {"system": "operating system", **PARTS, "nodes": "node, without VMs"}
     rows = [f"| {named[part]} | {memory} | {DISK_MB[part]} |" for part, memory in MEMORY_MB.items()]
     head = "In MiB. A host in several groups needs the sum. A host that is already deployed needs half the disk space."

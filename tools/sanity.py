@@ -1,6 +1,6 @@
-"""ansible-test sanity on the built collection, at the path it insists on.
+"""Run ansible-test sanity on the built collection, at the path that ansible-test requires.
 
-Every test runs that needs no service beyond the package index: the list is ansible-test's own, less OMITTED.
+All of its tests run except those in OMITTED. They need no service other than the package index.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ import yaml
 
 from tools.build import ROOT, build, dependencies
 
-# ansible-test would download its pip from a place that not every machine reaches.
+# ansible-test would download pip from a site that not every host can reach.
 ENSUREPIP = "import ensurepip\nensurepip.bootstrap(upgrade=True)\n"
 OMITTED = {
     "pslint": "there is no PowerShell in the collection, and it wants PowerShell",
@@ -26,7 +26,7 @@ OMITTED = {
 
 
 def pip_script() -> str:
-    """The name under which this ansible-test looks for its pip bootstrap script."""
+    """Return the file name under which this ansible-test looks for its pip bootstrap script."""
     found = importlib.util.find_spec("ansible_test")
     if found is None or found.origin is None:
         sys.exit("ansible-test is not installed: run make tools.")

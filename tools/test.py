@@ -30,7 +30,7 @@ ROOT = Path(__file__).resolve().parent.parent
 OUTPUT = ROOT / "tests" / "output"
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 WORD = r"(?:passed|failed|errors?|skipped|deselected|xfailed|xpassed|warnings?)"
-# What pytest, Ansible and the lab say of a fault, whatever frame molecule draws around it.
+# Error lines of pytest, Ansible and the lab, with or without molecule's frame around them.
 FAULT = re.compile(r"^[\s│]*((?:FAILED|ERROR|E  |fatal:|\[ERROR\]:) .*\S)", re.MULTILINE)
 FAULTS_SHOWN = 15
 SUMMARY = re.compile(rf"((?:\d+ {WORD}(?:, )?)+) in [\d.]+s")
@@ -40,9 +40,9 @@ SUMMARY = re.compile(rf"((?:\d+ {WORD}(?:, )?)+) in [\d.]+s")
 class Step:
     name: str
     command: list[str]
-    alone: bool = False  # it has machines, and bounds in seconds: no other such step beside it
-    waits: bool = False  # it waits more than it works, as its machines or programs do
-    yields: bool = False  # it only computes, without a clock: whoever waits beside it comes first
+    alone: bool = False  # uses lab hosts and has time limits, so only one such step runs at a time
+    waits: bool = False  # mostly waits for hosts or programs
+    yields: bool = False  # CPU-bound without time limits, so it runs at low priority
 
 
 @dataclass(frozen=True)
@@ -98,12 +98,12 @@ def images() -> Iterator[Step]:
 
 def standin() -> Iterator[Step]:
     yield Step("standin", pytest("lab/standin", "--ignore=lab/standin/tests/simulated"), waits=True)
-    # On every processor nobody with bounds in seconds would bear it beside them, however low its priority.
+    # Use one process: on all CPUs, this would break other steps' time limits even at the lowest priority.
     yield behind("simulated", ["env", "STANDIN_PROCESSES=1", *pytest("lab/standin/tests/simulated")])
 
 
 def lab() -> Iterator[Step]:
-    # Its machines are made, struck and destroyed by every scenario; what is left of them is in make test-all.
+    # Every scenario creates, breaks and destroys lab hosts, so the tests that need hosts run only in make test-all.
     yield behind("lab", pytest("lab/tests", "-m", "not lab"))
 
 
@@ -134,16 +134,16 @@ CLOCKED = (
     "tests/unit/plugins/module_utils/zone",
     *(f"tests/unit/plugins/modules/test_zone_{name}.py" for name in ("health", "log", "member", "password", "server")),
 )
-# Scenarios without machines.
+# Scenarios without lab hosts.
 BARE = {"preflight"}
 # The scenarios of make test. All others run in make test-all.
 QUICK = {"hyperconverged", "kernel"}
-# For make bench alone: `rolls` has one trial of each.
+# Only for make bench. The scenario `rolls` covers one trial of each change.
 MEASURED = {"planned"}
 
 
 def scenarios(names: Iterable[str]) -> Iterator[Step]:
-    # The scenario `default` leaves the snapshot that the others start from
+    # The scenario `default` creates the snapshot that the others start from.
     for scenario in sorted(names, key=lambda name: (name != "default", name)):
         command = ["molecule", "test", "--scenario-name", scenario]
         name = f"molecule-{scenario}"
@@ -213,7 +213,7 @@ def existing(*paths: str) -> list[str]:
 
 
 def counted(text: str, ok: bool) -> Outcome:
-    """What pytest counted in this step; a step without pytest counts as one."""
+    """Sum the pytest results in a step's output. A step without pytest counts as one test."""
     passed = failed = 0
     for line in SUMMARY.findall(COLOR.sub("", text)):
         for number, word in re.findall(r"(\d+) (passed|failed|errors?)\b", line):
@@ -256,24 +256,24 @@ def run_recorded(step: Step, *, resume: bool) -> Outcome:
 
 
 def faults(text: str) -> tuple[str, ...]:
-    """The last lines that say what went wrong, each once."""
+    """Return the last error lines of a step's output, without duplicates."""
     found = dict.fromkeys(FAULT.findall(COLOR.sub("", text)))
     return tuple(found)[-FAULTS_SHOWN:]
 
 
 def run_all(steps: list[Step], run: Callable[[Step], Outcome] = run) -> dict[str, Outcome]:
-    """Every outcome by name."""
+    """Run all steps, and return their outcomes by name."""
     processors = os.cpu_count() or 1
     alone = [step for step in steps if step.alone]
     others = [step for step in steps if not (step.yields or step.alone)]
-    # Who waits uses less than half a processor, but has bounds in seconds: one more of them than there are processors.
+    # A waiting step uses less than half a CPU but has time limits, so run only one more of them than there are CPUs.
     phases = [
         (processors, [step for step in others if not step.waits]),
         (processors + 1, [step for step in others if step.waits]),
         (1, alone),
     ]
     phases = [phase for phase in phases if phase[1]]
-    yields = iter([step for step in steps if step.yields])  # each taken by whoever has room
+    yields = iter([step for step in steps if step.yields])  # shared by the fillers
 
     def fill() -> dict[str, Outcome]:
         return {step.name: run(step) for step in yields}
@@ -304,7 +304,7 @@ def main(arguments: list[str]) -> int:
     names = [word for word in arguments if word != "--resume"]
     OUTPUT.mkdir(parents=True, exist_ok=True)
     os.environ.setdefault("ANSIBLE_CONFIG", str(ROOT / "ansible.cfg"))
-    # Long lines stay whole in molecule's frames.
+    # Keep molecule from wrapping long lines.
     os.environ.setdefault("COLUMNS", "200")
     os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
     start = time.monotonic()
