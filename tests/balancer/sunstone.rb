@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Sunstone around the role's files: its filter, the files as :routes: loads them, and then its own routes for the same paths, which store
-# pieces as the real ones do. sunstone.rb ADDRESS PORT FILE...
+# A Sunstone test double. It defines Sunstone's filter, loads the role's files as :routes: does, and then defines Sunstone's own routes
+# for the same paths, which store upload chunks as the real ones do. Usage: sunstone.rb ADDRESS PORT FILE...
 
 require 'sinatra'
 require 'json'
@@ -13,7 +13,7 @@ set :lock, false
 
 $conf = {}
 
-# What Sunstone has of OpenNebula.
+# The parts of OpenNebula's Ruby API that the routes use.
 module OpenNebula
   class Error < Struct.new(:message, :errno)
     ENO_EXISTS = 0x0400
@@ -33,7 +33,7 @@ module OpenNebula
   end
 end
 
-# Who may ask for it gets the zone's term.
+# A zone that reports its Raft term to authorized clients only.
 class Zone
   attr_accessor :term
 
@@ -49,7 +49,7 @@ $cloud_auth = Zone.new
 $cloud_auth.term = 7
 
 module OpenNebulaJSON
-  # An image whose name says what becomes of it. The leader of term 7 is lost while it copies the one named "lost".
+  # An image whose name selects the outcome. The leader of term 7 fails while it copies the image named "lost".
   class ImageJSON
     attr_reader :id, :state_str
 
@@ -92,7 +92,7 @@ module OpenNebulaJSON
   end
 end
 
-# Its own route takes what lies under the name.
+# Sunstone's own upload accepts whatever file is at the given path.
 class SunstoneServer
   def upload(_template, path)
     [201, { 'IMAGE' => { 'SIZE' => File.size(path) } }.to_json]

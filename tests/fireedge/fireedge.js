@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is logged in, kept as FireEdge keeps it: in two objects of this process, which it makes unless they are there.
+// A test double that stores logins as FireEdge does: in two global objects, which it creates if they do not exist.
 'use strict'
 
 const http = require('node:http')
@@ -11,7 +11,7 @@ global.tokenIndex ??= {}
 const tokensOf = (user) => (global.sessionStore[user] ??= { tokens: [] }).tokens
 
 const answers = {
-  // A user's logins share a token as long as it lives, and each adds it once more.
+  // A user's logins share one token until it expires, and each login adds another entry for it.
   login: ({ user, expires }) => {
     const live = tokensOf(user).find((login) => login.expires > Date.now() / 1000)
     const held = live ?? { token: `${user}-${expires}`, expires: Number(expires) }
@@ -48,7 +48,7 @@ const serve = (request, response) => {
   const { pathname, searchParams } = new URL(request.url, 'http://fireedge')
   response.end(answers[pathname.slice(1)](Object.fromEntries(searchParams)))
 }
-process.on('uncaughtException', () => {}) // none ends it
+process.on('uncaughtException', () => {}) // uncaught exceptions do not stop the process
 const server = http.createServer(serve)
 server.on('error', (error) => {
   throw error
