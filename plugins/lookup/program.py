@@ -32,6 +32,10 @@ options:
     description: The scripts to generate, by path. Each calls C(main(arguments)) in the given module of the program.
     type: dict
     required: true
+  executable:
+    description: Give the launchers a shebang, for callers that cannot name an interpreter.
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
@@ -64,6 +68,7 @@ from ansible.plugins.lookup import LookupBase
 PLUGINS = Path(__file__).parents[1]
 # The lookup runs for every host. Parsing only these statements is many times faster than parsing whole modules.
 RELATIVE_IMPORT = re.compile(r"^ *(from \.[\w.]* import (?:\([^)]*\)|.*))", re.MULTILINE)
+SHEBANG = "#!/usr/bin/python3 -I\n"
 LAUNCHER = """\
 # Written by nebula.ha
 import sys
@@ -100,7 +105,9 @@ def collect_modules(entries: Iterable[Path]) -> dict[str, str]:
     return dict(sorted((str(path.relative_to(PLUGINS)), source) for path, source in sources.items()))
 
 
-def program_files(program: str, directory: str, launchers: Mapping[str, str]) -> dict[str, str]:
+def program_files(
+    program: str, directory: str, launchers: Mapping[str, str], executable: bool = False
+) -> dict[str, str]:
     """Return a program's files by path on the host: modules, then data files, then launchers."""
     package = PLUGINS / "daemons" / program
     entries = [package / f"{module}.py" for module in launchers.values()]
@@ -113,7 +120,8 @@ def program_files(program: str, directory: str, launchers: Mapping[str, str]) ->
         if path.is_file() and path.suffix not in (".py", ".pyc") and not path.name.startswith("."):
             files[f"{directory}/{path.name}"] = path.read_text(encoding="utf-8")
     for launcher, module in launchers.items():
-        files[launcher] = LAUNCHER.format(library=library, program=program, module=module)
+        script = LAUNCHER.format(library=library, program=program, module=module)
+        files[launcher] = SHEBANG + script if executable else script
     return files
 
 
@@ -122,4 +130,5 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[str], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, str]]:
         self.set_options(var_options=variables, direct=kwargs)
-        return [program_files(term, str(self.get_option("directory")), self.get_option("launchers")) for term in terms]
+        directory, launchers = str(self.get_option("directory")), self.get_option("launchers")
+        return [program_files(term, directory, launchers, self.get_option("executable")) for term in terms]

@@ -199,6 +199,7 @@ UNIT = "opennebula.service"
 BLOCKING_UNIT = "nebula-lost-servers.service"
 # dpkg rewrites this file whenever it unpacks the package.
 PACKAGE = "/var/lib/dpkg/info/opennebula.list"
+DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
 
 
 def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
@@ -362,6 +363,7 @@ def main() -> None:
                 older_than(started, path)
                 for path in (
                     PACKAGE,
+                    DATASTORE_GUARD,
                     module.params["config"],
                     os.path.join(os.path.dirname(module.params["config"]), "monitord.conf"),
                     os.path.join(home, ".one/one_auth"),

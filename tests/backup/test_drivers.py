@@ -90,3 +90,24 @@ def test_a_failed_export_fails_the_driver(tmp_path):
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CEPH_USER": "one"}
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (1, "qemu-img failed: no space for rbd:one/a@0:id=one\n")
+
+
+@pytest.mark.parametrize(
+    ("image", "accepted"),
+    [
+        ("<SOURCE>0a1b2c3d</SOURCE><TEMPLATE><BACKUP_JOB_ID><![CDATA[3]]></BACKUP_JOB_ID></TEMPLATE>", True),
+        ("<TEMPLATE><BACKUP_JOB_ID><![CDATA[3 4]]></BACKUP_JOB_ID></TEMPLATE>", False),
+        ("<BACKUP_INCREMENTS><INCREMENT><SOURCE>latest</SOURCE></INCREMENT></BACKUP_INCREMENTS>", False),
+    ],
+)
+def test_restic_driver_accepts_only_well_formed_ids(image, accepted):
+    printed = ruby(f"""
+        require 'rexml/document'
+        class Restic
+            def initialize(_action, opts = {{}}) = puts(opts[:prefix])
+        end
+        require 'nebula_backup_ids'
+        action = '<A><IMAGE>{image}</IMAGE></A>'
+        begin; Restic.new action, :prefix => 'accepted'; rescue StandardError; puts 'refused'; end
+    """)
+    assert printed.strip() == ("accepted" if accepted else "refused")

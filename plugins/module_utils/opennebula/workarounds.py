@@ -124,5 +124,13 @@ TABLE = (
         ("backup",),
         "stale_bitmaps",
     ),
+    Workaround(
+        30,
+        "any user can copy another user's backup, and run commands as oneadmin",
+        "7.4.0",
+        ("frontend",),
+        "datastore_guard",
+    ),
+    Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("backup",), "backup_ids"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -15,7 +15,7 @@
     owner: oneadmin
     group: oneadmin
     mode: "0644"
-  loop: "{{ __backup_driver_copies | product(['backup_secrets', 'ceph_backup', 'ceph_export', 'live_backup', 'stale_bitmaps']) | list }}"
+  loop: "{{ __backup_driver_copies | product(__backup_corrections) | list }}"
 
 - name: Have full backups read running VMs through libvirt
   ansible.builtin.lineinfile:
@@ -55,4 +55,11 @@
     insertbefore: ^_?vm_xml = STDIN.read$
     state: "{{ 'present' if 'ceph_backup' | nebula.ha.works_around else 'absent' }}"
   loop: "{{ ['shared', 'qcow2'] | product(['prebackup', 'prebackup_live', 'postbackup', 'postbackup_live']) | list }}"
+  when: __backup_frontend and '/var/lib/one/remotes/tm' in __backup_driver_copies
+
+- name: Have the restic driver check the IDs in backup images
+  ansible.builtin.lineinfile:
+    path: /var/lib/one/remotes/datastore/restic/restic.rb
+    line: require_relative '../../tm/lib/nebula_backup_ids'
+    state: "{{ 'present' if 'backup_ids' | nebula.ha.works_around else 'absent' }}"
   when: __backup_frontend and '/var/lib/one/remotes/tm' in __backup_driver_copies

@@ -7,6 +7,7 @@ __backup_frontend: "{{ inventory_hostname in __backup_frontends }}"
 __backup_first: "{{ __backup_frontends | select('in', ansible_play_hosts) | first | default('') }}"
 __backup_sftp: "{{ 'one_backup_repository' | nebula.ha.setting is match('sftp:') }}"
 __backup_access: "{{ 'one_backup_repository' | nebula.ha.setting | nebula.ha.backup_access(one_backup_password) }}"
+__backup_corrections: [backup_ids, backup_secrets, ceph_backup, ceph_export, live_backup, stale_bitmaps]
 __backup_driver_copies: "{{ __backup_drivers.results | selectattr('stat.exists') | map(attribute='item') | list }}"
 __backup_ready: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__backup_installed.stat', 'defined')

@@ -7,10 +7,11 @@
         mode: "0600"
   no_log: true
 
-- name: Write oned's systemd drop-in
-  nebula.ha.text_files:
-    files:
-      /etc/systemd/system/opennebula.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'unit.conf.j2') }}"
+# Before oned.conf names the guard, because oned does not start without it.
+- name: Write oned's systemd drop-in and the datastore guard
+  nebula.ha.service:
+    files: "{{ __frontend_guard_files | combine({__frontend_drop_in: lookup('ansible.builtin.template', 'unit.conf.j2')}) }}"
+    obsolete: ["{{ __frontend_guard | dirname }}/lib-*"]
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing

@@ -29,6 +29,15 @@ __frontend_settings:
   RAFT_FOLLOWER_HOOK: ~
   # The OneGate URL given to VMs. Unset without load balancers, because nothing would route it to the leader.
   ONEGATE_ENDPOINT: "{{ frontend_onegate_endpoint or none }}"
+  DATASTORE_MAD:
+    EXECUTABLE: "{{ __frontend_guard if 'datastore_guard' | nebula.ha.works_around else 'one_datastore' }}"
+
+__frontend_drop_in: /etc/systemd/system/opennebula.service.d/nebula-ha.conf
+# The module zone_member has this path too: a new guard takes effect when oned restarts.
+__frontend_guard: /usr/local/lib/nebula-ha/datastore-guard/datastore_guard
+__frontend_guard_files: >-
+  {{ lookup('nebula.ha.program', 'datastore_guard', directory=__frontend_guard | dirname, launchers={__frontend_guard: 'relay'},
+  executable=true) }}
 
 # gRPC listens where XML-RPC does. oned appends ":PORT" to the address, so IPv6 needs brackets.
 # A run without preflight does not know the series, and leaves the setting as it is.

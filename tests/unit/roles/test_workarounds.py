@@ -30,7 +30,7 @@ PLAY = """
 OFF: dict[str, Any] = {
     "fe1": "",
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
-    "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"],
+    "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 
 # The role backup edits files of the real OpenNebula. tests/backup/test_drivers.py has its workarounds.
@@ -53,6 +53,11 @@ class Told:
             for section in given.get("files", [{}])[0].get("sections", [])
             if section["name"] == "VM_MAD"
         ]
+        self.datastore_driver = next(
+            given["files"][0]["settings"]["DATASTORE_MAD"]["EXECUTABLE"]
+            for module, given in calls
+            if module == "oned_conf"
+        )
         for _module, given in calls:
             found = given.get("files")
             self.files |= found if isinstance(found, dict) else {}
@@ -83,6 +88,7 @@ class Told:
                 "nebula-vm-logs.service" not in self.stopped,
             ),
             "qemu_parallel": (self.drivers == ["-t 15 -r 0 kvm -p"],),
+            "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
             "logs": ("nebula-logs.timer" in self.runs, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY
@@ -100,7 +106,7 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Told]:
 
 def test_all_are_there_unless_switched_off_by_name(told: dict[str, Told]) -> None:
     assert told["fe1"].there() == IN_PLAY
-    assert told["fe2"].there() == {"return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel"}
+    assert told["fe2"].there() == set(OFF["fe3"])
     assert told["fe3"].there() == {*("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")}
 
 

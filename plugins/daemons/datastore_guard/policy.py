@@ -1,0 +1,112 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which requests may reach OpenNebula's datastore driver. No I/O.
+
+oned authorizes the restore of a backup (RESTORE). The driver then allocates an image for each disk in the user's name,
+with the backup's URL as its path, and oned has the driver measure (STAT) and copy (CP) that path. oned does not check
+that such an image comes from a restore, so the policy admits only the copies that follow from one.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element, ParseError, fromstring
+
+ADMINISTRATOR = "0"
+BACKUP_DRIVERS = ("restic", "rsync")
+BACKUP_SCHEME = re.compile(r"(restic|rsync)[+:]")
+# SCHEME://DATASTORE/JOB/INCREMENT:SNAPSHOT,.../FILE. The drivers pass these parts to a shell.
+BACKUP_URL = re.compile(
+    r"(?:restic|rsync)(?:\+rbd)?://(?P<datastore>\d+)/\d*/(?P<chain>\d+:[0-9a-f]+(?:,\d+:[0-9a-f]+)*)/[\w./@+-]+",
+    re.ASCII,
+)
+CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
+# oned inserts the job's ID and a restore's options without escaping them, so they are checked before parsing.
+JOB_ID = re.compile(r"<BACKUP_JOB_ID>(.*)</BACKUP_JOB_ID>", re.DOTALL)
+RESTORE_OPTIONS = re.compile(
+    r"\d+</DESTINATION_DS_ID><TEMPLATE>(?:<(\w+)><!\[CDATA\[(?:(?!\]\]>).)*\]\]></\1>)*</TEMPLATE>"
+    r"</DS_DRIVER_ACTION_DATA>",
+    re.DOTALL,
+)
+# The driver reads the VM's record from the repository before it allocates the images.
+GRANT_LIFETIME_S = 3600
+
+
+class RefusedError(Exception):
+    """A request must not reach the driver. The message is for the user who caused it."""
+
+
+@dataclass(frozen=True)
+class Grant:
+    """A restore that oned has authorized."""
+
+    user: str
+    datastore: str
+    snapshots: frozenset[str]
+
+
+class Policy:
+    """The rules for requests, and the recent restores that they depend on."""
+
+    def __init__(self) -> None:
+        self._expiry: dict[Grant, float] = {}
+
+    def check(self, action: str, request: str, now: float) -> None:
+        """Raise RefusedError unless the driver may carry out an action with the XML document `request`."""
+        self._expiry = {grant: expiry for grant, expiry in self._expiry.items() if expiry > now}
+        if action == "RESTORE":
+            self._expiry[_read_grant(request)] = now + GRANT_LIFETIME_S
+        elif action == "STAT":
+            _check_stat(request)
+        elif action == "CP":
+            self._check_copy(_parse(request))
+
+    def _check_copy(self, root: Element) -> None:
+        url = _check_path(root)
+        datastore = url["datastore"] if url else root.findtext("IMAGE/TEMPLATE/FROM_BACKUP_DS")
+        if datastore is None or ADMINISTRATOR in (root.findtext("IMAGE/UID"), root.findtext("IMAGE/GID")):
+            return
+        user = root.findtext("IMAGE/UNAME")
+        snapshots = {link.partition(":")[2] for link in url["chain"].split(",")} if url else set()
+        grants = (grant for grant in self._expiry if (grant.user, grant.datastore) == (user, datastore))
+        if not any(snapshots <= grant.snapshots for grant in grants):
+            raise RefusedError("An image cannot be copied from a backup directly. Use oneimage restore.")
+
+
+def _parse(request: str) -> Element:
+    try:
+        return fromstring(request)
+    except ParseError:
+        raise RefusedError("The image's attributes are not valid XML.") from None
+
+
+def _check_path(root: Element) -> re.Match[str] | None:
+    """Check an image's path, and return its parts if it is the URL of a backup."""
+    path = "".join(text for element in root.findall("IMAGE/PATH") for text in element.itertext())
+    # The drivers take a path for an HTTP URL if any of its lines is one.
+    if CONTROL_CHARACTER.search(path):
+        raise RefusedError("PATH must be a single line without control characters.")
+    url = BACKUP_URL.fullmatch(path)
+    if not url and (BACKUP_SCHEME.match(path) or root.findtext("DATASTORE/DS_MAD") in BACKUP_DRIVERS):
+        raise RefusedError("PATH is not the URL of a backup. Use oneimage restore.")
+    return url
+
+
+def _check_stat(request: str) -> None:
+    """Check the form of a request, which does not name its user: oned sends it before any authorization."""
+    job = JOB_ID.search(request)
+    if job and not re.fullmatch("[0-9]+", job[1]):
+        raise RefusedError("BACKUP_JOB_ID must be a number.")
+    _check_path(_parse(request))
+
+
+def _read_grant(request: str) -> Grant:
+    """Return who may restore what. The driver acts as the user that the options name."""
+    root = _parse(request)
+    users = root.findall("TEMPLATE/USERNAME")
+    if len(users) != 1 or not RESTORE_OPTIONS.fullmatch(request.partition("<DESTINATION_DS_ID>")[2]):
+        raise RefusedError("The options of a restore must be plain values.")
+    sources = (*root.findall("IMAGE/SOURCE"), *root.findall("IMAGE/BACKUP_INCREMENTS/INCREMENT/SOURCE"))
+    return Grant(users[0].text or "", root.findtext("DATASTORE/ID", ""), frozenset(one.text or "" for one in sources))
