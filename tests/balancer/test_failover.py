@@ -41,9 +41,7 @@ def guarded(tmp_path: Path) -> str:
 
 
 def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, guarded: str) -> None:
-    """HAProxy resets the connections of a server that goes down, some before oned accepts them. The rule drops those
-    resets.
-    """
+    """HAProxy resets a failed server's connections, some before oned accepts them. The rule drops those resets."""
     said = json.loads(alone(guarded, "tests.balancer.failover", str(tmp_path)))
     assert said["aborted"] > 1000
     assert [name for name, (_, gone) in said["zone"].items() if gone] == []

@@ -17,9 +17,7 @@ _RECORDED_NAME = re.compile(r"\b(?:ob|fe)([123])\b")
 
 @dataclass(frozen=True)
 class Zone:
-    """The zone under test: addresses in recorded order, and recorded numbers mapped to its own. `exact`
-    disables masks.
-    """
+    """The zone under test: its addresses in recorded order, and its own numbers. `exact` disables the masks."""
 
     addresses: tuple[str, ...] = ()
     bound: Mapping[str, str] = field(default_factory=dict)

@@ -1,6 +1,4 @@
-"""Recorded HTTP exchanges with the web services, and their comparison with live responses. Only `ask` sends
-requests.
-"""
+"""Recorded HTTP exchanges with the web services, compared with live responses. Only `ask` sends requests."""
 
 from __future__ import annotations
 

@@ -179,9 +179,7 @@ class Runner:
         self.must(server, "document.delete", ("int", made), ("boolean", "0"))
 
     def lead(self, wanted: int, servers: Sequence[int]) -> None:
-        """Make `wanted` the leader. The shortest timeout wins any election, so servers with shorter ones are
-        stopped.
-        """
+        """Make `wanted` the leader, by stopping servers whose shorter timeouts would win the election."""
         for _ in range(6):
             leader = self.await_leader(servers)
             if leader == wanted:
@@ -195,9 +193,7 @@ class Runner:
         raise SituationError(f"ob{wanted} never led")
 
     def elect(self, servers: Sequence[int]) -> None:
-        """Force an election among running servers: as recorded, a vote request with a higher term deposes the
-        leader.
-        """
+        """Force an election without stopping a server: a vote request with a higher term deposes the leader."""
         leader = self.await_leader(servers)
         before = self.raft(leader)
         if before is None:

@@ -1,6 +1,4 @@
-"""The failover drill: inject a fault into the leader under client load, undo it, and collect data for every
-guarantee.
-"""
+"""The failover drill: inject a leader fault under client load, undo it, and collect data for every guarantee."""
 
 from __future__ import annotations
 

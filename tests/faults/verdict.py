@@ -42,9 +42,7 @@ def collided(logs: Mapping[str, str]) -> bool:
 
 
 def elected(looks: Iterable[Look], after: int) -> tuple[str, float] | None:
-    """Return the first server seen to lead in a term above `after`, and when. Each observation maps names to
-    statuses.
-    """
+    """Return the first server seen to lead in a term above `after`, and when. Observations map names to statuses."""
     for look in looks:
         servers: Mapping[str, Server | None] = look.saw
         leading = [

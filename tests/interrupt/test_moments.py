@@ -77,9 +77,7 @@ def test_short_selection_kills_one_deployment_at_each_critical_step(seed: int) -
 
 @pytest.mark.parametrize("seed", range(20))
 def test_kill_point_follows_the_addition_of_a_second_server(seed: int) -> None:
-    """The first result is the seed itself. With only that, the next run copies no database and misses its
-    kill point.
-    """
+    """The first result is the seed. With it alone, the next run copies no database and misses its kill point."""
     (trial,) = few(seed, MACHINES)
     results = {moment.task: moment.results for moment in trial.moments}
     assert results["frontend : Add the front-ends to the new zone"] > 1
@@ -91,9 +89,7 @@ def test_different_seeds_give_different_trials() -> None:
 
 @pytest.mark.parametrize("count", [8, 20, 33])
 def test_long_selection_covers_critical_and_changing_steps(count: int) -> None:
-    """Deployment and join get equal shares, no step is chosen twice, and a host loses power in a third of the
-    trials.
-    """
+    """Deployment and join get equal shares, no step repeats, and a host loses power in a third of the trials."""
     trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
     assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
     assert len(trials) == count

@@ -304,9 +304,7 @@ class Oracle:
         )
 
     def minority(self, code: str, values: dict[int, str], leader_first: bool) -> None:
-        """Report servers that differ from the leader (`leader_first`) or the majority. A leaderless tie is
-        undecidable.
-        """
+        """Report servers that differ from the leader (`leader_first`) or the majority. A tie needs the leader."""
         counts = Counter(values.values()).most_common()
         if len(counts) < 2:
             return

@@ -114,9 +114,7 @@ def test_recent_election_counts_as_confirmation(age: float, leads: bool) -> None
 
 
 def test_thawed_leader_ignores_confirmations_from_before_the_freeze() -> None:
-    """The local oned was frozen too and still claims leadership. Its response is fresh; those of the peers
-    are stale.
-    """
+    """The local oned was frozen too and still claims to lead. Its response is fresh, but the peers' are stale."""
     word = role(seen(0, LEADER, age=0.0), seen(1, FOLLOWER, age=30), seen(2, FOLLOWER, age=30))
     assert word.role is Role.UNCONFIRMED
     assert not services_run(word, word.confirmed, NOW, LIMITS)
