@@ -257,16 +257,6 @@ def warn_about_topology(cloud: Cloud) -> List[str]:
             found.append(f"The group {group} has only one host: while {names[0]} is down, {consequence}.")
     if cloud.staying("sunstones") and not cloud.staying("balancers"):
         found.append("The web interface has no load balancer to provide TLS: passwords are sent unencrypted.")
-    public = [
-        name
-        for name in cloud.staying("balancers")
-        if cloud.staying("sunstones") and not PRIVATE_NETWORKS.match(str(cloud.hosts[name].get("one_address", "")))
-    ]
-    if public:
-        found.append(
-            f"Sunstone trusts forwarded client addresses only from private networks, not from {', '.join(public)}: "
-            "all users must log in again when the virtual IP fails over."
-        )
     return found
 
 

@@ -16,6 +16,7 @@ from ..opennebula.releases import Release, packaged, parse
 from ..opennebula.series import NEWEST, Series, series_of
 from ..raft.endpoints import find_moved_servers
 from ..zone.model import ZoneServer, endpoint_key
+from .cloud import PRIVATE_NETWORKS
 from .findings import Finding, format_value
 from .other_firewall import Network, check_firewalls
 
@@ -206,6 +207,7 @@ def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Sett
         + _warn_about_mixed_nodes(found, settings)
         + _warn_about_moved_frontends(found, settings)
         + _warn_about_hung_cephfs(found, settings)
+        + _warn_about_sunstone_sessions(settings)
     )
 
 
@@ -432,6 +434,21 @@ def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Se
     if not names:
         return []
     return [f"{names}: CephFS is unresponsive. nebula.ha.site tries to repair Ceph, and stops if that does not help."]
+
+
+def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
+    """Check the load balancers' addresses. The inventory alone does not show whether a cloud has Ruby Sunstone."""
+    if settings.series.web != "sunstone" or not any("sunstones" in groups for groups in settings.parts.values()):
+        return []
+    public = ", ".join(
+        name
+        for name, address in settings.addresses.items()
+        if "balancers" in settings.parts.get(name, ()) and not PRIVATE_NETWORKS.match(address)
+    )
+    if not public:
+        return []
+    problem = f"Sunstone trusts forwarded client addresses only from private networks, not from {public}"
+    return [f"{problem}: all users must log in again when the virtual IP fails over."]
 
 
 def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:

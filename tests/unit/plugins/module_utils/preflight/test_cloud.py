@@ -249,8 +249,6 @@ def test_a_cloud_of_which_nothing_is_there_once_gets_no_advice() -> None:
         ({"balancers": ("lb1",)}, {}, "while lb1 is down, the web interface"),
         ({"caches": ("cache1",)}, {}, "while cache1 is down, users cannot stay logged in"),
         ({"balancers": ()}, {}, "unencrypted"),
-        ({}, {"network": "192.0.2."}, "not from lb1, lb2"),
-        ({}, {"network": "172.32.0."}, "all users must log in again"),
     ],
 )
 def test_advice_is_for_what_works_and_is_weak(changed: Any, variables: dict[str, Any], words: str) -> None:
@@ -258,6 +256,5 @@ def test_advice_is_for_what_works_and_is_weak(changed: Any, variables: dict[str,
     assert words in told
 
 
-@pytest.mark.parametrize("network", ["192.168.7.", "172.16.0.", "172.31.9."])
-def test_private_networks_get_no_advice(network: str) -> None:
-    assert advice(whole(), network=network) == []
+def test_inventory_check_does_not_assume_ruby_sunstone() -> None:
+    assert advice(whole(), network="192.0.2.") == []

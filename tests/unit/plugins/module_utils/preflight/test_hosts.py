@@ -485,3 +485,19 @@ def test_nodes_with_different_systems_get_a_warning():
     assert collect_host_warnings({"node1": machine(1), "node2": machine(2)}, settings) == []
     (warning,) = collect_host_warnings({"node1": machine(1), "node2": machine(2, release="13")}, settings)
     assert "node1: debian 12; node2: debian 13" in warning
+
+
+@pytest.mark.parametrize(
+    ("version", "address", "warned"),
+    [
+        ("6.10.5", "192.0.2.21", True),
+        ("6.10.5", "172.32.0.21", True),
+        ("6.10.5", "172.31.9.21", False),
+        ("6.10.5", "192.168.7.21", False),
+        ("7.4.0", "192.0.2.21", False),
+        ("", "192.0.2.21", False),
+    ],
+)
+def test_public_balancer_address_is_a_warning_only_with_ruby_sunstone(version: str, address: str, warned: bool) -> None:
+    settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "sunstones"]})
+    assert ["not from lb1" in text for text in collect_host_warnings({}, settings)] == [True] * warned
