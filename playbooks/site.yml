@@ -268,16 +268,6 @@
         name: nebula.ha.uploads
         rolespec_validate: false
 
-- name: Create the declared resources
-  hosts: frontends
-  become: true
-  gather_facts: false
-  tasks:
-    - name: Run the role resources
-      ansible.builtin.import_role:
-        name: nebula.ha.resources
-        rolespec_validate: false
-
 - name: Install the load balancers
   hosts: balancers
   become: true
@@ -287,6 +277,19 @@
       ansible.builtin.import_role:
         name: nebula.ha.balancer
         rolespec_validate: false
+
+# After the load balancers, so that the cloud is reachable while images are downloaded.
+- name: Create the declared resources
+  hosts: frontends
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role resources
+      ansible.builtin.import_role:
+        name: nebula.ha.resources
+        rolespec_validate: false
+      vars:
+        resources_defer_failures: true
 
 - name: Set up backups
   hosts: frontends:nodes
@@ -328,3 +331,6 @@
   import_playbook: nebula.ha.health
   vars:
     health_looks: 3
+    health_failures: >-
+      {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')
+      | map(attribute='__resources_result.failures') | first | default([]) }}

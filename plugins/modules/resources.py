@@ -21,6 +21,8 @@ description:
   - Roles of a VM group are added and updated, but never removed. A change that OpenNebula refuses because the role or
     group has VMs causes a warning.
   - The source, size, type, format and persistence of an image apply only when it is created.
+  - A resource that fails does not stop the others, except those that refer to it. The task fails at the end.
+  - An image or a network whose driver failed at creation is deleted and created again.
   - Passwords, keys, tokens and scripts are masked in diffs and messages.
 extends_documentation_fragment:
   - nebula.ha.connection
@@ -100,10 +102,16 @@ updated:
   returned: success
   type: list
   elements: str
+failures:
+  description: One message for each resource that failed or was skipped.
+  returned: unless the parameters are invalid or the zone cannot be queried
+  type: list
+  elements: str
 """
 
 import time
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from contextlib import contextmanager
+from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -116,6 +124,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidVal
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import (
     DATASTORE,
+    ERROR,
     KINDS,
     PERMISSIONS,
     Attributes,
@@ -125,6 +134,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources imp
     declared,
     display,
     find_image_drift,
+    is_failed_creation,
+    list_dependencies,
     parse,
     parse_one,
     select_updates,
@@ -143,8 +154,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import Chang
 
 ONEADMIN = 0
 DEFAULT_DATASTORE = "default"
-# The state of an image or a network whose driver failed.
-ERROR = 5
 # Longest polling interval, in seconds.
 PAUSE = 2.0
 
@@ -160,12 +169,14 @@ class UnloggedModule(AnsibleModule):
 
 
 class Report:
-    """The changes of one run."""
+    """The changes and failures of one run."""
 
     def __init__(self) -> None:
         self.made: List[str] = []
         self.updated: List[str] = []
         self.diff: List[Dict[str, str]] = []
+        # Messages by resource, such as "image debian".
+        self.failures: Dict[str, str] = {}
 
     def add_diff(self, title: str, before: Attributes, after: Attributes) -> None:
         """Record a diff. The two masks differ, so that a change to a secret alone is visible."""
@@ -187,13 +198,47 @@ class Reconciler:
         """Create what is missing, then update everything, because oned alters some attributes at creation."""
         pool = first_look(self.module, self.read_pool, self.timeout) or {}
         for name, wanted in resources.items():
-            if name not in pool:
-                self.create(name, wanted)
+            with self.isolate(name):
+                self.require_dependencies(name, wanted)
+                if name in pool and self.delete_failed_creation(pool[name]):
+                    del pool[name]
+                if name not in pool:
+                    self.create(name, wanted)
         if not self.module.check_mode:
-            pool = self.wait_until_ready(list(resources))
+            pool = self.wait_until_ready([name for name in resources if not self.has_failed(name)])
         for name, wanted in resources.items():
-            if name in pool:
-                self.update(pool[name].id, wanted)
+            if name in pool and not self.has_failed(name):
+                with self.isolate(name):
+                    self.update(pool[name].id, wanted)
+
+    @contextmanager
+    def isolate(self, name: str) -> Iterator[None]:
+        """Record the failure of one resource, and continue with the next."""
+        try:
+            yield
+        except ChangeError as error:
+            self.fail(name, str(error))
+
+    def fail(self, name: str, message: str) -> None:
+        """Record a failure."""
+        self.report.failures[f"{self.kind.word} {name}"] = message
+
+    def has_failed(self, name: str) -> bool:
+        """Return whether a resource has failed in this run."""
+        return f"{self.kind.word} {name}" in self.report.failures
+
+    def require_dependencies(self, name: str, wanted: Attributes) -> None:
+        """Skip a resource that refers to a failed one. An existing template thus keeps its working image."""
+        needed = list_dependencies(self.kind, wanted, self.module.params["default_datastore"])
+        if failed := [title for title in needed if title in self.report.failures]:
+            raise ChangeError(f"The {self.kind.word} {name} was skipped: it needs the {' and the '.join(failed)}.")
+
+    def delete_failed_creation(self, found: Resource) -> bool:
+        """Delete what a failed creation has left, because OpenNebula cannot retry one. Return whether it did."""
+        if found.state != ERROR or not is_failed_creation(self.kind, self.read(found.id)):
+            return False
+        self.write(found.name, "delete", [found.id], lambda: "still lists it" if found.name in self.read_pool() else "")
+        return True
 
     def read_pool(self) -> Dict[str, Resource]:
         """Fetch oneadmin's resources by name."""
@@ -209,18 +254,21 @@ class Reconciler:
         )
 
     def create(self, name: str, wanted: Attributes) -> None:
-        """Allocate a resource."""
+        """Create a resource, and report it once oned has accepted it."""
         title = f"{self.kind.word} {name}"
+        if not self.module.check_mode:
+            self.allocate(name, wanted)
         self.report.made.append(title)
         self.report.add_diff(title, {}, wanted)
-        if self.module.check_mode:
-            return
+
+    def allocate(self, name: str, wanted: Attributes) -> None:
+        """Send a new resource to oned."""
         apart = (PERMISSIONS, DATASTORE) if self.kind.copied else (PERMISSIONS,)
         text = template({"NAME": [name], **{key: wanted[key] for key in wanted if key not in apart}})
-        place = self.find_datastore(wanted) if self.kind.copied else self.kind.place
+        place = self.find_datastore(name, wanted) if self.kind.copied else self.kind.place
         self.write(name, "allocate", [text, *place], lambda: "" if name in self.read_pool() else "does not list it")
 
-    def find_datastore(self, image: Attributes) -> Tuple[int, bool]:
+    def find_datastore(self, image_name: str, image: Attributes) -> Tuple[int, bool]:
         """Return the ID of an image's datastore, and whether to skip oned's check of its capacity.
 
         A new zone takes its datastores for full until their first probe, five minutes after its start.
@@ -228,7 +276,10 @@ class Reconciler:
         name = get_string(image, DATASTORE) or self.module.params["default_datastore"]
         datastores = {datastore.name: datastore.id for datastore in self.client.datastores()}
         if name not in datastores:
-            raise ChangeError(f"The zone has no datastore {name} (it has: {', '.join(datastores)}): correct DATASTORE.")
+            raise ChangeError(
+                f"The zone has no datastore {name} (it has: {', '.join(datastores)}): "
+                f"correct DATASTORE of the image {image_name}."
+            )
         return datastores[name], self.read_datastore(datastores[name]).findtext("TOTAL_MB") == "0"
 
     def read_datastore(self, datastore_id: int) -> ElementTree.Element:
@@ -350,23 +401,28 @@ class Reconciler:
         command = f"one{kind.tag.lower()}"
         while True:
             pool = first_look(self.module, self.read_pool, self.timeout) or {}
-            for name in names:
-                if name in pool and pool[name].state == ERROR:
-                    cause = get_string(pool[name].attributes, "ERROR") or "OpenNebula gives no reason"
-                    raise ChangeError(
-                        f"The {kind.word} {name} is in state ERROR: {cause.rstrip('.')}. Fix the cause, "
-                        f"delete the {kind.word} ({command} delete {pool[name].id}) and run this again."
-                    )
             pending = [name for name in names if name not in pool or pool[name].state in kind.pending]
-            if not pending:
-                return pool
             elapsed = time.monotonic() - started
-            if elapsed > timeout:
-                raise ChangeError(
-                    f"Timed out after {timeout:g} s waiting for the {kind.word} {', '.join(pending)} to become ready. "
-                    f"Check the state with {command} list, and run this again later."
-                )
+            if not pending or elapsed > timeout:
+                break
             time.sleep(min(PAUSE, 0.1 + elapsed))
+        for name in names:
+            if name in pending:
+                self.fail(
+                    name,
+                    f"Timed out after {timeout:g} s waiting for the {kind.word} {name} to become ready. "
+                    f"Check the state with {command} list, and run this again later.",
+                )
+            elif pool[name].state == ERROR:
+                found = self.read(pool[name].id)
+                cause = get_string(found.attributes, "ERROR") or "OpenNebula gives no reason"
+                delete = "" if is_failed_creation(kind, found) else f", delete it ({command} delete {found.id})"
+                self.fail(
+                    name,
+                    f"The {kind.word} {name} is in state ERROR: {cause.rstrip('.')}. "
+                    f"Fix the cause{delete} and run this again.",
+                )
+        return pool
 
 
 class GroupReconciler(Reconciler):
@@ -380,7 +436,7 @@ class GroupReconciler(Reconciler):
             try:
                 resolved[name] = resolve_hosts(group, hosts, strict=not self.module.check_mode)
             except InvalidValueError as error:
-                raise ChangeError(f"Cannot apply the VM group {name}: {error}.") from None
+                self.fail(name, f"Cannot apply the VM group {name}: {error}.")
         super().run(resolved)
 
     def update_attributes(self, found: Resource, wanted: Attributes) -> None:
@@ -415,15 +471,16 @@ def reconcile(module: AnsibleModule, client: Client, wanted: Dict[str, Dict[str,
     templates = {
         name: add_group_owner(item, wanted["vm_groups"], ONEADMIN) for name, item in wanted["templates"].items()
     }
-    try:
-        for kind, resources in {**wanted, "templates": templates}.items():
-            if resources:
-                reconciler = GroupReconciler if kind == "vm_groups" else Reconciler
-                reconciler(module, client, KINDS[kind], report).run(resources)
-    except ChangeError as error:
-        everything = [item for resources in wanted.values() for item in resources.values()]
-        raise ChangeError(redact_message(str(error), everything)) from None
-    module.exit_json(changed=bool(report.diff), made=report.made, updated=report.updated, diff=report.diff)
+    for kind, resources in {**wanted, "templates": templates}.items():
+        if resources:
+            reconciler = GroupReconciler if kind == "vm_groups" else Reconciler
+            reconciler(module, client, KINDS[kind], report).run(resources)
+    everything = [item for resources in wanted.values() for item in resources.values()]
+    failures = [redact_message(message, everything) for message in report.failures.values()]
+    result = {"changed": bool(report.diff), "made": report.made, "updated": report.updated, "diff": report.diff}
+    if failures:
+        module.fail_json(msg="\n".join(failures), failures=failures, **result)
+    module.exit_json(failures=[], **result)
 
 
 def main() -> None:

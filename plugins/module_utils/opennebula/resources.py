@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 from typing import List, Mapping, Tuple
 from xml.etree import ElementTree
@@ -17,6 +18,7 @@ from ..zone.model import root_of, serialize_template, template_value
 
 __all__ = [
     "DATASTORE",
+    "ERROR",
     "KINDS",
     "NAME",
     "PERMISSIONS",
@@ -28,6 +30,8 @@ __all__ = [
     "declared",
     "display",
     "find_image_drift",
+    "is_failed_creation",
+    "list_dependencies",
     "parse",
     "parse_one",
     "select_updates",
@@ -35,9 +39,15 @@ __all__ = [
 ]
 
 NO_CLUSTER = -1
+# The state of an image or a network whose driver failed.
+ERROR = 5
 BITS = tuple(f"{who}_{what}" for who in ("OWNER", "GROUP", "OTHER") for what in "UMA")
 # In the order of their numbers in an image's document.
 IMAGE_TYPES = ("OS", "CDROM", "DATABLOCK", "KERNEL", "RAMDISK", "CONTEXT", "BACKUP", "FILESYSTEM")
+# The keys with which a template's DISK, NIC or VMGROUP names another resource.
+REFERENCES = {"IMAGE": "images", "NETWORK": "networks", "VMGROUP_NAME": "vm_groups"}
+# A kernel or a context file, as in $FILE[IMAGE="name"].
+_FILE = re.compile(r'\$FILE\[\s*IMAGE\s*=\s*"?([^",\]]+)')
 
 
 @dataclass(frozen=True)
@@ -136,6 +146,33 @@ def find_image_drift(wanted: Attributes, image: Resource) -> List[str]:
     if "PERSISTENT" in expected:
         expected["PERSISTENT"] = "1" if expected["PERSISTENT"] == "YES" else "0"
     return [name for name, value in expected.items() if image.properties.get(name, value) != value]
+
+
+def is_failed_creation(kind: Kind, found: Resource) -> bool:
+    """Return whether a resource is in state ERROR and has never been usable, so that deleting it loses nothing.
+
+    oned sets an image's SOURCE, and adds a network's address ranges, only after the driver has succeeded.
+    """
+    if found.state != ERROR:
+        return False
+    if kind.copied:
+        return found.properties.get("SOURCE") == "" and found.properties.get("RUNNING_VMS") == "0"
+    return not found.ranges and found.properties.get("USED_LEASES") == "0"
+
+
+def list_dependencies(kind: Kind, wanted: Attributes, default_datastore: str) -> List[str]:
+    """Return the resources that a declaration refers to by name, such as `image debian`."""
+    if kind.copied:
+        return [f"{KINDS['datastores'].word} {get_string(wanted, DATASTORE) or default_datastore}"]
+    if kind is not KINDS["templates"]:
+        return []
+    found = []
+    for vector in (value for values in wanted.values() for value in values if isinstance(value, dict)):
+        for key, value in vector.items():
+            if key in REFERENCES:
+                found.append(f"{KINDS[REFERENCES[key]].word} {value}")
+            found += [f"{KINDS['images'].word} {name.strip()}" for name in _FILE.findall(value)]
+    return list(dict.fromkeys(found))
 
 
 def parse(kind: Kind, text: str) -> Tuple[Resource, ...]:

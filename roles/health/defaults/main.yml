@@ -5,6 +5,9 @@
 # nebula.ha.recover would repair.
 health_of: verdict
 
+# Messages about declared resources that failed earlier in the run. They follow the report, and fail the run.
+health_failures: []
+
 # Name and endpoint of the servers that the zone should have.
 health_servers: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
 

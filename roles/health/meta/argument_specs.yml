@@ -15,6 +15,11 @@ argument_specs:
           - verdict
           - report
           - plan
+      health_failures:
+        description: Messages about declared resources that failed earlier in the run. They follow the report, and fail the run.
+        type: list
+        elements: str
+        default: []
       health_servers:
         description: Name and endpoint of the servers that the zone should have.
         type: list

@@ -30,3 +30,11 @@
   ansible.builtin.import_tasks: verdict.yml
   when: health_of == 'verdict'
   tags: [health, always]
+
+# Not tagged health: a run that skips the report must still fail.
+- name: Report the declared resources that failed
+  ansible.builtin.fail:
+    msg: "{{ (['The run is complete except for these resources, which the next run retries:'] + health_failures) | join('\n') }}"
+  when: health_failures | length > 0
+  run_once: true
+  tags: [always]

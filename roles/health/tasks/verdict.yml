@@ -10,12 +10,12 @@
         {{ ['There is no zone yet: the first run creates it.'] if __health_undeployed
         else __health_result | nebula.ha.health_table
         + __health_result | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
-        'one_templates' | nebula.ha.setting) }}
+        {} if health_failures else 'one_templates' | nebula.ha.setting) }}
 
 # Fail, so that the playbook's exit status reflects the cloud's health.
 - name: Check that the cloud is healthy
   ansible.builtin.fail:
-    msg: "{{ __health_result.sentence }}"
+    msg: "{{ ([__health_result.sentence] + health_failures) | join('\n') }}"
   when:
     - not __health_result.healthy
     - not __health_undeployed

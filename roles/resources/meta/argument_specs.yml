@@ -32,6 +32,10 @@ argument_specs:
         description: Seconds to wait for new images to become ready, which may include a download.
         type: int
         default: 3600
+      resources_defer_failures:
+        description: Whether the run continues after a resource has failed. nebula.ha.site sets this, and fails after its health report.
+        type: bool
+        default: false
       resources_address:
         description: Address of the oned to call. A follower forwards changes to the leader.
         type: str

@@ -10,6 +10,8 @@
     templates: "{{ resources_templates }}"
     default_datastore: "{{ __resources_ceph_name if __one_own_ceph else omit }}"
     image_wait: "{{ resources_image_wait_s }}"
+  register: __resources_result
+  failed_when: __resources_result is failed and not (resources_defer_failures | bool and 'failures' in __resources_result)
   run_once: true
   when: (resources_datastores | combine(resources_networks, resources_images, resources_vm_groups, resources_templates)) | length > 0
   tags: [service]

@@ -27,6 +27,7 @@ class Kept:
     bits: str = "110000000"
     owner: int = 0
     states: list[int] = field(default_factory=lambda: [READY])
+    properties: str = "<SOURCE/><RUNNING_VMS>0</RUNNING_VMS><USED_LEASES>0</USED_LEASES>"
 
     def document(self, number: int, tag: str) -> str:
         who = [f"{one}_{what}" for one in ("OWNER", "GROUP", "OTHER") for what in "UMA"]
@@ -36,6 +37,7 @@ class Kept:
         ranges = "".join(text for name, text in self.attributes if name == "AR" and state == READY)
         return (
             f"<{tag}><ID>{number}</ID><UID>{self.owner}</UID><NAME>{self.name}</NAME><STATE>{state}</STATE>"
+            f"{self.properties}"
             f"<PERMISSIONS>{rights}</PERMISSIONS><TEMPLATE>{template}</TEMPLATE><AR_POOL>{ranges}</AR_POOL></{tag}>"
         )
 
@@ -108,6 +110,14 @@ class Zone(Answering):
 
     def _template_allocate(self, template: str) -> int:
         return self._allocate("template", template)
+
+    def _image_delete(self, number: int) -> int:
+        del self.kept["image"][number]
+        return number
+
+    def _vn_delete(self, number: int) -> int:
+        del self.kept["vn"][number]
+        return number
 
     def _vn_update(self, number: int, template: str, merge: int) -> int:
         return self._update("vn", number, template, merge)
@@ -206,7 +216,7 @@ def test_an_image_is_waited_for(run: Run, auth: str, monkeypatch: pytest.MonkeyP
         assert zone.kept["image"][0].states == [READY]
     with Zone(states=(LOCKED, ERROR)) as zone:
         result = go(run, zone, auth, images={"debian": {"PATH": "/d"}})
-        assert result["failed"] and "oneimage delete 0" in result["msg"]
+        assert result["failed"] and "The image debian is in state ERROR" in result["msg"]
     with Zone(states=(LOCKED,)) as zone:
         result = go(run, zone, auth, images={"debian": {"PATH": "/d"}}, image_wait=0.1)
         assert result["failed"] and "waiting for the image debian" in result["msg"]
@@ -220,7 +230,9 @@ def test_a_range_is_not_added_again_while_the_driver_creates_the_network(run: Ru
 
 def test_a_failed_network_is_reported_with_its_cause(run: Run, auth: str) -> None:
     with Zone() as zone:
-        zone.kept["vn"].append(Kept("lan", read('ERROR = "no uplink"'), states=[ERROR]))
+        zone.kept["vn"].append(
+            Kept("lan", read('ERROR = "no uplink"'), states=[ERROR], properties="<USED_LEASES>1</USED_LEASES>")
+        )
         message = go(run, zone, auth, networks={"lan": LAN})["msg"]
         assert "no uplink" in message and "onevnet delete 0" in message
 
@@ -275,3 +287,49 @@ def test_only_an_empty_datastore_changes_its_driver(run: Run, auth: str, check: 
         zone.stored = ""
         assert go(run, zone, auth, check=check, datastores=wanted)["changed"]
         assert zone.writes == ([] if check else ["datastore.update"])
+
+
+@pytest.mark.parametrize(
+    "reference", [{"DISK": {"IMAGE": "debian"}}, {"CONTEXT": {"FILES_DS": '$FILE[IMAGE="debian"]'}}]
+)
+def test_refused_image_stops_only_the_templates_that_use_it(run: Run, auth: str, reference: dict[str, Any]) -> None:
+    wanted = {"images": {"debian": {"PATH": "https://example.org/d"}}, "templates": {"vm": reference, "small": SMALL}}
+    with Zone(trouble={"image.allocate": "Cannot determine Image SIZE"}) as zone:
+        result = go(run, zone, auth, **wanted)
+        assert (result["failed"], result["made"]) == (True, ["template small"])
+        refused, skipped = result["failures"]
+        assert "image debian" in refused and "Cannot determine Image SIZE" in refused
+        assert skipped == "The template vm was skipped: it needs the image debian."
+        assert not go(run, zone, auth, **wanted)["changed"]
+        zone.trouble.clear()
+        result = go(run, zone, auth, **wanted)
+        assert (result["failed"], result["made"]) == (False, ["image debian", "template vm"])
+
+
+def test_failed_image_does_not_stop_the_next_image(run: Run, auth: str) -> None:
+    with Zone() as zone:
+        result = go(run, zone, auth, images={"first": {"DATASTORE": "fast"}, "second": {"PATH": "/d"}})
+        assert result["made"] == ["image second"]
+        assert "of the image first" in result["msg"]
+
+
+@pytest.mark.parametrize(
+    ("calls", "wanted"), [("image", {"images": {"a": {"PATH": "/d"}}}), ("vn", {"networks": {"a": LAN}})]
+)
+def test_failed_creation_is_retried_by_the_next_run(run: Run, auth: str, calls: str, wanted: dict[str, Any]) -> None:
+    with Zone(states=(ERROR,)) as zone:
+        assert "Fix the cause and run this again" in go(run, zone, auth, **wanted)["msg"]
+        zone.states = (READY,)
+        assert go(run, zone, auth, check=True, **wanted)["changed"]
+        assert not go(run, zone, auth, **wanted)["failed"]
+        assert zone.writes == [f"{calls}.allocate", f"{calls}.delete", f"{calls}.allocate"]
+
+
+@pytest.mark.parametrize(
+    "properties", ["<SOURCE>/data</SOURCE><RUNNING_VMS>0</RUNNING_VMS>", "<SOURCE/><RUNNING_VMS>1</RUNNING_VMS>"]
+)
+def test_failed_image_with_data_or_vms_is_never_deleted(run: Run, auth: str, properties: str) -> None:
+    with Zone() as zone:
+        zone.kept["image"].append(Kept("debian", [], states=[ERROR], properties=properties))
+        assert "oneimage delete 0" in go(run, zone, auth, images={"debian": {"PATH": "/d"}})["msg"]
+        assert zone.writes == []

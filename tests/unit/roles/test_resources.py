@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A declared resource that fails is reported at the end of site."""
+
+import json
+
+import pytest
+import yaml
+
+from .pretended import ROOT, played, role
+
+SITE = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/site.yml").read_text())}
+RESOURCES, HEALTH = "Create the declared resources", "Report the cloud's health"
+LATER = {"hosts": "frontends", "gather_facts": False, "tasks": [{"ansible.builtin.ping": {}}]}
+HOSTS = {"fe1": {"one_address": "10.0.0.1"}, "fe2": {"one_address": "10.0.0.2"}}
+FAILURE = "The image debian is in state ERROR: {{ 404 }}."
+FAILED = {"failed": True, "msg": FAILURE, "failures": [FAILURE]}
+VARIABLES = {"one_images": {"debian": {"PATH": "https://example.org/d"}}, "ansible_become": False}
+
+
+def run_site(tmp_path, result, status, *options):
+    play = json.dumps([SITE[RESOURCES], LATER, SITE[HEALTH]])
+    calls = played(tmp_path, play, HOSTS, {"all": {"resources": [result]}}, *options, status=status, **VARIABLES)
+    return [module for _host, module, _arguments in calls], (tmp_path / "output").read_text()
+
+
+def test_virtual_ip_comes_before_image_downloads():
+    assert list(SITE).index("Install the load balancers") < list(SITE).index(RESOURCES)
+
+
+def test_site_continues_and_fails_at_the_end(tmp_path):
+    modules, output = run_site(tmp_path, FAILED, 2, "--skip-tags=health")
+    assert modules == ["resources", "rebalancing", "ping", "ping"]
+    assert FAILURE in output.partition("the next run retries")[2]
+
+
+@pytest.mark.parametrize(
+    ("result", "status", "later"), [({"failures": []}, 0, True), ({"failed": True, "msg": "Cannot query"}, 2, False)]
+)
+def test_only_failures_of_single_resources_are_deferred(tmp_path, result, status, later):
+    modules, _output = run_site(tmp_path, result, status, "--skip-tags=health")
+    assert ("ping" in modules) is later
+
+
+def test_role_alone_fails_at_once(tmp_path):
+    calls = played(tmp_path, role("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
+    assert [module for _host, module, _arguments in calls] == ["resources"]
