@@ -16,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.daemons.json_file import write_json
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, exporter, prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
 from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.page import cloud_page
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import VmStatus
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -145,3 +146,29 @@ def test_the_page_is_live_and_shows_html_as_text(config, server, tmp_path):
         assert visitor.errors() == []
         server.evaluator.page = ""
         visitor.wait_until("!document.getElementById('stale').hidden")
+
+
+# The ports whose digits are on more than one line.
+SPLIT_PORTS = """
+const split = [], range = document.createRange();
+const texts = document.createTreeWalker(document.querySelector('dl'), NodeFilter.SHOW_TEXT);
+while (texts.nextNode()) for (const port of texts.currentNode.data.matchAll(/:\\d+/g)) {
+    range.setStart(texts.currentNode, port.index);
+    range.setEnd(texts.currentNode, port.index + port[0].length);
+    if (range.getClientRects().length > 1) split.push(port[0]);
+}
+return split;
+"""
+
+
+def test_urls_never_wrap_inside_the_port(config, server, tmp_path):
+    health = Timeline(tmp_path).run(10).snapshot.health
+    with contextlib.closing(Visitor(tmp_path / "home", HERE, None)) as visitor:
+        for length in range(1, 30, 3):
+            urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")
+            server.evaluator.page = cloud_page({**health, **urls})
+            visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status/")
+            assert visitor.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
+            for width in (700, 1200):
+                visitor.driver.set_window_size(width, 900)
+                assert visitor.driver.execute_script(SPLIT_PORTS) == [], (length, width)

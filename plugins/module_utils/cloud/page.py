@@ -9,6 +9,7 @@ dark mode.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from html import escape
 from typing import Any
@@ -36,7 +37,7 @@ p{margin:.25rem 0}
 .state::before{content:"";display:inline-block;width:.65em;height:.65em;border-radius:50%;margin-right:.45em;background:currentColor}
 .healthy{color:var(--healthy)}.degraded,.warning{color:var(--degraded)}.down,.no_service,.fatal{color:var(--down)}
 h1 .state{border:1.5px solid currentColor;border-radius:2em;padding:.1rem .8rem}
-dl{display:grid;grid-template-columns:repeat(auto-fit,minmax(13rem,1fr));gap:.75rem;margin:1.25rem 0 0}
+dl{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(18rem,100%),1fr));gap:.75rem;margin:1.25rem 0 0}
 dl div{background:var(--soft);border:1px solid var(--edge);border-radius:.6rem;padding:.6rem .9rem}
 dt{color:var(--dim);font-size:.8rem}dd{margin:0;font-weight:600;overflow-wrap:anywhere}
 a{color:var(--link)}
@@ -94,16 +95,21 @@ def _package(verdict: Mapping[str, Any]) -> str:
     return escape(f" · OpenNebula {version}{double}")
 
 
+def _escape_wrapping(text: object) -> str:
+    """Escape text, and let a URL that is too long for its line wrap before the port instead of inside it."""
+    return re.sub(r"(://[^\s/]+)(?=:\d)", r"\1<wbr>", escape(str(text or "")))
+
+
 def _endpoints(verdict: Mapping[str, Any]) -> str:
     def link(address: str) -> str:
-        return f'<a href="{escape(address)}">{escape(address)}</a>'
+        return f'<a href="{escape(address)}">{_escape_wrapping(address)}</a>'
 
     endpoints = {
         "Web": link(str(verdict["web"])) if verdict["web"] else "",
-        "API": escape(str(verdict["api"] or "")),
-        "API for reads": escape(str(verdict["reads"] or "")),
-        "OneFlow": escape(str(verdict["flow"] or "")),
-        "OneGate": escape(str(verdict["gate"] or "")),
+        "API": _escape_wrapping(verdict["api"]),
+        "API for reads": _escape_wrapping(verdict["reads"]),
+        "OneFlow": _escape_wrapping(verdict["flow"]),
+        "OneGate": _escape_wrapping(verdict["gate"]),
         "Leader": escape(str(verdict["leader"] or "none")),
         "Active load balancer": escape(str(verdict["holder"] or "unknown")) if verdict["address"] else "",
     }
@@ -118,8 +124,8 @@ def _problems(problems: Sequence[Mapping[str, Any]]) -> str:
     if not problems:
         return ""
     items = "".join(
-        f'<li class="{escape(item["severity"])}"><p>{escape(item["sentence"])}</p>'
-        f'<p class="dim">{escape(item["next_step"])} <code>{escape(item["code"])}</code></p></li>'
+        f'<li class="{escape(item["severity"])}"><p>{_escape_wrapping(item["sentence"])}</p>'
+        f'<p class="dim">{_escape_wrapping(item["next_step"])} <code>{escape(item["code"])}</code></p></li>'
         for item in group_problems(problems, len(problems))
     )
     return f"<h2>Problems</h2><ul>{items}</ul>"

@@ -90,7 +90,7 @@ class Page(HTMLParser):
         self.feed(text)
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        if tag not in {"meta", "link", "rect", "circle", "path"}:
+        if tag not in {"meta", "wbr", "link", "rect", "circle", "path"}:
             self.open.append(tag)
         self.fetched += [
             value or "" for key, value in attrs if key in {"src", "href", "xlink:href", "data"} and tag != "a"
@@ -122,7 +122,7 @@ def test_the_page_needs_nothing_but_itself(name: str) -> None:
 
 def test_the_page_says_it_all() -> None:
     verdict = broken()
-    words = " ".join(Page(cloud_report(verdict, "x.html")).text)
+    words = "".join(Page(cloud_report(verdict, "x.html")).text)
     for machine in verdict["machines"]:
         assert machine["name"] in words
         assert machine["does"] in words
