@@ -132,6 +132,7 @@ CLOCKED = (
     "tests/unit/plugins/module_utils/cloud/checks/test_bmc.py",
     "tests/unit/plugins/module_utils/cloud/test_probes.py",
     "tests/unit/plugins/module_utils/zone",
+    "tests/unit/plugins/modules/test_machine_info.py",
     *(f"tests/unit/plugins/modules/test_zone_{name}.py" for name in ("health", "log", "member", "password", "server")),
 )
 # Scenarios without lab hosts.

@@ -26,6 +26,7 @@ options:
   timeout:
     description:
       - Timeout in seconds for each probe. The login takes several requests and gets three times as long.
+      - The probes whose failure can be fatal (login, haproxy and cache) are repeated once after a timeout.
     type: float
     default: 5
   names:

@@ -246,6 +246,7 @@ history:
 """
 
 import time
+from functools import partial
 from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
@@ -368,6 +369,7 @@ def main() -> None:
         module.exit_json(changed=False, waited=0.0, history=[], **judge([], servers).as_dict())
 
     polls: List[Poll] = []
+    poll_all = partial(look, endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
 
     def evaluate(found: Poll, earlier: Sequence[Answer]) -> Verdict:
         verdict = judge(found.answers, servers, params["max_lag"], earlier, found.machines)
@@ -377,12 +379,14 @@ def main() -> None:
         return judge(found.answers, servers, params["max_lag"], earlier, found.machines, record)
 
     def poll_zone() -> Verdict:
-        found = look(endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
+        found = poll_all()
         verdict = evaluate(found, polls[-1].answers if polls else ())
         polls[:] = [found]
         if wait > 0 or clean(verdict):
             # While waiting, each poll is compared with the previous one, so no extra poll is needed.
             return verdict
+        # poll_again skips the servers that timed out, and one slow response is no outage.
+        found = poll_all() if found.timed_out and not verdict.serving else found
         found = poll_again(found, session, params["timeout"], params["zone_id"])
         return evaluate(found, found.earlier)
 

@@ -47,9 +47,12 @@ def probe_zone(config: Config) -> ProbeValues:
     """Evaluate the zone as the module zone_health does."""
     servers = [ExpectedServer(one["name"], one["endpoint"]) for one in config.servers]
     session = _read_session(config)
-    poll = look([one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port)
+    poll_zone = partial(look, [one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port)
+    poll = poll_zone()
     verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
     if not verdict.healthy or any(server.lag for server in verdict.servers):
+        if poll.timed_out and not verdict.serving:
+            poll = poll_zone()
         poll = poll_again(poll, session, ZONE_TIMEOUT_S)
         verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
     return verdict.as_dict()
@@ -94,7 +97,7 @@ class Prober:
         self._config = config
         self._probes: Probes = checks.probes(config.probes)
         if config.probes["frontend"]:
-            self._probes["zone"] = partial(probe_zone, config), 3 * ZONE_TIMEOUT_S
+            self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
         self._results: dict[str, ProbeValues] = {}
         self._ran = dict.fromkeys(self._probes, float("-inf"))

@@ -32,6 +32,7 @@ Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
 
 # Seconds to wait for the next chunk of a partly received result.
 CHUNK_TIMEOUT = 0.5
+TIMED_OUT = "timed out"
 
 
 @dataclass(frozen=True)
@@ -39,13 +40,15 @@ class Probe:
     """A probe. It runs on hosts for which machine_info gets the option `of`, or on all hosts if `of` is empty.
 
     `ask` receives that option's values, `settings` and `timeout`, and returns None if the probe does not apply. `times`
-    is the probe's time limit as a multiple of the timeout.
+    is the probe's time limit as a multiple of the timeout. A probe whose failure can be fatal sets `confirm`, so that
+    one slow response of a busy host is not reported as an outage.
     """
 
     name: str
     ask: Callable[[Options], ProbeValues | None]
     of: str = ""
     times: int = 1
+    confirm: bool = False
 
 
 class ProbeError(Exception):
@@ -54,6 +57,16 @@ class ProbeError(Exception):
     def __init__(self, why: str, **values: Any) -> None:
         super().__init__(why)
         self.values = values
+
+
+def confirm_timeout(probe: Callable[[], ProbeValues | None]) -> ProbeValues | None:
+    """Run a probe, and run it a second time if it times out."""
+    try:
+        return probe()
+    except (OSError, ProbeError) as error:
+        if reason(error) != TIMED_OUT:
+            raise
+    return probe()
 
 
 def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[str, ProbeValues]:
@@ -158,7 +171,7 @@ def reason(error: BaseException) -> str:
     if isinstance(error, ConnectionRefusedError):
         return "connection refused"
     if isinstance(error, socket.timeout):
-        return "timed out"
+        return TIMED_OUT
     if isinstance(error, OSError) and error.strerror:
         return error.strerror[0].lower() + error.strerror[1:]
     return str(error) or type(error).__name__

@@ -372,6 +372,11 @@ class Poll:
     earlier: tuple[Answer, ...] = ()
     started: float = 0.0
 
+    @property
+    def timed_out(self) -> bool:
+        """Whether the request to any server timed out."""
+        return any(answer.failure and answer.failure.kind is FailureKind.TIMEOUT for answer in self.answers)
+
 
 def ask(endpoint: str, session: str, timeout: float, zone_id: int = 0) -> Answer:
     """Query one endpoint for its Raft status, zone document and version."""

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ..probes import Probes
+from ..probes import Probes, confirm_timeout
 from . import (
     backup,
     balancer,
@@ -63,8 +63,11 @@ def probes(params: Mapping[str, Any]) -> Probes:
         own = params[probe.of] if probe.of else params
         if own is not None:
             options = {**params["settings"], **own, "timeout": timeout}
+            ask, seconds = partial(probe.ask, options), timeout * probe.times
+            if probe.confirm:
+                ask, seconds = partial(confirm_timeout, ask), 2 * seconds
             # Allow a little extra time, because a probe's own timeout error is more specific than being killed.
-            asked[probe.name] = (partial(probe.ask, options), timeout * probe.times + 0.5)
+            asked[probe.name] = (ask, seconds + 0.5)
     return asked
 
 

@@ -265,7 +265,7 @@ CHECKS = Checks(
     KINDS,
     problems=(holders, programs, servers_down, backends_empty, leaders),
     probes=(
-        probes.Probe("haproxy", probe_haproxy, of="balancer"),
+        probes.Probe("haproxy", probe_haproxy, of="balancer", confirm=True),
         probes.Probe("units", probe_units, of="balancer"),
     ),
     does={"balancers": does},

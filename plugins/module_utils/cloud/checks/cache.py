@@ -71,7 +71,7 @@ def caches(view: View) -> Iterator[Problem]:
 CHECKS = Checks(
     KINDS,
     problems=(caches,),
-    probes=(probes.Probe("cache", probe_cache, of="cache"),),
+    probes=(probes.Probe("cache", probe_cache, of="cache", confirm=True),),
     does={"caches": lambda _view, _machine: "stores sessions"},
 )
 

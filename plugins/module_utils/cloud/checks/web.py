@@ -323,7 +323,7 @@ CHECKS = Checks(
         probes.Probe("web_cache", probe_cache, of="sunstone"),
         probes.Probe("web_zone", probe_zone, of="sunstone"),
         # Four requests, each with its own handshake
-        probes.Probe("login", probe_login, of="frontend", times=3),
+        probes.Probe("login", probe_login, of="frontend", times=3, confirm=True),
     ),
     does={"sunstones": lambda _view, _machine: "serves the web UI"},
 )

@@ -1,6 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import re
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest.mock import Mock
+
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks, probes
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.view import Checks
@@ -64,3 +70,38 @@ def test_a_question_reads_settings_and_the_options_of_its_part(run: Run, monkeyp
 
 def test_no_time_is_refused(run: Run) -> None:
     assert run("machine_info", timeout=0)["msg"] == "timeout is 0: use a number of seconds above 0."
+
+
+@pytest.mark.parametrize("name", ["login", "cache", "haproxy"])
+def test_probes_that_can_be_fatal_are_repeated_once_after_a_timeout(run: Run, tmp_path: Path, name: str) -> None:
+    """The server never responds to the first connection, and closes the second."""
+    auth, path = tmp_path / "one_auth", str(tmp_path / "socket")
+    auth.write_text("oneadmin:secret")
+    here = {"address": "127.0.0.1", "port": free_port()}
+    options = {
+        "login": {"frontend": {**here, "port": free_port(), "auth_file": str(auth), "login": {**here, "name": "x"}}},
+        "cache": {"cache": here},
+        "haproxy": {"balancer": {"socket": path, "certificate": "/nowhere"}},
+    }[name]
+    with socket.socket(socket.AF_UNIX if name == "haproxy" else socket.AF_INET) as listener:
+        listener.bind(path if name == "haproxy" else tuple(here.values()))
+        listener.listen()
+        listener.settimeout(30)
+
+        def serve() -> None:
+            with listener.accept()[0], listener.accept()[0] as second:
+                second.shutdown(socket.SHUT_RDWR)
+
+        with ThreadPoolExecutor(1) as pool:
+            served = pool.submit(serve)
+            failure = run("machine_info", timeout=2, **options)["looks"][name]["failure"]
+            assert not re.search("timed out|no response", failure)
+            served.result()
+
+
+def test_a_confirmed_timeout_is_reported_and_other_errors_are_not_repeated() -> None:
+    for error, attempts in ((TimeoutError(), 2), (probes.ProbeError("timed out"), 2), (ConnectionRefusedError(), 1)):
+        probe = Mock(side_effect=error)
+        with pytest.raises(type(error)):
+            probes.confirm_timeout(probe)
+        assert probe.call_count == attempts

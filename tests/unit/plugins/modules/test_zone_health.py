@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import Verdict, judge
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import LogFacts, MachineFacts, ServerState
 from ansible_collections.nebula.ha.plugins.modules import zone_health
@@ -332,3 +334,26 @@ def test_it_does_not_wait_for_what_waiting_does_not_mend(run: Run, auth: str, mo
         assert "[record_skipped]" in result["msg"]
         assert result["waited"] < 30
         assert not go(run, auth, three.servers[0].port, agent_port=port, wait=60, until="leader")["failed"]
+
+
+@pytest.mark.parametrize("caller", ["module", "prober"])
+def test_one_slow_response_of_every_server_is_no_outage(
+    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch, caller: str
+) -> None:
+    respond, delayed, finished = Oned._zone_raftstatus, set(), threading.Event()
+
+    def respond_late_once(server: Oned) -> str:
+        if server.server_id not in delayed:
+            delayed.add(server.server_id)
+            finished.wait(30)
+        return respond(server)
+
+    monkeypatch.setattr(Oned, "_zone_raftstatus", respond_late_once)
+    monkeypatch.setattr(prober, "ZONE_TIMEOUT_S", 2)
+    with Three() as three:
+        if caller == "module":
+            result = go(run, auth, three.servers[0].port, servers=three.expected)
+        else:
+            result = prober.probe_zone(Config("fe1", {}, {"frontend": {"auth_file": auth}}, three.expected, 0))
+        finished.set()
+    assert (result["state"], len(delayed)) == ("healthy", 3)
