@@ -28,7 +28,7 @@ PREINSTALLED = {
     "frontends": ("mariadb-server", "nodejs"),
     NODE: (
         *("libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", "qemu-utils"),
-        *("ruby-sqlite3", "glusterfs-client"),
+        *("ruby-sqlite3", "python3-numpy", "glusterfs-client"),
     ),
     "ceph_hosts": ("ceph-mds", "ceph-mgr", "ceph-mon", "ceph-osd"),
     NFS: ("nfs-kernel-server", "chrony"),

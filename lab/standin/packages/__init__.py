@@ -70,6 +70,7 @@ class Package:
     depends: tuple[str, ...] = ()
     siblings: tuple[str, ...] = ()
     python: dict[str, str] = field(default_factory=dict)
+    recommends: tuple[str, ...] = ()
 
     @property
     def version(self) -> str:
@@ -87,6 +88,8 @@ class Package:
         lines += ["Priority: optional", "Maintainer: Nebula HA contributors <nebula-ha@invalid>"]
         if needs:
             lines.append("Depends: " + ", ".join(needs))
+        if self.recommends:
+            lines.append("Recommends: " + ", ".join(self.recommends))
         return "\n".join(lines) + "\nDescription: " + DESCRIPTION.format(summary=self.summary, release=self.release)
 
 
@@ -107,9 +110,10 @@ def packages(releases: Collection[str] = RELEASES) -> list[Package]:
             name,
             release,
             row["summary"],
-            tuple(row.get("depends", ())),
+            (*row.get("depends", ()), *row.get("runtime", ())),
             tuple(row.get("siblings", ())),
             dict(row.get("python", {})),
+            tuple(row.get("recommends", ())),
         )
         for release in releases
         for name, row in table.items()

@@ -27,6 +27,14 @@ def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
     assert {rule["steps"][1]["type"] for rule in ceph(site, "osd crush rule dump")} == {"host"}
 
 
+def test_hosts_have_the_programs_that_opennebulas_drivers_call(site: Site) -> None:
+    """The lab's hosts start minimal, and the test double's packages depend on none of these."""
+    programs = (
+        "bunzip2 curl ethtool file ipset mkfs.ext4 mkfs.xfs nc qemu-img rsync ruby unxz unzip uuidgen wget xorriso"
+    )
+    assert site.shell("one1", f"for one in {programs}; do command -v $one >/dev/null || echo $one; done") == ""
+
+
 def test_ceph_detects_ssds(site: Site) -> None:
     assert ceph(site, "osd crush class ls") == ["ssd"]
 

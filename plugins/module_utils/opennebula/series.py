@@ -65,28 +65,33 @@ class Series:
         return (*PORTS, *self.own_ports)
 
 
-# Includes the tools that the drivers call. From 7.4 on, xorriso builds a VM's context disk. The list is the same for
-# all series, because roles also read it on hosts whose series is unknown.
-_FRONTEND = ("opennebula", "opennebula-tools", "jq", "libxml2-utils", "xorriso")
+# The roles install without Recommends, and the dependencies of OpenNebula's packages have had gaps. So these lists name
+# every package whose unit, program or library the roles or OpenNebula's drivers use.
+# The datastore and transfer drivers run on front-ends and nodes.
+_DRIVERS = (
+    *("ruby", "sudo", "iproute2", "procps", "openssl", "netcat-openbsd", "jq", "libxml2-utils"),
+    *("file", "qemu-utils", "rsync"),
+    # For disks with a file system (SUPPORTED_FS in datastore.conf).
+    *("e2fsprogs", "xfsprogs"),
+)
+# The same for all series, because roles also read it on hosts whose series is unknown.
+_FRONTEND = (
+    *("opennebula", "opennebula-tools", *_DRIVERS),
+    # To download and unpack images.
+    *("curl", "wget", "bzip2", "unzip", "xz-utils"),
+    # From 7.4 on, for a VM's context disk.
+    "xorriso",
+)
 _NODE = (
-    "opennebula-node-kvm",
-    "libvirt-daemon-system",
-    "libvirt-clients",
-    "qemu-system-x86",
-    "qemu-utils",
+    *("opennebula-node-kvm", "libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", *_DRIVERS),
     # UEFI firmware for VMs, which OpenNebula finds through OVMF_UEFIS and OVMF_NVRAM.
     "ovmf",
     # Virtual TPMs, which Windows 11 requires.
-    "swtpm",
-    "swtpm-tools",
-    # Tools called by OpenNebula's probes and drivers.
-    "pciutils",
-    "libxml2-utils",
-    "jq",
-    "ruby-sqlite3",
-    # For networks with security groups, such as VLANs.
-    "ipset",
-    "iptables",
+    *("swtpm", "swtpm-tools"),
+    # For the monitoring probes.
+    *("pciutils", "ruby-sqlite3", "uuid-runtime"),
+    # For the network drivers and security groups.
+    *("ethtool", "ipset", "iptables", "nftables"),
 )
 # The first package creates the oneadmin user and its key pair.
 _SSH = ("opennebula-common", "openssh-server")
@@ -139,9 +144,10 @@ _TABLE = (
         tried={"debian": ("12", "13")},
         untested={"ubuntu": ("24.04",)},
         frontend_packages=_FRONTEND,
-        node_packages=_NODE,
+        # The probes that forecast a node's load need NumPy.
+        node_packages=(*_NODE, "python3-numpy"),
         # FireEdge reads driver files that are packaged with oned. oned does not run on a dedicated web host.
-        web_packages=("opennebula-fireedge", "opennebula"),
+        web_packages=("opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"),
         leader_packages=_LEADER_PACKAGES,
         ssh_packages=_SSH,
         leader_services=_LEADER,

@@ -24,6 +24,8 @@ class System:
     firmware_links: Mapping[str, str]
     # The packages that provide the fence agents.
     fence_packages: Tuple[str, ...]
+    # Parts of QEMU that OpenNebula's VMs can use and that qemu-system-x86 only recommends.
+    qemu_packages: Tuple[str, ...] = ("qemu-system-modules-spice",)
     # Whether ceph-volume is a package of its own, as from Ceph 17.
     ceph_volume_packaged: bool = True
     # Whether the system's bcrypt keeps the modules of Ceph's manager from loading.
@@ -43,6 +45,7 @@ _APPARMOR_DROP_IN = "/etc/apparmor.d/abstractions/libvirt-qemu.d/nebula-ha"
 SYSTEMS = {
     ("debian", "12"): System(
         codename="bookworm",
+        qemu_packages=(),
         ceph_volume_packaged=False,
         apparmor_vm_rules="/etc/apparmor.d/local/abstractions/libvirt-qemu",
         firmware_links={},

@@ -36,4 +36,4 @@ kvm_node_frontend: "{{ (groups['frontends'] | select('in', ansible_play_hosts) |
 kvm_node_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 
 # Packages to install.
-kvm_node_packages: "{{ 'node_packages' | nebula.ha.of_series }}"
+kvm_node_packages: "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"

@@ -67,4 +67,4 @@ argument_specs:
         description: Packages to install.
         type: list
         elements: str
-        default: !unsafe "{{ 'node_packages' | nebula.ha.of_series }}"
+        default: !unsafe "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"

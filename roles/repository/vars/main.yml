@@ -18,7 +18,7 @@ __repository_packages_by_group:
     {{ 'frontend_packages' | nebula.ha.of_series + 'leader_packages' | nebula.ha.of_series
     + ['mariadb-server', 'python3-pymysql', 'haproxy', 'logrotate', 'sshfs'] }}
   sunstones: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
-  nodes: "{{ 'node_packages' | nebula.ha.of_series }}"
+  nodes: "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"
 __repository_initial_packages: >-
   {{ ('ssh_packages' | nebula.ha.of_series
   + __repository_packages_by_group | dict2items | selectattr('key', 'in', group_names) | map(attribute='value') | flatten
