@@ -22,7 +22,7 @@ from tests.unit.plugins.modules.pools import ERROR, MONITORED, Node, Pools, attr
 
 # STATE and LCM_STATE.
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
-SHUTDOWN_POWEROFF, BOOT_POWEROFF = (3, 18), (3, 20)
+SHUTDOWN_POWEROFF, BOOT_POWEROFF, MIGRATING = (3, 18), (3, 20), (3, 4)
 # Actions in the history, and user IDs.
 MIGRATE, RESUME, POWEROFF_HARD, MONITOR, BACKUP = 1, 11, 20, 44, 50
 ADA, MANAGER = 5, 6
@@ -60,6 +60,10 @@ class Cloud(Pools):
     rejecting: set[int] = field(default_factory=set)
     has_account: bool = False
     templates: dict[int, dict[str, str]] = field(default_factory=dict)
+    # The driver of each NIC, each host's VMs with an unfinished network, and VMs that run during an operation.
+    nics: dict[int, list[str]] = field(default_factory=dict)
+    unfinished: dict[int, str] = field(default_factory=dict)
+    arrived: set[int] = field(default_factory=set)
     # The accepted VM commands, with their senders.
     commands: list[tuple[str, int, int]] = field(default_factory=list)
 
@@ -104,6 +108,7 @@ class Cloud(Pools):
             node.vms = [number for number, (_state, host) in self.guests.items() if host == node.id]
             mark = f"<TEMPLATE><NEBULA_HA_FENCED>{self.marks.get(node.id, '')}</NEBULA_HA_FENCED>"
             mark += f"<NEBULA_HA_UNLOCKED>{self.unlocked.get(node.id, '')}</NEBULA_HA_UNLOCKED>"
+            mark += f"<NEBULA_HA_UNFINISHED>{self.unfinished.get(node.id, '')}</NEBULA_HA_UNFINISHED>"
             share = f"<HOST_SHARE><MAX_MEM>{self.capacity}</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE>"
             more = f"<CLUSTER_ID>0</CLUSTER_ID>{share}</HOST>"
             text += node.document().replace("<TEMPLATE>", mark).replace("</HOST>", more)
@@ -111,7 +116,8 @@ class Cloud(Pools):
 
     def _host_update(self, number: int, template: str, merge: int) -> int:
         ((name, value),) = attributes(template).items()
-        {"NEBULA_HA_FENCED": self.marks, "NEBULA_HA_UNLOCKED": self.unlocked}[name][number] = value
+        stores = {"FENCED": self.marks, "UNLOCKED": self.unlocked, "UNFINISHED": self.unfinished}
+        stores[name.removeprefix("NEBULA_HA_")][number] = value
         return merge
 
     def _host_status(self, number: int, status: int) -> int:
@@ -133,14 +139,17 @@ class Cloud(Pools):
         lock = self.locks.get(number)
         locked = f"<LOCK><LOCKED>{lock[0]}</LOCKED><OWNER>{lock[1]}</OWNER></LOCK>" if lock else ""
         records = [
-            f"<HISTORY><SEQ>{seq}</SEQ>{''.join(f'<{tag}>{value}</{tag}>' for tag, value in one.items())}</HISTORY>"
+            f"<HISTORY><SEQ>{seq}</SEQ><HOSTNAME>node{one['HID']}</HOSTNAME>"
+            f"{''.join(f'<{tag}>{value}</{tag}>' for tag, value in one.items())}</HISTORY>"
             for seq, one in enumerate(self.history(number))
         ]
         template = "".join(f"<{name}>{value}</{name}>" for name, value in self.templates.get(number, {}).items())
+        drivers = enumerate(self.nics.get(number, ()))
+        nics = "".join(f"<NIC><NIC_ID>{nic}</NIC_ID><VN_MAD>{driver}</VN_MAD></NIC>" for nic, driver in drivers)
         return (
             f"<VM><ID>{number}</ID><NAME>vm{number}</NAME><STATE>{state}</STATE><LCM_STATE>{lcm_state}</LCM_STATE>"
             "<TEMPLATE><CPU>1</CPU><MEMORY>1024</MEMORY><DISK><DISK_ID>0</DISK_ID><TM_MAD>ceph</TM_MAD>"
-            f"<SOURCE>one/one-4</SOURCE></DISK>{ISO}</TEMPLATE><USER_TEMPLATE>{template}</USER_TEMPLATE>"
+            f"<SOURCE>one/one-4</SOURCE></DISK>{ISO}{nics}</TEMPLATE><USER_TEMPLATE>{template}</USER_TEMPLATE>"
             f"<HISTORY_RECORDS>{''.join(records[first_record:])}</HISTORY_RECORDS>{locked}</VM>"
         )
 
@@ -199,10 +208,12 @@ class Cloud(Pools):
     def _vm_recover(self, number: int, operation: int) -> int:
         self._accept({1: "success", 2: "retry"}[operation], number)
         state, node = self.guests[number]
-        assert state in (BOOT_FAILED, BOOT_POWEROFF, SHUTDOWN_POWEROFF)
+        assert state in (BOOT_FAILED, BOOT_POWEROFF, SHUTDOWN_POWEROFF, MIGRATING)
         self.locked = max(self.locked - 1, 0)
         if state == SHUTDOWN_POWEROFF:
             self.guests[number] = POWEROFF, node
+        elif state == MIGRATING:
+            self.guests[number] = RUNNING, node
         elif operation == 1:
             self.guests[number], self.gone[number] = (RUNNING, node), "failed"
         elif self.locked:
@@ -252,8 +263,9 @@ class Site:
             return None
         cloud, mounted = self.cloud, self.mounted.get(name, 0.0)
         own = {vm: state for vm, (state, node) in cloud.guests.items() if name == f"node{node}"}
+        started = (vm for vm, state in own.items() if state in (RUNNING, UNKNOWN) or vm in cloud.arrived)
         return Report(
-            running=frozenset(vm for vm, state in own.items() if state in (RUNNING, UNKNOWN) and vm not in cloud.gone),
+            running=frozenset(vm for vm in started if vm not in cloud.gone),
             stopped=frozenset(vm for vm in own if cloud.gone.get(vm) == "stopped"),
             failed=frozenset(vm for vm in own if cloud.gone.get(vm) == "failed"),
             storage={SHARE: -1.0 if mounted is None else self.now - mounted},

@@ -48,6 +48,8 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     for command in (pause, resume, shutdown):
         command.add_argument("--dry-run", action="store_true", help="only show what would change")
     commands.add_parser("is-off", help="confirm that a node is powered off").add_argument("node")
+    finish = commands.add_parser("finish-network", help="apply the security groups and VLAN tags of running VMs again")
+    finish.add_argument("vms", nargs="+", type=int, metavar="ID")
     reaches = commands.add_parser("reaches", help="check a node for the leader (internal)")
     reaches.add_argument("address")
     reaches.add_argument("hung", nargs="?", choices=["hung"])
@@ -123,6 +125,8 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
             from . import status
 
             return status.show(config, oned, options.json)
+        if options.command == "finish-network":
+            return commands.finish_networks(config, oned, options.vms)
         if options.command == "shutdown":
             return commands.shut_down(config, oned, options.timeout, options.dry_run)
         if options.command == "pause":

@@ -7,16 +7,20 @@ from __future__ import annotations
 
 import sys
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 from ...module_utils.zone.client import CallError, Client
-from . import hosts, leader, pause
+from ...module_utils.zone.placement import ACTIVE
+from . import hosts, leader, pause, vms
 from .agents import Agents
 from .config import Config
+from .desired import MIGRATING, is_up
 from .monitor import responds
+from .network_drivers import run_job
+from .networks import NetworkJob, last_record
 from .shutdown import Shutdown
 from .shutdown_plan import may_run
-from .vms import read_all
 
 # Exit statuses: the command changed nothing because it cannot work here; a shutdown left VMs running.
 REFUSED, INCOMPLETE = 2, 3
@@ -36,6 +40,38 @@ def is_off(config: Config, oned: Client, name: str) -> int:
     hosts.mark_off(oned, nodes[name], pool)
     print(f"{name} is marked as off: its VMs will restart on other nodes.")
     return 0
+
+
+def finish_networks(config: Config, oned: Client, numbers: Sequence[int]) -> int:
+    """Apply the network of VMs where they run, and remove it from the other nodes that list them as unfinished."""
+    leader.follow(config, oned)
+    errors = [error for number in numbers for error in _finish_network(oned, number)]
+    for error in errors:
+        print(error, file=sys.stderr)
+    return 1 if errors else 0
+
+
+def _finish_network(oned: Client, vm: int) -> list[str]:
+    pool, guest = hosts.HostPool.read(oned), vms.read(oned, vm)
+    active = guest is not None and guest.vm_state == ACTIVE
+    if guest and active and not is_up(guest):
+        hint = f" If its migration has arrived on the target, run: onevm recover --success {vm}"
+        return [f"VM {vm} is in an operation. Repeat this once it is RUNNING.{hint * (guest.state == MIGRATING)}"]
+    own = next((node.name for node in pool.nodes if guest and active and node.id == guest.node), "")
+    others = tuple(name for name, listed in pool.unfinished.items() if vm in listed and name != own)
+    if not own and not others:
+        return [f"VM {vm} is not running."]
+    errors = run_job(oned, NetworkJob(vm, others, own, bool(own), last_record(guest)))
+    if not errors:
+        return [f"VM {vm} has been started or moved meanwhile. Repeat this command."]
+    pool = hosts.HostPool.read(oned)
+    for node in (node for node in pool.nodes if node.name in errors):
+        listed = pool.unfinished.get(node.name, frozenset())
+        if bool(errors[node.name]) != (vm in listed):
+            hosts.list_unfinished(oned, node, listed ^ {vm})
+        if not errors[node.name]:
+            print(f"Finished the network of VM {vm} on {node.name}.")
+    return [f"The network of VM {vm} on {name} is unfinished: {error}" for name, error in errors.items() if error]
 
 
 def pause_ha(config: Config, oned: Client, dry_run: bool, seconds: int | None = None) -> int:
@@ -80,7 +116,7 @@ def shut_down(config: Config, oned: Client, timeout: float, dry_run: bool) -> in
     leader.follow(config, oned)
     try:
         if dry_run:
-            print(f"VMs that would be powered off: {sum(map(may_run, read_all(oned)))}.")
+            print(f"VMs that would be powered off: {sum(map(may_run, vms.read_all(oned)))}.")
             return 0
         left = Shutdown(config, oned, timeout).run()
         lasts = not pause.is_shutdown(leader.retry(config, oned, lambda: pause.read_pause(oned)))

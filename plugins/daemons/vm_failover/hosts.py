@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree
 
@@ -17,6 +17,8 @@ from .state import FENCE_ATTRIBUTE, OFF, Lease
 # The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.
 LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
 REVOKED = "revoked"
+# The IDs of the VMs whose network is unfinished on the node.
+NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
 
 
 def format_lease(lease: Lease | None) -> str:
@@ -36,12 +38,13 @@ class HostPool:
     blocklisted: Mapping[str, Sequence[str]]
     waiting: Mapping[str, tuple[int, ...]]
     leases: Mapping[str, Lease]
+    unfinished: Mapping[str, frozenset[int]]
 
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
         document = oned.call("one.hostpool.info")
-        states, marks, leases = {}, {}, {}
+        states, marks, leases, unfinished = {}, {}, {}, {}
         for item in ElementTree.fromstring(document).findall("HOST"):
             name = item.findtext("NAME", "")
             states[name] = HostState(int(item.findtext("STATE", "")))
@@ -50,6 +53,8 @@ class HostPool:
             words = (item.findtext(f"TEMPLATE/{LEASE_ATTRIBUTE}") or "").split()
             if len(words) > 1 and words[0].isalnum() and words[1].isdigit():
                 leases[name] = Lease(words[0], int(words[1]), REVOKED in words)
+            if words := (item.findtext(f"TEMPLATE/{NETWORK_ATTRIBUTE}") or "").split():
+                unfinished[name] = frozenset(int(word) for word in words if word.isdecimal())
         return cls(
             document,
             parse_nodes(document, clusters, monitoring),
@@ -58,10 +63,11 @@ class HostPool:
             {name: [word for word in words[1:] if not word.isdigit()] for name, words in marks.items()},
             {name: tuple(int(word) for word in words[1:] if word.isdigit()) for name, words in marks.items()},
             leases,
+            unfinished,
         )
 
 
-EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {})
+EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {}, {})
 
 
 def mark(oned: Client, node: Node, value: str, *more: object) -> None:
@@ -72,3 +78,8 @@ def mark(oned: Client, node: Node, value: str, *more: object) -> None:
 def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
     """Record that a node is off, and keep the rest of its mark."""
     mark(oned, node, OFF, *pool.blocklisted.get(node.name, ()), *pool.waiting.get(node.name, ()))
+
+
+def list_unfinished(oned: Client, node: Node, vms: Collection[int]) -> None:
+    """Store the VMs whose network is unfinished on a node, for the next leader and for the health report."""
+    oned.update_host(node.id, {NETWORK_ATTRIBUTE: " ".join(map(str, sorted(vms)))})

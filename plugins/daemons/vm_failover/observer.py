@@ -154,6 +154,8 @@ class Observer:
             paused=bool(self.pause),
             unchanged=unchanged,
             unverified=frozenset(vm for vm, one in entries.items() if self._is_newer(one, names[one.guest.node], seen)),
+            inherited=frozenset(vm for vm, one in entries.items() if one.inherited),
+            unfinished=pool.unfinished,
             interrupted=frozenset(
                 vm
                 for vm, one in entries.items()

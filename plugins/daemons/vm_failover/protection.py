@@ -154,6 +154,8 @@ class _Failure:
         return [way for way, available in works.items() if available]
 
     def _find_own_obstacles(self, guest: Guest) -> Iterator[tuple[str, str]]:
+        if guest.id in self.state.unfinished.get(self.node.name, ()):
+            yield "network", f"may lack its security groups and VLAN tags on {self.node.name}"
         if not failover_enabled(guest, self.policy):
             setting = FAILOVER_ATTRIBUTE if guest.user_template.get(FAILOVER_ATTRIBUTE) else "vm_failover_default"
             yield "opted_out", f"has failover disabled ({setting})"

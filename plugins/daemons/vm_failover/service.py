@@ -24,6 +24,7 @@ from .faults import describe_fault
 from .fencing import manual_fencing_hint, suspects
 from .leases import Leases
 from .monitor import Monitor, Observation
+from .network_steps import NetworkSteps
 from .node_steps import NodeSteps
 from .notes import plan_notes
 from .observer import Observer
@@ -63,6 +64,7 @@ class HaManager:
         self._logged: dict[str, float] = {}
         self._waits: list[str] = []
         self._term = ""
+        self._networks = NetworkSteps(self._oned, config.policy)
         self._begin_term()
 
     def _begin_term(self) -> None:
@@ -71,6 +73,8 @@ class HaManager:
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
         self._stops = StopTracker()
+        self._networks.close()
+        self._networks = NetworkSteps(self._oned, self._config.policy)
         self._monitor.deactivate()
         self._suspects: list[Node] = []
         # When each VM's disks were last checked for other writers, and the result.
@@ -163,7 +167,7 @@ class HaManager:
             f"The watchdog lease of {name} cannot be revoked: {error}. {manual_fencing_hint(name)}"
             for name, error in dict(self._leases.errors).items()
         )
-        messages = [*lease_errors, *found.messages]
+        messages = [*lease_errors, *found.messages, *self._networks.update(state, found.steps)]
         rejected = (self._rejected[guest.id] for guest, _why in found.down if guest.id in self._rejected)
         self._publish([*self._nodes.errors(), *messages, *rejected])
         # Steps and the messages about an unresponsive node explain the other VMs that are down.

@@ -17,10 +17,20 @@ TIMEOUT_S = 10.0
 DESTROY_TIMEOUT_S = 60.0
 
 
-def run(host: str, command: str, timeout: float = TIMEOUT_S) -> subprocess.CompletedProcess[str] | None:
+def run(
+    host: str, command: str, timeout: float = TIMEOUT_S, *, stdin: str | None = None
+) -> subprocess.CompletedProcess[str] | None:
     """Run a command on a host. Return None if it times out."""
     try:
-        return subprocess.run([*SSH, host, command], capture_output=True, text=True, check=False, timeout=timeout)
+        return subprocess.run(
+            [*SSH, host, command],
+            input=stdin,
+            capture_output=True,
+            text=True,
+            errors="replace",
+            check=False,
+            timeout=timeout,
+        )
     except subprocess.TimeoutExpired:
         return None
 

@@ -176,6 +176,10 @@ class ClusterState:
     frozen: frozenset[str] = frozenset()
     # VMs that a user has tried to stop under this leader, and that have not been seen to run since.
     stops: frozenset[int] = frozenset()
+    # VMs that have been in their state since this leader first read them.
+    inherited: frozenset[int] = frozenset()
+    # The VMs whose firewall rules and VLAN tags are still to be applied or removed, by node.
+    unfinished: Mapping[str, frozenset[int]] = field(default_factory=dict)
 
     @cached_property
     def nodes_by_id(self) -> Mapping[int, Node]:

@@ -16,6 +16,7 @@ PROTECTED, UNPROTECTED, DOWN = "protected", "unprotected", "down"
 BMC, WATCHDOG, CEPH = "bmc", "watchdog", "ceph"
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
+    "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
     "opted_out": "To protect a VM, set NEBULA_HA_FAILOVER=YES in its user template (onevm update).",
     "report": "Set vm_failover_mode to act, and run nebula.ha.site.",
     "local_disks": "Recreate the VM in a system datastore on shared storage or Ceph.",
@@ -34,7 +35,7 @@ REMEDIES = {
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",
 }
 # Causes in the VM itself, which say nothing about whether the cloud tolerates the failure of its node.
-OWN_CAUSES = frozenset({"opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"})
+OWN_CAUSES = frozenset({"network", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"})
 # The number of names that a line for the terminal lists.
 NAMED = 5
 

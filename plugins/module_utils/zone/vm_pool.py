@@ -106,6 +106,9 @@ class Guest:
     has_filesystem_disk: bool = field(default=False, compare=False)
     # The datastores and networks that the VM uses, such as "datastore 100" and "network 3".
     resources: frozenset[str] = field(default=frozenset(), compare=False)
+    # The ID and the network driver (VN_MAD) of each NIC, and all drivers including those of aliases and PCI devices.
+    nics: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
+    network_drivers: Tuple[str, ...] = field(default=(), compare=False)
 
     @property
     def runs(self) -> bool:
@@ -198,7 +201,15 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         numa_node=_parse_count(topology.findtext("NODE_AFFINITY", ""), -1),
         has_filesystem_disk=any(disk.findtext("TYPE", "").upper() == "FILESYSTEM" for disk in template.findall("DISK")),
         resources=_list_resources(template, history[-1]),
+        nics=tuple((nic.findtext("NIC_ID", ""), nic.findtext("VN_MAD", "")) for nic in template.findall("NIC")),
+        network_drivers=parse_network_drivers(item),
     )
+
+
+def parse_network_drivers(item: ElementTree.Element) -> Tuple[str, ...]:
+    """Return a VM's network drivers, in the order in which OpenNebula runs them."""
+    devices = (one for tag in ("NIC", "NIC_ALIAS", "PCI") for one in _child(item, "TEMPLATE").findall(tag))
+    return tuple(dict.fromkeys(filter(None, (device.findtext("VN_MAD") for device in devices))))
 
 
 def _list_resources(template: ElementTree.Element, record: ElementTree.Element) -> frozenset[str]:
