@@ -4,3 +4,6 @@ security_fixes:
     HA manager now runs the network drivers that OpenNebula skipped, and health names the VM until that has succeeded. VMs that already
     lack their iptables rules are repaired in the mode ``act``, and reported in the mode ``report``. For a VM that may be affected in an
     Open vSwitch network, or in a ``bridge`` network with VLAN trunks, run ``sudo -u oneadmin nebula-vm-failover finish-network ID``.
+bugfixes:
+  - vm_failover - if a VM cannot fail over because the storage is stalled on the other nodes, the log and health say so (cause
+    ``storage``) instead of reporting a lack of capacity.

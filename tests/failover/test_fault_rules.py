@@ -187,3 +187,17 @@ def test_a_node_is_left_to_boot_while_no_other_node_takes_vms(others):
 def test_a_broken_node_is_not_fenced_if_that_would_cost_the_quorum():
     state = replace(cloud(vm(), node1=report(running=[1], disk_failed=30.0)), indispensable=frozenset({"node1"}))
     assert "quorum: not fencing" in messages(state)
+
+
+@pytest.mark.parametrize(
+    ("storage", "memory", "reason"),
+    [
+        ({"share": -5.0}, 1, "needs the shared storage, which node2 cannot access"),
+        ({"share": 99.0, "ceph": -5.0}, 1, "needs Ceph, which node2 cannot access"),
+        ({"share": -5.0}, 1 << 30, "has that capacity"),
+    ],
+)
+def test_stalled_storage_is_not_reported_as_missing_capacity(storage, memory, reason) -> None:
+    stalled, guest = replace(report(), storage=storage), vm(state=UNKNOWN, images=("one/disk",), memory=memory)
+    state = silence(cloud(guest, node2=stalled, node3=stalled), OFF)
+    assert reason in " ".join(decide(state, ACTS).messages)

@@ -49,10 +49,20 @@ def has_disks_on(guest: Guest, kinds: list[str], state: ClusterState) -> bool:
     return (SHARE in kinds and on_share) or (CEPH in kinds and bool(guest.images))
 
 
+def _list_needed_storage(guest: Guest) -> tuple[str, ...]:
+    return (SHARE, CEPH) if guest.images else (SHARE,)
+
+
+def find_stalled_storage(guest: Guest, node: Node, state: ClusterState) -> list[str]:
+    """Return the kinds of storage that a VM needs to start, and that a node reports as not working."""
+    report = state.reports.get(node.name)
+    return [kind for kind in _list_needed_storage(guest) if report and report.storage.get(kind, 0.0) < 0]
+
+
 def storage_uptime(guest: Guest, node: Node, state: ClusterState) -> float:
     """Return for how long a node has had the storage that a VM needs to start; negative if it lacks any."""
     report = state.reports.get(node.name)
-    needed = (SHARE, CEPH) if guest.images else (SHARE,)
+    needed = _list_needed_storage(guest)
     return min((report.storage[kind] for kind in needed if report and kind in report.storage), default=float("inf"))
 
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from ...module_utils.zone.placement import ACTIVE, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from ...module_utils.zone.placement import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from ...module_utils.zone.protection import STORAGE
 from ...module_utils.zone.vm_pool import BACKING_UP
 from .desired import (
     FAILED,
@@ -23,7 +24,7 @@ from .desired import (
     is_up,
     should_run,
 )
-from .faults import accepts_vms, storage_uptime
+from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_uptime
 from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
 
 
@@ -56,7 +57,25 @@ class Planner:
         residents = [guest for guest in self._residents if guest.id not in excluded]
         plan = place(node, self._nodes, guests, residents=residents, groups=state.groups, avoid=excluded)
         self._nodes, self._residents = after(self._nodes, residents, plan)
-        return plan
+        stalled = {
+            guest: why
+            for guest, cause in plan.causes.items()
+            if cause != GROUP and (why := self._explain_storage(node, guest, (avoid or {}).get(guest.id, ())))
+        }
+        return Plan(plan.moves, {**plan.stays, **stalled}, {**plan.causes, **dict.fromkeys(stalled, STORAGE)})
+
+    def _explain_storage(self, node: Node, guest: Guest, avoid: Collection[int]) -> str:
+        """Return why a VM stays, if a node could take it but for its storage; otherwise an empty string."""
+        state = self._state
+        stalled = [
+            replace(one, serves=True)
+            for one in self._nodes
+            if storage_uptime(guest, one, state) < 0 and one.id not in avoid and one.name not in state.disabled
+        ]
+        for _guest, target in place(node, stalled, [guest]).moves if stalled else ():
+            names = " and ".join(STORAGE_NAMES[kind] for kind in find_stalled_storage(guest, target, state))
+            return f"needs {names}, which {target.name} cannot access, and no other node can take it"
+        return ""
 
 
 def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted: bool = False) -> str:

@@ -14,6 +14,8 @@ from .sentences import end_sentence
 PROTECTED, UNPROTECTED, DOWN = "protected", "unprotected", "down"
 # The ways to fence a node.
 BMC, WATCHDOG, CEPH = "bmc", "watchdog", "ceph"
+# The cause for a VM that only nodes with stalled storage could take.
+STORAGE = "storage"
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
     "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
@@ -31,6 +33,7 @@ REMEDIES = {
     "no_fencing": "Give the node a working BMC (vm_failover_board) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
+    STORAGE: "Restore the other nodes' access to the storage.",
     "at_once": "Repair the failed node, or fence it (nebula-vm-failover is-off).",
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",
 }
