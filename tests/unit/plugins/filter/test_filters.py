@@ -167,7 +167,7 @@ def test_a_workaround_is_there_unless_its_name_is_given() -> None:
     assert [works_around(seen(one_workarounds_off="parting"), name) for name in ("parting", "fence")] == [False, True]
     with pytest.raises(AnsibleFilterError, match="unknown workaround partin"):
         works_around(seen(), "partin")
-    with pytest.raises(AnsibleFilterError, match="choose from .*, parting, "):
+    with pytest.raises(AnsibleFilterError, match=r"choose from .*, parting, "):
         works_around(seen(one_workarounds_off="partin"), "parting")
 
 

@@ -1,0 +1,110 @@
+"""Ordinary users can restore their own backups, and cannot reach those of others."""
+
+from __future__ import annotations
+
+import dataclasses
+import secrets
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.backup.steps import ask, back_up, real
+from tests.guests.cloud import ALL, EVERYBODYS, POWEROFF, Guest, Site
+from tests.zone.ask import wait_for
+
+pytestmark = [real, pytest.mark.usefixtures("backup_server")]
+READY, LOCKED, ERROR = "1", "4", "5"
+DEFAULT_DATASTORE, USERS, MERGE = 1, 1, 1
+
+
+def log_in(site: Site, name: str) -> Iterator[Site]:
+    password = secrets.token_hex(16)
+    number = site.call("one.user.allocate", name, password, "")
+    user = dataclasses.replace(site, session=f"{name}:{password}")
+    yield user
+    for image in ET.fromstring(site.call("one.imagepool.info", number, ALL, ALL)):
+        site.call("one.image.delete", int(image.findtext("ID")), True)
+
+
+@pytest.fixture(scope="module")
+def owner(site: Site) -> Iterator[Site]:
+    yield from log_in(site, f"owner-{secrets.token_hex(2)}")
+
+
+@pytest.fixture(scope="module")
+def other(site: Site) -> Iterator[Site]:
+    yield from log_in(site, f"other-{secrets.token_hex(2)}")
+
+
+@pytest.fixture(scope="module")
+def guest(site: Site, owner: Site) -> Iterator[Guest]:
+    started = site.instantiate("owned")
+    ask(started, "record")
+    site.call("one.vm.chown", started.number, int(ET.fromstring(owner.call("one.user.info", -1)).findtext("ID")), USERS)
+    yield started
+    site.call("one.vm.action", "terminate-hard", started.number)
+    assert wait_for(lambda: started.name not in site.guests(), bool, 120)
+
+
+@pytest.fixture(scope="module")
+def backup(owner: Site, guest: Guest, inventory: Path) -> int:
+    back_up(inventory)
+    images = ET.fromstring(owner.call("one.imagepool.info", EVERYBODYS, ALL, ALL))
+    return next(int(one.findtext("ID")) for one in images if one.findtext("VMS/ID") == str(guest.number))
+
+
+def wait_for_copy(user: Site, image: int) -> ET.Element:
+    return wait_for(
+        lambda: ET.fromstring(user.call("one.image.info", image)), lambda one: one.findtext("STATE") != LOCKED, 300
+    )
+
+
+@pytest.fixture(scope="module")
+def restored(owner: Site, backup: int) -> ET.Element:
+    return wait_for_copy(
+        owner, int(owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0").split()[-1])
+    )
+
+
+def allocate_like(user: Site, image: ET.Element, suffix: str = "") -> int:
+    """Allocate an image with the attributes that OpenNebula's restore gave to `image`."""
+    names = ("FROM_BACKUP_DS", "BACKUP_JOB_ID")
+    attributes = " ".join(f"{name}={image.findtext(f'TEMPLATE/{name}')}" for name in names)
+    template = f'NAME=copy TYPE=DATABLOCK PATH="{image.findtext("PATH")}{suffix}" {attributes}'
+    return user.call("one.image.allocate", template, DEFAULT_DATASTORE, False)
+
+
+def test_owner_restores_a_backup_as_an_image(restored: ET.Element) -> None:
+    assert restored.findtext("STATE") == READY, restored.findtext("TEMPLATE/ERROR")
+
+
+def test_another_user_cannot_copy_the_backup(other: Site, restored: ET.Element) -> None:
+    image = wait_for_copy(other, allocate_like(other, restored))
+    assert (image.findtext("STATE"), image.findtext("SOURCE")) == (ERROR, "")
+    assert "Use oneimage restore" in image.findtext("TEMPLATE/ERROR")
+
+
+def test_path_with_a_quote_does_not_reach_the_driver(other: Site, restored: ET.Element) -> None:
+    with pytest.raises(AssertionError, match="PATH is not the URL of a backup"):
+        allocate_like(other, restored, "'/disk.0")
+
+
+def test_owner_cannot_give_the_driver_an_invalid_job_id(owner: Site, backup: int, restored: ET.Element) -> None:
+    owner.call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
+    try:
+        with pytest.raises(AssertionError, match="invalid BACKUP_JOB_ID"):
+            owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0")
+    finally:
+        owner.call("one.image.update", backup, f"BACKUP_JOB_ID={restored.findtext('TEMPLATE/BACKUP_JOB_ID')}", MERGE)
+
+
+def test_owner_restores_a_vm_in_place(site: Site, owner: Site, guest: Guest, backup: int) -> None:
+    records = ask(guest, "records")
+    ask(guest, "record")
+    owner.power_off(guest)
+    owner.call("one.vm.restore", guest.number, backup, -1, -1)
+    site.reaches(guest, POWEROFF, timeout=300)
+    owner.call("one.vm.action", "resume", guest.number)
+    assert ask(site.running(guest.name), "records") == records
