@@ -44,7 +44,7 @@ monitor:
   returned: success
   type: str
 named:
-  description: For each of O(disks) its C(path), C(size), C(contents), C(busy), C(label) and C(error).
+  description: For each of O(disks) its C(path), C(size), C(contents), C(busy), C(holders), C(label) and C(error).
   returned: success
   type: dict
 labelled:

@@ -10,10 +10,13 @@ import json
 import os
 import stat
 import subprocess
+from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from .disks import Device
+from .holders import Holder
 from .label import Label, parse_label
 
 BLOCK_DEVICES = Path("/sys/class/block")
@@ -36,11 +39,51 @@ def inspect(name: str) -> Device:
             device.seek(max(size - EDGE, 0))
             blank = not (head + device.read(EDGE)).strip(b"\0")
         contents = ", ".join(_list_signatures(path)) or ("" if blank else "data of an unknown kind")
-        return Device(path, size, contents, is_busy(path), parse_label(head[:LABEL_SIZE]))
+        holders = tuple(_find_holders(Path(path).name))
+        if holders and _is_used(Path(path).name):
+            # Releasing the holders would not free a disk with a mounted partition.
+            holders = tuple(replace(holder, busy=True) for holder in holders)
+        return Device(path, size, contents, is_busy(path), parse_label(head[:LABEL_SIZE]), holders=holders)
     except FileNotFoundError:
         return Device(path, error="it does not exist")
     except (OSError, subprocess.CalledProcessError) as error:
         return Device(path, error=f"it cannot be read ({getattr(error, 'strerror', None) or error})")
+
+
+def _find_holders(device: str) -> Iterator[Holder]:
+    """Yield what is built on a device or its partitions, topmost first."""
+    for name in _list_holders(device):
+        yield from _find_holders(name)
+        holder = _identify(name)
+        # Releasing a volume group also affects its volumes on other disks.
+        volumes = [entry.name for entry in BLOCK_DEVICES.glob("dm-*") if _identify(entry.name) == holder]
+        yield replace(holder, busy=any(map(_is_used, volumes or [name])))
+
+
+def _list_partitions(device: str) -> list[str]:
+    return sorted(marker.parent.name for marker in (BLOCK_DEVICES / device).glob("*/partition"))
+
+
+def _list_holders(device: str) -> list[str]:
+    parts = (device, *_list_partitions(device))
+    return sorted({holder.name for part in parts for holder in (BLOCK_DEVICES / part).glob("holders/*")})
+
+
+def _identify(device: str) -> Holder:
+    files = (BLOCK_DEVICES / device / "dm" / name for name in ("name", "uuid"))
+    name, uuid = (file.read_text(errors="replace").strip() if file.exists() else "" for file in files)
+    return Holder.identify(device, name, uuid)
+
+
+def _is_used(device: str) -> bool:
+    """Return whether something other than a holder has claimed a device, one of its partitions, or a holder."""
+    holders = _list_holders(device)
+    free = [part for part in _list_partitions(device) if not _list_holders(part)] if holders else [device]
+    try:
+        return any(is_busy(f"/dev/{name}") for name in free) or any(map(_is_used, holders))
+    except OSError:
+        # As with an incomplete RAID array, which cannot be opened and so has no user.
+        return False
 
 
 def read_label(path: str) -> Label | None:
@@ -63,8 +106,7 @@ def find_labelled() -> list[Device]:
 
 def erase(path: str) -> None:
     """Remove all signatures from a device and its partitions, and zero its ends. Raise OSError if it is in use."""
-    entry = BLOCK_DEVICES / Path(path).name
-    partitions = [f"/dev/{marker.parent.name}" for marker in entry.glob("*/partition")]
+    partitions = [f"/dev/{name}" for name in _list_partitions(Path(path).name)]
     for target in (*filter(os.path.exists, partitions), path):
         done = subprocess.run(["wipefs", "--all", target], capture_output=True, text=True, check=False)
         if done.returncode:

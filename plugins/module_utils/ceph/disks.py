@@ -13,6 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from .holders import Holder, explain_holders
 from .label import Label
 
 GIB = 1024**3
@@ -32,11 +33,14 @@ class Device:
     label: Label | None = None
     # Why the path is not a usable block device.
     error: str = ""
+    # The devices that are built on this one, each before those that it is built on.
+    holders: tuple[Holder, ...] = ()
 
     @classmethod
     def load(cls, values: Mapping[str, Any]) -> Device:
         """Rebuild a device from its dictionary."""
-        return cls(**{**values, "label": Label(**values["label"]) if values.get("label") else None})
+        label = Label(**values["label"]) if values.get("label") else None
+        return cls(**{**values, "label": label, "holders": tuple(Holder(**one) for one in values.get("holders", ()))})
 
 
 @dataclass(frozen=True)
@@ -107,10 +111,16 @@ def plan_disks(
             refusals.append(Refusal(name, f"it is the same device as {paths[device.path]}", "list it once"))
         elif refusal := _find_obstacle(host, name, device, cluster, name in wipe):
             refusals.append(refusal)
-    foreign = [one.path for one in labelled if one.label and one.label.fsid not in ("", cluster.fsid)]
-    if others := [path for path in foreign if path not in paths] if not refusals else []:
+    # The paths of a multipath device that is about to be erased show its label, too.
+    erased = {named[name].label for name in unused}
+    foreign = [
+        one.path
+        for one in labelled
+        if one.label and one.label.fsid not in ("", cluster.fsid) and one.label not in erased
+    ]
+    if foreign and not refusals:
         # After a failure, ceph-volume destroys whatever OSD on the host has the new one's ID.
-        problem = f"the host has another Ceph cluster's OSD on {', '.join(others)}, which ceph-volume could destroy"
+        problem = f"the host has another Ceph cluster's OSD on {', '.join(foreign)}, which ceph-volume could destroy"
         refusals = [Refusal(name, problem, "remove or erase that OSD first") for name in unused]
     if refusals:
         return Plan(kept, refusals=tuple(refusals))
@@ -120,6 +130,9 @@ def plan_disks(
 def _find_obstacle(host: str, name: str, device: Device, cluster: Cluster, wipe: bool) -> Refusal | None:
     if device.error:
         return Refusal(name, device.error, "name a disk that lsblk shows on this host, best from /dev/disk/by-id")
+    option = f"-e one_ceph_wipe={host}:{name}"
+    if device.holders:
+        return Refusal(name, *explain_holders(device.holders, option))
     if device.busy:
         problem = f"it is in use, and holds {device.contents}" if device.contents else "it is in use"
         return Refusal(name, problem, "name a spare disk")
@@ -132,4 +145,4 @@ def _find_obstacle(host: str, name: str, device: Device, cluster: Cluster, wipe:
     if device.label and device.label.fsid:
         ours = device.label.fsid == cluster.fsid
         contents = "an OSD that was removed" if ours else f"an OSD of the Ceph cluster {device.label.fsid}"
-    return Refusal(name, f"it holds {contents}", f"to erase it, run once with -e one_ceph_wipe={host}:{name}")
+    return Refusal(name, f"it holds {contents}", f"to erase it, run once with {option}")

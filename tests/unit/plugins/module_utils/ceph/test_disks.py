@@ -130,3 +130,9 @@ def test_no_osd_is_created_beside_another_clusters() -> None:
     (refusal,) = plan(BLANK, others=(foreign,)).refusals
     assert "another Ceph cluster's OSD on /dev/dm-0" in refusal.problem
     assert plan(osd("a"), others=(foreign,)) == Plan(keep=(osd("a"),))
+
+
+def test_the_paths_of_a_multipath_device_do_not_prevent_its_wipe() -> None:
+    paths = (osd("a", "theirs", "/dev/sdb"), osd("a", "theirs", "/dev/sdc"))
+    found = plan(osd("a", "theirs", "/dev/dm-0"), others=paths, wipe=("/dev/dm-0",))
+    assert found == Plan(wipe=("/dev/dm-0",), create=("/dev/dm-0",))
