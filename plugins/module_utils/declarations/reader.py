@@ -13,11 +13,17 @@ from ..zone.sentences import end_sentence
 from .attributes import Attributes, Value
 from .networks import check_driver
 from .ranges import check_ranges
+from .template_syntax import looks_like_template, parse_template
 from .values import SEPARATORS, read_value, takes_one_value
 
 NAME = re.compile(r"[A-Z][A-Z0-9_]*")
 _FORBIDDEN_IN_NAMES = "\"#$&'/:;<>\\{|}"
 _MAX_NAME_BYTES = 128
+# YAML reads DISK: [ IMAGE = "debian" ] as a list of strings, which oned would store and ignore.
+_VECTORS = (
+    *("AR", "BACKUP_CONFIG", "CONTEXT", "CPU_MODEL", "DISK", "FEATURES", "GRAPHICS", "INPUT", "NIC", "NIC_ALIAS"),
+    *("NIC_DEFAULT", "OS", "PCI", "RAW", "ROLE", "SCHED_ACTION", "TOPOLOGY", "TPM", "USER_INPUTS", "VIDEO", "VMGROUP"),
+)
 
 
 def declared(value: Any) -> Dict[str, Attributes]:
@@ -57,12 +63,14 @@ class _ResourceReader:
 
     def read(self, given: Any) -> Optional[Attributes]:
         """Return the attributes, or None for a resource that is not to be managed."""
+        given = self._parse_text(given)
         if not isinstance(given, Mapping):
-            self._report(
-                f"{self.name} is not a mapping of attributes", "write them below the name, such as BRIDGE: br0"
-            )
+            fix = "write them below the name, as ATTRIBUTE: value or in OpenNebula's syntax after a |"
+            self._report(f"{self.name} is not a mapping of attributes", fix)
             return None
         items = dict(self._items(given))
+        if "TEMPLATE" in items:
+            items["TEMPLATE"] = self._parse_text(items["TEMPLATE"])
         if isinstance(items.get("TEMPLATE"), Mapping) or list(items) == ["MANAGED"]:
             # one-deploy nests the attributes below "template", next to a "managed" flag.
             if str(items.pop("MANAGED", True)).strip().lower() in ("false", "no", "off", "0"):
@@ -73,6 +81,16 @@ class _ResourceReader:
         attributes = {name: values for name, values in read.items() if values}
         self.errors += [*check_driver(self.name, attributes), *check_ranges(self.name, attributes)]
         return attributes
+
+    def _parse_text(self, given: Any) -> Any:
+        """Convert a string in OpenNebula's template syntax to a mapping, and return anything else unchanged."""
+        if not (isinstance(given, str) and looks_like_template(given)):
+            return given
+        try:
+            return {name: values if values[1:] else values[0] for name, values in parse_template(given).items()}
+        except InvalidValueError as error:
+            self._report(f"{self.name} {error.problem}", error.fix)
+            return {}
 
     def _report(self, problem: str, fix: str) -> None:
         self.errors.append(InvalidValueError(problem, fix))
@@ -108,6 +126,12 @@ class _ResourceReader:
     def _read_attribute(self, name: str, given: Any) -> List[Value]:
         repeated = isinstance(given, (list, tuple)) and name not in SEPARATORS
         items = [item for item in given if not _is_empty(item)] if repeated else [given]
+        if name in _VECTORS and any(isinstance(item, str) and looks_like_template(item) for item in items):
+            self._report(
+                f"{name} of {self.name} mixes OpenNebula's syntax with YAML",
+                f"write {name}: {{KEY: value, KEY: value}}, or the whole resource in OpenNebula's syntax after a |",
+            )
+            return []
         single = takes_one_value(name)
         if single and len(items) > 1:
             self._report(f"{name} of {self.name} has {len(items)} values, but oned reads only one", "keep one")
