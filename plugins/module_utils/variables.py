@@ -19,7 +19,7 @@ from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from .backup.location import parse_location
-from .backup.schedule import parse_time
+from .backup.schedule import parse_time, parse_times
 from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
 from .network.proxy import parse_network
@@ -400,7 +400,7 @@ def times_of_day(value: Any) -> List[str]:
         elif not empty(item):
             # YAML reads 2.30 as the number 2.3.
             spelled = f"{item:.2f}" if isinstance(item, float) else text(item)
-            found += map(parse_time, texts(re.sub(r"(?i)\s+(?=[ap]m\b)", "", spelled)))
+            found += parse_times(texts(re.sub(r"(?i)\s+(?=[ap]m\b)", "", spelled)), spelled)
     if not found:
         raise InvalidValueError("it has no time of day", 'write a time such as "02:00"')
     return sorted(set(found))

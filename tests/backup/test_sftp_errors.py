@@ -3,18 +3,19 @@
 import os
 import socket
 import subprocess
+from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import system
-from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain
+from ansible_collections.nebula.ha.plugins.daemons.backup import commands, system
+from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
 
 from .server import BackupServer
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the server needs a mount namespace")
 CONFIG = Config("one1", {}, repository="sftp:backup@nas:/srv/backups", public_key="the-public-key")
-# All that restic 0.14 prints when it exits before passing on ssh's error.
-WITHOUT_CAUSE = "restic init failed: Fatal: unable to start the sftp session, error: EOF"
+RESTIC_ERROR = "restic init failed: Fatal: permission denied"
 
 
 @pytest.fixture(params=[0o002, 0o077], ids=oct)
@@ -26,7 +27,9 @@ def server(request, tmp_path, monkeypatch):
         f"HostName 127.0.0.1\nPort {port}\nUser backup\nIdentityFile {tmp_path}/key\n"
         f"UserKnownHostsFile {tmp_path}/known_hosts\nStrictHostKeyChecking accept-new\n"
     )
-    (tmp_path / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {tmp_path}/config "$@"\n')
+    (tmp_path / "ssh").write_text(
+        f'#!/bin/sh\necho ssh >>{tmp_path}/calls\nexec /usr/bin/ssh -F {tmp_path}/config "$@"\n'
+    )
     (tmp_path / "ssh").chmod(0o700)
     monkeypatch.setattr(system, "PATH", str(tmp_path))
     monkeypatch.setattr(system, "SERVICE_USER", "root")
@@ -38,15 +41,25 @@ def server(request, tmp_path, monkeypatch):
         os.umask(umask)
 
 
+def fail_to_open():
+    with pytest.raises(BackupError) as caught, explained_errors(CONFIG):
+        raise BackupError(RESTIC_ERROR)
+    return str(caught.value)
+
+
 def test_a_rejected_key_is_shown_with_where_to_add_it(server):
-    assert explain(CONFIG, WITHOUT_CAUSE).endswith("~backup/.ssh/authorized_keys there: the-public-key")
+    assert fail_to_open().endswith("~backup/.ssh/authorized_keys there: the-public-key")
 
 
-def test_a_stopped_server_is_reported(server):
+def test_a_stopped_server_is_tried_and_reported_once(server, tmp_path, monkeypatch):
     server.stop()
-    assert "Connection refused" in explain(CONFIG, WITHOUT_CAUSE)
+    monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
+    with pytest.raises(BackupError) as caught:
+        list(commands.check(CONFIG))
+    assert str(caught.value).count("Connection refused") == 1
+    assert (tmp_path / "calls").read_text() == "ssh\n"
 
 
 def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
     server.authorize((tmp_path / "key.pub").read_text())
-    assert explain(CONFIG, WITHOUT_CAUSE) == f"Cannot open {CONFIG.repository}: {WITHOUT_CAUSE}"
+    assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"

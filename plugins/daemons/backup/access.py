@@ -6,35 +6,66 @@
 from __future__ import annotations
 
 import contextlib
+import re
+import socket
 from collections.abc import Iterator
 
-from ...module_utils.backup.location import S3
+from ...module_utils.backup.location import S3, S3_EXAMPLE
 from .config import SERVER, Config
-from .system import BackupError, Command, run
+from .restic import Repository
+from .system import CONNECT_S, SSH, BackupError, Command, UnresponsiveError, run
+
+# restic shows only the status if the response to a HEAD request rejects the region.
+_WRONG_REGION = re.compile(r"400 Bad Request|301 Moved|\bregion\b|authorization header is malformed", re.IGNORECASE)
 
 
 @contextlib.contextmanager
 def explained_errors(config: Config) -> Iterator[None]:
     """Wrap the first access to a repository."""
+    # restic retries for minutes, and 0.14 can exit before it has passed on ssh's error.
+    if error := _probe_s3(config) if config.location.kind == S3 else _probe_sftp():
+        raise UnresponsiveError(explain(config, error))
     try:
         yield
+    except BackupError as failure:
+        raise type(failure)(explain(config, str(failure))) from None
+
+
+def _probe_sftp() -> str:
+    try:
+        run(Command([*SSH, "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
     except BackupError as error:
-        raise BackupError(explain(config, str(error))) from None
+        return str(error)
+    return ""
+
+
+def _probe_s3(config: Config) -> str:
+    location = config.location
+    environment = Repository.of(config).command("version").environment
+    if any(value for name, value in environment.items() if name.lower() == f"{location.scheme}_proxy"):
+        return ""
+    port = location.port or (80 if location.scheme == "http" else 443)
+    try:
+        socket.create_connection((location.host, port), CONNECT_S).close()
+    except (OSError, UnicodeError) as error:
+        return f"cannot connect to {location.host} port {port}: {getattr(error, 'strerror', None) or error}"
+    return ""
 
 
 def explain(config: Config, error: str) -> str:
     """Add the remedy to an error from opening the repository."""
+    location, message = config.location, f"Cannot open {config.repository}: {error}"
     if "wrong password" in error:
         return f"one_backup_password is not the password of {config.repository}"
-    if "unable to start the sftp session" in error:
-        # restic can exit before it has passed on ssh's error (seen with 0.14, about one time in ten).
-        try:
-            run(Command(["ssh", "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
-        except BackupError as cause:
-            error = f"{error}. {cause}"
-    if config.location.kind != S3 and "Permission denied (" in error:
+    if location.kind != S3:
+        if "Permission denied (" not in error:
+            return message
         return (
-            f"{config.location.host} rejects the SSH key that is derived from one_backup_password. Check that "
-            f"password, or add this line to ~{config.location.user}/.ssh/authorized_keys there: {config.public_key}"
+            f"{location.host} rejects the SSH key that is derived from one_backup_password. Check that "
+            f"password, or add this line to ~{location.user}/.ssh/authorized_keys there: {config.public_key}"
         )
-    return f"Cannot open {config.repository}: {error}"
+    if _WRONG_REGION.search(error):
+        return f"{message}. Check that the endpoint and one_backup_s3_region are those of the bucket's region"
+    if re.search(r"\.s3[.-]", location.host):
+        return f"{message}. If the host name includes the bucket, {S3_EXAMPLE}"
+    return message

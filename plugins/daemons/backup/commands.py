@@ -20,7 +20,7 @@ from .restic import Repository
 from .restore import vm as vm_restore
 from .restore.control_plane import open_datastore
 from .state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
-from .system import BackupError
+from .system import BackupError, UnresponsiveError
 from .zone import Zone, wait_for
 
 # The first word of the output of a command that has changed nothing, which the playbooks look for.
@@ -32,8 +32,8 @@ def check(config: Config) -> Iterator[str]:
     state = State.parse(Zone(config).attributes().get(STATE_ATTRIBUTE, ""))
     try:
         open_repository(config, create=False)
-    except BackupError:
-        if state.location == config.location_digest:
+    except BackupError as error:
+        if isinstance(error, UnresponsiveError) or state.location == config.location_digest:
             raise
         open_repository(config, create=True)
         yield f"{config.repository} was created."

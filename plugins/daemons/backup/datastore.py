@@ -50,6 +50,7 @@ def describe(config: Config, directory: str) -> dict[str, str]:
         "RESTIC_BACKEND": "S3",
         "RESTIC_S3_ENDPOINT": f"{location.scheme}://{location.authority}",
         "RESTIC_S3_BUCKET": f"{location.path}/{VMS}",
+        # Also if empty, which lets restic find the region. Without the attribute, the driver assumes us-east-1.
         "RESTIC_S3_REGION": config.s3_region,
         "RESTIC_S3_ACCESS_KEY_ID": config.s3_key,
         "RESTIC_S3_SECRET_ACCESS_KEY": config.s3_secret,

@@ -14,13 +14,15 @@ from typing import Any
 
 from ...module_utils.backup.location import S3
 from .config import SERVER, Config
-from .system import BULK_S, BackupError, Command, run
+from .system import BULK_S, BackupError, Command, UnresponsiveError, run
 
 CONTROL_PLANE, VMS = "control-plane", "vms"
 # The length of the IDs that restic shows and OpenNebula stores.
 SHORT = 8
 # The file name of a snapshot that was read from a stream.
 STREAM = "data"
+# restic 0.18 retries a request for 15 minutes, even if the server has rejected its region.
+OPEN_S = 45
 
 
 @dataclass(frozen=True)
@@ -79,9 +81,9 @@ class Repository:
     def identify(self, create: bool = False) -> str:
         """Return the repository's ID, which survives a move to another location."""
         try:
-            return str(json.loads(run(self.command("cat", "config", "--no-lock")))["id"][:SHORT])
+            return str(json.loads(run(self.command("cat", "config", "--no-lock"), timeout=OPEN_S))["id"][:SHORT])
         except BackupError as error:
-            if not create or "wrong password" in str(error):
+            if not create or isinstance(error, UnresponsiveError) or "wrong password" in str(error):
                 raise
         # restic reports an unreachable repository like a missing one. It never initializes one that exists.
         run(self.command("init"))

@@ -17,7 +17,8 @@ from typing import IO, Any
 
 SERVICE_USER = "oneadmin"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-SSH = ("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "ControlPath=none")
+CONNECT_S = 10
+SSH = ("ssh", "-o", "BatchMode=yes", "-o", f"ConnectTimeout={CONNECT_S}", "-o", "ControlPath=none")
 # Timeouts in seconds for queries, and for commands that move data.
 QUICK_S, BULK_S = 600, 43200
 MIB = 2**20
@@ -27,6 +28,10 @@ MAX_RESERVE_MB = 10240
 
 class BackupError(Exception):
     """An operation failed. The message is written for the operator."""
+
+
+class UnresponsiveError(BackupError):
+    """A command timed out, or a server cannot be reached. Repeating it at once would only cost time."""
 
 
 @dataclass(frozen=True)
@@ -89,7 +94,9 @@ def _await(command: Command, process: subprocess.Popen[bytes], log: IO[bytes], t
         if process.wait(timeout) in command.statuses:
             return ""
     except subprocess.TimeoutExpired:
-        raise BackupError(f"{title} timed out after {timeout:g} s") from None
+        # The process shares the file's offset and may still write.
+        cause = summarize(os.pread(log.fileno(), os.fstat(log.fileno()).st_size, 0).decode(errors="replace"))
+        raise UnresponsiveError(f"{title} timed out after {timeout:g} s{': ' if cause else ''}{cause}") from None
     log.seek(0)
     return f"{title} failed: {summarize(log.read().decode(errors='replace')) or f'exit status {process.returncode}'}"
 

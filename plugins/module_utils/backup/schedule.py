@@ -14,22 +14,57 @@ from ..errors import InvalidValueError
 STATUS_FILE = "/run/nebula-backup/status.json"
 HOURS, MINUTES = 24, 60
 DAY_S = 86400
+EXAMPLES = 'write times such as "02:00" or ["02:00", "14:00"]'
 _TIME = re.compile(r"(?P<hour>\d{1,2})(?:[:.](?P<minute>[0-5]\d)(?::00)?)?(?P<half>[ap]m)?", re.ASCII | re.IGNORECASE)
+_FOUR_DIGITS = re.compile(r"(?P<hour>\d\d)(?P<minute>[0-5]\d)(?P<half>)", re.ASCII)
+# Several hours with the same minute, as in the calendar events of systemd and Proxmox VE.
+_HOUR_LIST = re.compile(r"(?P<hours>\d{1,2}(?:,\d{1,2})+):(?P<minute>\d\d(?::00)?)", re.ASCII)
+_QUARTERS = ("00", "15", "30", "45")
 
 
 def parse_time(value: str | int) -> str:
-    """Return a time of day as HH:MM. YAML reads an unquoted 22:30 as the number of minutes, 1350."""
+    """Return a time of day as HH:MM."""
     hour, minute = HOURS, 0
     if isinstance(value, int):
-        # A small number is an hour, because YAML keeps 0:30 as a string.
-        hour, minute = divmod(value, MINUTES) if value >= MINUTES else (value, 0)
-    elif match := _TIME.fullmatch(value):
+        hour, minute = _split_number(value)
+    elif match := _TIME.fullmatch(value) or _FOUR_DIGITS.fullmatch(value):
         hour, minute = int(match["hour"]), int(match["minute"] or 0)
         if match["half"]:
             hour = hour % 12 + (12 if match["half"].lower() == "pm" else 0) if 1 <= hour <= HOURS // 2 else HOURS
     if not 0 <= hour < HOURS:
-        raise InvalidValueError(f"{value} is not a time of day", 'write times such as "02:00" or ["02:00", "14:00"]')
+        raise InvalidValueError(f"{value} is not a time of day", EXAMPLES)
     return f"{hour:02}:{minute:02}"
+
+
+def _split_number(value: int) -> tuple[int, int]:
+    """Read a number whose spelling is lost. YAML 1.1 reads 22:30 in base 60 as 1350, and 0300 in octal as 192."""
+    if value < MINUTES:
+        # An hour, because YAML keeps 0:30 as a string.
+        return value, 0
+    for digits in (str(value), f"0{value:03o}"):
+        if len(digits) == len("HHMM") and digits[2:] in _QUARTERS and int(digits[:2]) < HOURS:
+            raise InvalidValueError(
+                f"the number {value} is ambiguous, because YAML changes unquoted times",
+                f'write the time in quotes, such as "{digits[:2]}:{digits[2:]}"',
+            )
+    return divmod(value, MINUTES)
+
+
+def parse_times(words: Sequence[str], text: str) -> list[str]:
+    """Return the times in a string, given as its words. 2,22:30 means 02:30 and 22:30."""
+    if match := _HOUR_LIST.fullmatch(text):
+        return [parse_time(f"{hour}:{match['minute']}") for hour in match["hours"].split(",")]
+    times = [parse_time(word) for word in words]
+    for word, following, time in zip(words, words[1:], times[1:]):
+        # A bare number may share the minute or the pm of the next time, or be a minute of the previous one.
+        shares = _is_bare(word) and not _is_bare(following) and (time[3:] != "00" or following.lower().endswith("pm"))
+        if shares or (":" in word and _is_bare(following)):
+            raise InvalidValueError(f"{word} and {following} are ambiguous next to each other", EXAMPLES)
+    return times
+
+
+def _is_bare(word: str) -> bool:
+    return word.isdigit() and len(word) <= len("HH")
 
 
 def last_start(times: Sequence[str], now: float) -> float:

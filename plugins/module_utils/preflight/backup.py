@@ -16,6 +16,7 @@ from .findings import Finding, format_value
 
 REPOSITORY = "one_backup_repository"
 PASSWORD, S3_KEYS = "one_backup_password", ("one_backup_s3_key", "one_backup_s3_secret")
+REGION = "one_backup_s3_region"
 MIN_PASSWORD_LENGTH = 12
 # OpenNebula 7.4.0's restic driver puts the S3 keys into shell scripts.
 _SAFE = re.compile(r"[^\s'\"\\]+")
@@ -25,7 +26,7 @@ def check_backup(cloud: Cloud) -> list[Finding]:
     """Return the errors in the repository and its credentials."""
     if not cloud.text(REPOSITORY) or REPOSITORY in cloud.unresolved:
         return []
-    return [*_check_repository(cloud), *_check_credentials(cloud)]
+    return [*_check_repository(cloud), *_check_credentials(cloud), *_check_region(cloud)]
 
 
 def _check_repository(cloud: Cloud) -> Iterator[Finding]:
@@ -39,6 +40,17 @@ def _check_repository(cloud: Cloud) -> Iterator[Finding]:
         own |= {name.lower(), *(str(variables.get(key, "")).lower() for key in ("one_address", "ansible_host"))}
     if server in own:
         yield Finding(REPOSITORY, given, None, "it would be lost with the cloud", "choose a server outside the cloud")
+
+
+def _check_region(cloud: Cloud) -> Iterator[Finding]:
+    location, region = parse_location(cloud.text(REPOSITORY)), cloud.text(REGION)
+    if location.kind != S3 or not region or REGION in cloud.unresolved:
+        return
+    given = format_value(REGION, region)
+    if not re.fullmatch(r"[\w.-]+", region, re.ASCII):
+        yield Finding(REGION, given, None, "it is not a region's code", "remove it, or write one such as eu-central-1")
+    elif location.region not in ("", region):
+        yield Finding(REGION, given, None, f"the endpoint {location.host} is in {location.region}", "remove it")
 
 
 def _check_credentials(cloud: Cloud) -> Iterator[Finding]:

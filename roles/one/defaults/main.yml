@@ -232,8 +232,8 @@ one_backup_s3_key: ""
 # The secret access key of an S3 repository. Keep it in the vault.
 one_backup_s3_secret: ""
 
-# The region of an S3 repository.
-one_backup_s3_region: us-east-1
+# The region of an S3 repository. If empty, restic takes it from the endpoint or asks the server.
+one_backup_s3_region: ""
 
 # Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it was
 # created. Other leaders cannot start VMs from it, and it is lost with that host.

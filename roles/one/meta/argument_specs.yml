@@ -342,9 +342,9 @@ argument_specs:
         default: ""
         no_log: true
       one_backup_s3_region:
-        description: The region of an S3 repository.
+        description: The region of an S3 repository. If empty, restic takes it from the endpoint or asks the server.
         type: str
-        default: us-east-1
+        default: ""
       one_images_without_share:
         description:
           - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it

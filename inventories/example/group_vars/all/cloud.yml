@@ -140,7 +140,8 @@ one_timezone: Etc/UTC
 # one_backup_incremental: true
 # For a repository such as s3:https://s3.example.org/bucket. Put one_backup_s3_secret into the vault.
 # one_backup_s3_key: ACCESSKEY
-# one_backup_s3_region: us-east-1
+# Only if the server does not report the bucket's region:
+# one_backup_s3_region: eu-central-1
 
 # --- Zone and database ---
 # one_zone_name: OpenNebula

@@ -2,19 +2,23 @@
 """The settings for backups are read as people type them, and refused where they cannot work."""
 
 import subprocess
+from datetime import time
 
 import pytest
+from ansible.parsing.dataloader import DataLoader
 from ansible_collections.nebula.ha.plugins.filter.backup_access import backup_access
 from ansible_collections.nebula.ha.plugins.module_utils.backup.location import parse_location
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from .inventories import faults, hosts, one
 
 REPOSITORY, SCHEDULE, PASSWORD = "one_backup_repository", "one_backup_schedule", "one_backup_password"
 SFTP = {REPOSITORY: "sftp:me@nas:/srv/cloud", PASSWORD: "a-long-password", "one_version": "7.4"}
+REGION, FRANKFURT = "one_backup_s3_region", "s3.eu-central-1.amazonaws.com"
+S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key", "one_backup_s3_secret": "123456"}
 
 
 @pytest.mark.parametrize(
@@ -23,6 +27,13 @@ SFTP = {REPOSITORY: "sftp:me@nas:/srv/cloud", PASSWORD: "a-long-password", "one_
         (REPOSITORY, " 'me@nas:/srv//cloud/'\r", "sftp:me@nas:/srv/cloud"),
         (REPOSITORY, "SFTP:me@nas:~/cloud", "sftp:me@nas:cloud"),
         (REPOSITORY, "sftp://me@[2001:db8::1]:23//srv", "sftp://me@[2001:db8::1]:23//srv"),
+        (REPOSITORY, "sftp://me@nas:/srv", "sftp:me@nas:/srv"),
+        (REPOSITORY, "sftp:me@nas:./2222", "sftp:me@nas:./2222"),
+        (REPOSITORY, "sftp:me@nas:~/2024/cloud", "sftp://me@nas/2024/cloud"),
+        (SCHEDULE, "2,22:30", ["02:30", "22:30"]),
+        (SCHEDULE, "2:15,22:30", ["02:15", "22:30"]),
+        (SCHEDULE, "2, 14:00", ["02:00", "14:00"]),
+        (SCHEDULE, "0300 1430", ["03:00", "14:30"]),
         (SCHEDULE, "2:00; 14.30", ["02:00", "14:30"]),
         (SCHEDULE, [1350, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "22:30"]),
     ],
@@ -38,11 +49,71 @@ def test_s3_defaults_to_https(typed):
 
 
 @pytest.mark.parametrize(
+    "endpoint",
+    [
+        FRANKFURT,
+        "s3.amazonaws.com",
+        "s3-eu-west-1.amazonaws.com",
+        "s3.dualstack.us-gov-west-1.amazonaws.com",
+        "s3.eu-central-003.backblazeb2.com",
+        "fra1.digitaloceanspaces.com",
+        "storage.googleapis.com",
+    ],
+)
+@pytest.mark.parametrize(("bucket", "prefix"), [("cloud-backups", "/nebula"), ("my.s3.backups", "")])
+def test_bucket_in_the_host_name_moves_to_the_path(endpoint, bucket, prefix):
+    wanted = f"s3:https://{endpoint}/{bucket}{prefix}"
+    assert read(REPOSITORY, f"s3:https://{bucket}.{endpoint}{prefix}") == read(REPOSITORY, wanted) == wanted
+
+
+@pytest.mark.parametrize(
+    "host", ["eu.s3.example.org", "bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com", "minio:9000"]
+)
+def test_other_endpoints_are_kept(host):
+    assert read(REPOSITORY, f"s3://{host}/backups") == f"s3:https://{host}/backups"
+
+
+@pytest.mark.parametrize("region", ["", "eu-central-1"])
+def test_region_is_optional(region):
+    assert faults(hosts(**{**SFTP, **S3, REGION: region})) == []
+
+
+def load_schedule(path, typed):
+    path.write_text(f"# Backups\r\nother: 1\r\n{SCHEDULE}: {typed}\r\n")
+    return read(SCHEDULE, DataLoader().load_from_file(str(path))[SCHEDULE])
+
+
+@settings(max_examples=150)
+@given(st.times(), st.sampled_from(["{:%H%M}", "{:%H:%M}", "{:%-H:%M}", "{:%H:%M}:00", "[{:%H%M}]", "\n  - {:%-H:%M}"]))
+@example(time(3, 0), "{:%H%M}")
+@example(time(0, 15), "{:%H%M}")
+@example(time(12, 0), "{:%H%M}")
+@example(time(20, 0), "{:%H:%M}")
+def test_unquoted_time_in_a_yaml_file_is_read_as_typed(tmp_path_factory, typed, form):
+    assert load_schedule(tmp_path_factory.getbasetemp() / "cloud.yml", form.format(typed)) == [f"{typed:%H:%M}"]
+
+
+@pytest.mark.parametrize(
     ("changed", "variable", "words"),
     [
         ({REPOSITORY: "/srv/backups"}, REPOSITORY, "sftp:USER@HOST:/PATH"),
         ({REPOSITORY: "rest:https://nas/"}, REPOSITORY, "not an SFTP or S3"),
-        ({REPOSITORY: "s3://bucket"}, REPOSITORY, "s3:https://HOST/BUCKET"),
+        ({REPOSITORY: "s3://bucket"}, REPOSITORY, "s3:https://ENDPOINT/BUCKET/PREFIX"),
+        ({REPOSITORY: "s3://cloud-backups/nebula"}, REPOSITORY, "s3:https://ENDPOINT/BUCKET/PREFIX"),
+        ({REPOSITORY: f"s3:https://{FRANKFURT}/"}, REPOSITORY, "names no bucket"),
+        ({**S3, REGION: "us-east-1"}, REGION, "is in eu-central-1"),
+        ({**S3, REGION: "Europe (Frankfurt)"}, REGION, "not a region's code"),
+        ({REPOSITORY: "sftp:me@nas:2222:/srv"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp:me@nas:2222"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "me@nas:2222/"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp://me@nas:2222:/srv"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp://me@nas:2222"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({SCHEDULE: "2, 22:30"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "2:00,15"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "2,10 pm"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "mon..fri 21:00"}, SCHEDULE, '"02:00"'),
+        ({SCHEDULE: 0o300}, SCHEDULE, 'in quotes, such as "03:00"'),
+        ({SCHEDULE: 1400}, SCHEDULE, 'in quotes, such as "14:00"'),
         ({REPOSITORY: "sftp:nas:/srv"}, REPOSITORY, "names no user"),
         ({REPOSITORY: "sftp:me@nas:2222/srv"}, REPOSITORY, "HOST:PORT//PATH"),
         ({REPOSITORY: "sftp:me@nas:/my backups"}, REPOSITORY, "special characters"),

@@ -1,0 +1,83 @@
+"""The region and the errors of an S3 repository, with the real restic and a server on loopback."""
+
+import re
+import socket
+import threading
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import datastore, restic, system
+from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain
+from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open_repository
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
+
+REGION = "eu-central-1"
+CONFIG = Config("one1", {}, password="password", s3_key="key", s3_secret="secret")
+
+
+class EmptyBucket(BaseHTTPRequestHandler):
+    """Reports its region, and rejects requests that are signed for another."""
+
+    def do_GET(self):
+        body = b""
+        if "?location" in self.path:
+            status, body = 200, f"<LocationConstraint>{REGION}</LocationConstraint>".encode()
+        else:
+            region = re.search(r"/([^/]*)/s3/aws4_request", self.headers["Authorization"])[1]
+            self.server.regions.add(region)
+            status = 404 if region == REGION else 400
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_HEAD = do_GET  # noqa: N815 - http.server's name
+
+
+@pytest.fixture
+def server(monkeypatch):
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    with ThreadingHTTPServer(("127.0.0.1", 0), EmptyBucket) as bucket:
+        bucket.regions = set()
+        bucket.config = replace(CONFIG, repository=f"s3:http://127.0.0.1:{bucket.server_port}/backups")
+        threading.Thread(target=bucket.serve_forever, daemon=True).start()
+        yield bucket
+        bucket.shutdown()
+
+
+def test_region_comes_from_the_server_by_default(server):
+    config = replace(server.config, s3_region=read("one_backup_s3_region", None))
+    with pytest.raises(system.BackupError, match="does not exist"):
+        open_repository(config, create=False)
+    assert server.regions == {REGION}
+    # OpenNebula's driver assumes us-east-1 only if the attribute is missing.
+    assert datastore.describe(config, "")["RESTIC_S3_REGION"] == ""
+
+
+def test_wrong_region_names_the_variable(server, monkeypatch):
+    # restic 0.14 fails at once, and 0.18 retries until it is stopped.
+    monkeypatch.setattr(restic, "OPEN_S", 10)
+    with pytest.raises(system.BackupError, match=r"400 Bad Request.*one_backup_s3_region"):
+        open_repository(replace(server.config, s3_region="us-east-1"), create=False)
+
+
+def test_timeout_keeps_the_commands_last_error():
+    with pytest.raises(system.UnresponsiveError, match=r"timed out after 2 s: 400 Bad Request$"):
+        system.run(system.Command(["sh", "-c", "echo 400 Bad Request >&2; exec sleep 30"]), timeout=2)
+
+
+def test_unreachable_server_is_reported_without_restics_retries():
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        config = replace(CONFIG, repository=f"s3:http://127.0.0.1:{closed.getsockname()[1]}/backups")
+        with pytest.raises(
+            system.UnresponsiveError, match=r"cannot connect to 127\.0\.0\.1 port \d+: Connection refused$"
+        ):
+            open_repository(config, create=True)
+
+
+def test_error_suggests_that_an_unknown_providers_host_name_has_the_bucket():
+    config = replace(CONFIG, repository="s3:https://backups.s3.example.org/nebula")
+    assert explain(config, "The specified key does not exist").endswith("s3:https://ENDPOINT/BUCKET/PREFIX")
