@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, format_value
 from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting, times_of_day
 from ansible_collections.nebula.ha.plugins.plugin_utils.role_specs import ROLES, load_options
-from ansible_collections.nebula.ha.plugins.plugin_utils.spelling import restore_spelling
+from ansible_collections.nebula.ha.plugins.plugin_utils.yaml_source import restore_spelling
 
 SETTINGS: Mapping[str, Setting] = {
     name: Setting.of(name, option) for name, option in load_options(ROLES / "one").items()
