@@ -19,6 +19,10 @@
       ansible.builtin.import_role:
         name: nebula.ha.update_policy
         rolespec_validate: false
+    - name: Run the role http_proxy
+      ansible.builtin.import_role:
+        name: nebula.ha.http_proxy
+        rolespec_validate: false
     - name: Run the role common
       ansible.builtin.import_role:
         name: nebula.ha.common
@@ -267,6 +271,18 @@
       ansible.builtin.import_role:
         name: nebula.ha.uploads
         rolespec_validate: false
+
+# Again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
+- name: Configure OpenNebula's HTTP proxy
+  hosts: frontends:sunstones:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Run the role http_proxy
+      ansible.builtin.import_role:
+        name: nebula.ha.http_proxy
+        rolespec_validate: false
+      when: "'one_http_proxy' | nebula.ha.setting | length > 0"
 
 - name: Install the load balancers
   hosts: balancers

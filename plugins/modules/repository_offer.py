@@ -18,6 +18,7 @@ description:
   - An empty or unreachable repository does not fail the task. M(nebula.ha.preflight_machines) evaluates the results of
     all hosts.
 extends_documentation_fragment:
+  - nebula.ha.proxy
   - nebula.ha.attributes.read_only
 options:
   address:
@@ -91,26 +92,19 @@ key:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
     Source,
-    find_url_credentials,
     query_versions,
 )
-
-
-class MaskingModule(AnsibleModule):
-    """An AnsibleModule that masks the credentials of URLs in its log entry and its result."""
-
-    def _log_invocation(self) -> None:
-        self.no_log_values.update(find_url_credentials(*self.params.values()))
-        super()._log_invocation()
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
 
 
 def main() -> None:
     """Query the repository and return its versions."""
     module = MaskingModule(
         argument_spec={
+            **proxy_spec(),
             "address": {"type": "str", "required": True},
             "folders": {"type": "list", "elements": "str", "default": []},
             "suite": {"type": "str", "default": "stable"},
@@ -127,7 +121,7 @@ def main() -> None:
     source = Source(
         addresses, params["suite"], params["components"], params["key"], params["token"], params["token_for"]
     )
-    offer = query_versions(source, "opennebula")
+    offer = query_versions(source, "opennebula", proxy_from(params))
     first, *rest = addresses
     module.exit_json(
         changed=False,

@@ -20,6 +20,7 @@ description:
   - Warns about a C(policy-rc.d) like the one that M(ansible.builtin.apt) leaves when it is killed. The file stays,
     because administrators write the same two lines.
 extends_documentation_fragment:
+  - nebula.ha.proxy
   - nebula.ha.attributes.declared
 options:
   source:
@@ -81,6 +82,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import 
     find_url_credentials,
     format_auth_line,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
     make_directory,
@@ -90,14 +93,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import 
 )
 
 APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
-
-
-class MaskingModule(AnsibleModule):
-    """An AnsibleModule that masks the credentials of URLs in its log entry and its result."""
-
-    def _log_invocation(self) -> None:
-        self.no_log_values.update(find_url_credentials(*self.params.values()))
-        super()._log_invocation()
 
 
 def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:
@@ -122,6 +117,7 @@ def main() -> None:
     """Write the repository files that differ."""
     module = MaskingModule(
         argument_spec={
+            **proxy_spec(),
             "source": {"type": "str", "required": True},
             "preferences": {"type": "str", "required": True},
             "key": {"type": "str", "required": True, "no_log": False},
@@ -144,7 +140,7 @@ def main() -> None:
     if not key and (
         params["key"].startswith("/") or not read_or_empty(keyring) or not is_up_to_date(source, params["source"])
     ):
-        key, problem = fetch_key(params["key"], params["token"], params["token_for"])
+        key, problem = fetch_key(params["key"], params["token"], params["token_for"], proxy_from(params))
         if problem and not module.check_mode:
             module.fail_json(
                 msg=f"Cannot fetch the repository signing key {params['key']} ({problem}). Correct one_source_key, or "

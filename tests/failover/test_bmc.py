@@ -82,10 +82,11 @@ def test_a_custom_ipmitool_still_gets_the_password(ipmi_bmc):
     assert PowerFence(ipmi_bmc | {"ipmitool_path": "/usr/bin/ipmitool"}).is_on()
 
 
-def test_health_ignores_the_proxy_of_its_login_session(redfish_bmc, monkeypatch):
+@pytest.mark.parametrize("user", ["", getpass.getuser()])
+def test_proxy_variables_are_ignored(redfish_bmc, monkeypatch, user):
     monkeypatch.setenv("no_proxy", "example.org")
     monkeypatch.setenv("https_proxy", f"http://{LOOPBACK}:{redfish_bmc['ipport']}")
-    assert PowerFence(redfish_bmc, user=getpass.getuser()).is_on()
+    assert PowerFence(redfish_bmc, user=user).is_on()
 
 
 def test_any_password_is_hidden_wherever_the_noise_is():

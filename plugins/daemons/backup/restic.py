@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
@@ -13,6 +14,7 @@ from datetime import datetime
 from typing import Any
 
 from ...module_utils.backup.location import S3
+from ...module_utils.network.proxy import RUNNER
 from .config import SERVER, Config
 from .system import BULK_S, BackupError, Command, UnresponsiveError, run
 
@@ -76,7 +78,10 @@ class Repository:
 
     def command(self, *arguments: str) -> Command:
         """Return a restic command for this repository."""
-        return replace(self._command, arguments=["restic", "--quiet", *arguments], title=f"restic {arguments[0]}")
+        runner = [RUNNER] if os.path.exists(RUNNER) else []
+        return replace(
+            self._command, arguments=[*runner, "restic", "--quiet", *arguments], title=f"restic {arguments[0]}"
+        )
 
     def identify(self, create: bool = False) -> str:
         """Return the repository's ID, which survives a move to another location."""

@@ -11,6 +11,8 @@ from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 from urllib.parse import urlsplit
 
 LOOPBACK = ("localhost", "127.0.0.0/8", "::1")
+# Runs a command with the proxy. Exists on front-ends and nodes while one_http_proxy is set.
+RUNNER = "/usr/local/lib/nebula-ha/with-proxy"
 
 
 def parse_network(entry: str) -> IPv4Network | IPv6Network | None:

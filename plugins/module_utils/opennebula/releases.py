@@ -150,7 +150,8 @@ def _common(offers: Iterable[Sequence[Release]]) -> FrozenSet[Release]:
 
 # Patterns that classify apt's error messages. The first match wins.
 _REASONS: Dict[str, str] = {
-    "login": r"\b40[137]\b|unauthori[sz]ed|forbidden",
+    "proxy": r"\b407\b|proxy auth|invalid response from proxy",
+    "login": r"\b40[13]\b|unauthori[sz]ed|forbidden",
     "absent": r"\b404\b|not have a release file|file not found|no such file",
     "certificate": r"certificate (verification|is)\b",
     "key": r"no_pubkey|signature|not signed|expkeysig|badsig|keyring|clearsigned",
@@ -158,7 +159,7 @@ _REASONS: Dict[str, str] = {
 
 
 def reason_kind(text: str) -> str:
-    """Classify an apt error as login, absent, key, certificate or unreachable."""
+    """Classify an apt error as proxy, login, absent, key, certificate or unreachable."""
     return next((kind for kind, words in _REASONS.items() if re.search(words, text, re.IGNORECASE)), "unreachable")
 
 

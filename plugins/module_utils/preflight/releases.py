@@ -253,7 +253,11 @@ def _describe_hold(held: Sequence[str], chosen: Optional[Release], current: Opti
 
 def _describe_query_failure(offer: Offer, wanted: PackageSettings) -> Finding:
     """Build the error for a repository that could not be read."""
-    network_fix = "check the host's network access and proxy (/etc/apt/apt.conf.d), or use a reachable mirror"
+    network_fix = "check the host's network access, set one_http_proxy or one_no_proxy, or use a reachable mirror"
+    if reason_kind(offer.key_problem or offer.problem) == "proxy":
+        problem = f"the proxy refuses a request for {offer.address} ({offer.key_problem or offer.problem})"
+        fix = "write it as http://USER:PASSWORD@HOST:PORT, and check what the proxy allows"
+        return Finding("one_http_proxy", "", None, problem, fix)
     if offer.key_problem:
         problem = f"the signing key of {offer.address} cannot be fetched ({offer.key_problem})"
         return Finding(KEY, format_value("", wanted.key), None, problem, network_fix)

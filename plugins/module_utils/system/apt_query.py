@@ -14,6 +14,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Dict, Iterator, List, Sequence, Set, Tuple
 
+from ..network.proxy import Proxy
+from .proxy_clients import format_apt_conf, read_apt_sources
+
 # Disable the update hooks, which would change the host.
 _NO_HOOKS = """\
 #clear APT::Update::Pre-Invoke;
@@ -39,6 +42,7 @@ Suites: {suite}
 {components}Signed-By: {key}
 
 """
+NO_PROXY = Proxy()
 HELPER = "/usr/lib/apt/apt-helper"
 # apt's warning on a minimal system that has no CA certificates.
 NO_CERTIFICATES = "No system certificates available"
@@ -86,27 +90,27 @@ def find_url_credentials(*values: object) -> Set[str]:
     return {info if ":" in info else f"{info}@" for info in found}
 
 
-def query_versions(source: Source, package: str) -> QueryResult:
+def query_versions(source: Source, package: str, proxy: Proxy = NO_PROXY) -> QueryResult:
     """Return the versions of a package that a repository offers."""
-    with _open_query() as query:
+    with _open_query(proxy, [*source.addresses, source.key]) as query:
         return query.ask(source, package)
 
 
-def fetch_key(location: str, token: str = "", token_for: str = "") -> Tuple[str, str]:
+def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> Tuple[str, str]:
     """Fetch a signing key from a URL or path. Return (key, error), one of which is empty."""
-    with _open_query() as query:
+    with _open_query(proxy, [location]) as query:
         query.log_in(token, token_for)
         return query.fetch_key(location)
 
 
 @contextmanager
-def _open_query() -> Iterator[_Query]:
+def _open_query(proxy: Proxy, urls: Sequence[str]) -> Iterator[_Query]:
     directory = tempfile.mkdtemp(prefix="nebula-ha-")
     # apt downloads as an unprivileged user, who must be able to traverse this directory.
     os.chmod(directory, 0o711)  # noqa: S103
     mask = os.umask(0o022)
     try:
-        yield _Query(directory)
+        yield _Query(directory, format_apt_conf(proxy, [*urls, *read_apt_sources()]))
     finally:
         os.umask(mask)
         shutil.rmtree(directory, ignore_errors=True)
@@ -115,9 +119,11 @@ def _open_query() -> Iterator[_Query]:
 class _Query:
     """One repository query, isolated in its own directory."""
 
-    def __init__(self, directory: str) -> None:
+    def __init__(self, directory: str, proxy_settings: str) -> None:
         self.directory = directory
-        self.configuration = self._write("apt.conf", _NO_HOOKS + _CONFIGURATION.format(folder=directory))
+        # These may contain the proxy's password.
+        self.common = _NO_HOOKS + proxy_settings
+        self.configuration = self._write("apt.conf", self.common + _CONFIGURATION.format(folder=directory), 0o600)
         self.certificates_fetched = False
         for name in ("sources", "lists/partial", "cache/archives/partial"):
             os.makedirs(os.path.join(directory, name))
@@ -144,7 +150,7 @@ class _Query:
 
     def _fetch_certificates(self) -> None:
         """Download ca-certificates from the host's own sources and extract it without installing it."""
-        options = [f"--config-file={self._write('no-hooks.conf', _NO_HOOKS)}"]
+        options = [f"--config-file={self._write('no-hooks.conf', self.common, 0o600)}"]
         options += [f"--option=Dir::{name}={self.directory}/own" for name in ("State::lists", "Cache")]
         os.makedirs(os.path.join(self.directory, "own/partial"))
         self._run("apt-get", *options, "update")

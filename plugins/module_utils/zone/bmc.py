@@ -84,10 +84,8 @@ class Bmc:
         self._agent = str(settings.get("agent") or "")
         self._timeout = timeout
         self._identity: dict[str, Any] = {}
-        # A login session may have a proxy from /etc/environment, which the user's service does not get.
-        self._environment = {
-            name: value for name, value in os.environ.items() if not (user and name.lower().endswith("_proxy"))
-        }
+        # Fencing must not depend on a proxy from /etc/environment or systemd's DefaultEnvironment.
+        self._environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         if user and os.geteuid() == 0:
             group = pwd.getpwnam(user).pw_gid
             self._identity = {"user": user, "group": group, "extra_groups": os.getgrouplist(user, group)}

@@ -1,9 +1,10 @@
 ---
 - name: Fetch the signing key of the Ceph repository
-  ansible.builtin.get_url:
+  nebula.ha.repository_key:
     url: "{{ 'one_ceph_repository_key' | nebula.ha.setting }}"
     dest: /usr/share/keyrings/nebula-ha-ceph.asc
-    mode: "0644"
+    proxy: "{{ __one_proxy }}"
+    no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
 
 - name: Write the source of the Ceph repository
   ansible.builtin.template:

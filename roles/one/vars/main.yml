@@ -25,3 +25,5 @@ __one_monitoring_switches:
   one_prometheus_servers: "{{ 'one_prometheus_servers' | nebula.ha.setting }}"
 
 __one_backups: "{{ 'one_backup_repository' | nebula.ha.setting | length > 0 }}"
+
+__one_proxy: "{{ 'one_http_proxy' | nebula.ha.setting }}"

@@ -9,6 +9,8 @@
     key: "{{ repository_key }}"
     token: "{{ repository_token }}"
     token_for: "{{ __repository_token_for }}"
+    proxy: "{{ __one_proxy }}"
+    no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
   vars:
     __repository_folder: "{folder}"
   register: __repository_offer

@@ -16,6 +16,8 @@
     key_text: "{{ __repository_offer.key | default('') }}"
     token: "{{ repository_token }}"
     token_for: "{{ __repository_token_for }}"
+    proxy: "{{ __one_proxy }}"
+    no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
   register: __repository_written
   tags: [install, configure]
 

@@ -1,0 +1,8 @@
+---
+- name: Configure the HTTP proxy
+  nebula.ha.http_proxy:
+    proxy: "{{ __one_proxy }}"
+    no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
+    sources: "{{ http_proxy_sources }}"
+    user: "{{ 'oneadmin' if group_names | intersect(['frontends', 'nodes']) else '' }}"
+  tags: [configure, "{{ ['install'] | difference(ansible_skip_tags) }}"]

@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The role passes the inventory's proxy, with the cloud's own addresses as exceptions."""
+
+from .pretended import played, role
+
+
+def test_own_addresses_are_exceptions(tmp_path):
+    hosts = {"fe1": {"one_address": "192.0.2.11"}, "fe2": {"ansible_host": "198.51.100.12"}}
+    variables = {
+        "one_http_proxy": "proxy.test:3128",
+        "one_no_proxy": ".corp.test",
+        "one_subnet": "192.0.2.0/24",
+        "one_floating_address": "192.0.2.10",
+        "one_service_name": "cloud.test",
+    }
+    _host, _module, given = played(tmp_path, role("http_proxy"), hosts, {"all": {}}, **variables)[0]
+    assert (given["proxy"], given["user"]) == ("http://proxy.test:3128", "oneadmin")
+    names = ["cloud.test", "corp.test", "fe1", "fe2", "localhost"]
+    assert given["no_proxy"] == [*names, "127.0.0.0/8", "192.0.2.0/24", "198.51.100.12", "::1"]
