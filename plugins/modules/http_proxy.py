@@ -56,9 +56,10 @@ import pwd
 import tempfile
 from dataclasses import dataclass
 
+from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import RUNNER, Proxy
 from ansible_collections.nebula.ha.plugins.module_utils.system import proxy_clients as clients
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     make_directory,
     read_or_empty,
@@ -69,6 +70,10 @@ APT_CONF = "etc/apt/apt.conf.d/zz-nebula-ha-proxy"
 CURLRC = "var/lib/one/.curlrc"
 RESTIC_DRIVER = "var/lib/one/remotes/datastore/restic/restic.rb"
 MARKERS = ("# BEGIN HTTP proxy, written by nebula.ha.http_proxy", "# END HTTP proxy, written by nebula.ha.http_proxy")
+
+
+class MaskingModule(UrlMasking, AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs."""
 
 
 @dataclass(frozen=True)

@@ -44,10 +44,15 @@ written:
   elements: str
 """
 
+from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import fetch_key
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
+
+
+class MaskingModule(UrlMasking, AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs."""
 
 
 def main() -> None:

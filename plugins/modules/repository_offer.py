@@ -92,12 +92,17 @@ key:
   type: str
 """
 
+from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
     Source,
     query_versions,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
+
+
+class MaskingModule(UrlMasking, AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs."""
 
 
 def main() -> None:

@@ -82,7 +82,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import 
     find_url_credentials,
     format_auth_line,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import MaskingModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     is_up_to_date,
@@ -93,6 +93,10 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import 
 )
 
 APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
+
+
+class MaskingModule(UrlMasking, AnsibleModule):
+    """An AnsibleModule that masks the credentials of URLs."""
 
 
 def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:

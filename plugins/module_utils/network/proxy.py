@@ -44,7 +44,7 @@ class Proxy:
     def build(cls, url: str, direct: Iterable[str]) -> Proxy:
         """Add loopback, and merge the addresses so that a new host in a listed network changes nothing."""
         parsed = {entry.lower(): parse_network(entry) for entry in (*LOOPBACK, *direct) if entry}
-        networks = [
+        networks: list[IPv4Network | IPv6Network] = [
             *collapse_addresses(found for found in parsed.values() if isinstance(found, IPv4Network)),
             *collapse_addresses(found for found in parsed.values() if isinstance(found, IPv6Network)),
         ]
