@@ -107,6 +107,9 @@ ansible_facts:
     packages_half_installed:
       description: Whether dpkg was interrupted and must finish that operation before any other.
       type: bool
+    onecfg_due:
+      description: Whether an update of OpenNebula was interrupted before C(onecfg upgrade) had run.
+      type: bool
     own_name:
       description: The host name. Empty if it would change after a reboot.
       type: str
@@ -219,6 +222,7 @@ NEBULA_PACKAGES = tuple(
     for packages in (series.frontend_packages, series.web_packages, series.node_packages)
 )
 # The template that cloud-init uses on Debian and Ubuntu.
+ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
 HOSTS_TEMPLATE = "/etc/cloud/templates/hosts.debian.tmpl"
 ONEADMIN = 9869
 SHARE_SECONDS = 5
@@ -503,6 +507,7 @@ def main() -> None:
             "packages": packages,
             "packages_outdated": [] if wanted is None or wanted.is_series else outdated(own, wanted),
             "packages_half_installed": half_installed(rows, root),
+            "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
             "own_name": own_name(root),
             "own_timezone": own_timezone(root),
             "hosts_template": HOSTS_TEMPLATE if os.path.isfile(os.path.join(root, HOSTS_TEMPLATE[1:])) else "",

@@ -28,3 +28,12 @@
       tags: [install]
   when: __repository_written | default({}) is changed or __repository_needed
   tags: [install]
+
+# Before any role edits the files that onecfg migrates.
+- name: Finish the configuration migration of an interrupted update
+  ansible.builtin.include_tasks:
+    file: onecfg.yml
+    apply:
+      tags: [install, configure]
+  when: ansible_facts['onecfg_due'] | default(false)
+  tags: [install, configure]

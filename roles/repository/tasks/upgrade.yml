@@ -1,5 +1,12 @@
 ---
 # Called by other roles when their services can safely be stopped. The apt pins allow only the cloud's release.
+- name: Record that onecfg is due, in case the run is interrupted
+  ansible.builtin.copy:
+    content: ""
+    dest: "{{ __repository_onecfg_marker }}"
+    mode: "0644"
+  when: __repository_needs_onecfg
+
 - name: Upgrade OpenNebula's packages to the cloud's release
   nebula.ha.packages:
     name: "{{ ansible_facts['packages_outdated'] }}"
@@ -9,3 +16,7 @@
     policy_rc_d: 101
   # The front-ends are upgraded first, during their rolling restart. Without that restart, no host is upgraded.
   when: "'service' not in ansible_skip_tags"
+
+- name: Migrate the configuration
+  ansible.builtin.import_tasks: onecfg.yml
+  when: __repository_needs_onecfg

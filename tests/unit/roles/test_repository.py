@@ -5,7 +5,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.unit.roles.pretended import played
+from ansible_collections.nebula.ha.plugins.modules.preflight_facts import ONECFG_MARKER
+
+from tests.unit.roles.pretended import Call, played
 
 PLAY = """
 - name: Run the role on a machine that is not there
@@ -32,3 +34,56 @@ def test_a_source_that_upstreams_guide_made_is_replaced_on_a_new_machine(tmp_pat
     calls = played(tmp_path, PLAY, hosts, answers)
     # The file may name other repositories, too, and stays.
     assert [(host, module) for host, module, given in calls if given.get("path") == OLD] == [("fe1", "lineinfile")]
+
+
+UPDATE = """
+- hosts: frontends
+  gather_facts: false
+  tasks:
+    - ansible.builtin.set_fact:
+        cacheable: true
+        distribution: Debian
+        distribution_major_version: "12"
+        one_release: 7.4.1
+        packages: {opennebula-common: []}
+        packages_outdated: "{{ outdated | default([]) }}"
+        onecfg_due: "{{ due | default(false) }}"
+    - ansible.builtin.include_role: {name: nebula.ha.repository, tasks_from: "{{ entry }}"}
+"""
+ONECFG = ["/usr/bin/onecfg", "upgrade"]
+MARKER = f"/{ONECFG_MARKER}"
+
+
+def list_onecfg_steps(calls: list[Call], host: str) -> list[str]:
+    """Reduce a host's calls to those that concern the update."""
+    steps = []
+    for _host, module, given in (call for call in calls if call[0] == host):
+        if given.get("argv") == ONECFG:
+            steps.append("onecfg")
+        elif given.get("only_upgrade"):
+            steps.append("packages")
+        elif MARKER in (given.get("path"), given.get("dest")) and module != "stat":
+            steps.append("unmark" if given.get("state") == "absent" else "mark")
+    return steps
+
+
+def test_update_runs_onecfg_and_reports_its_failure(tmp_path: Path) -> None:
+    hosts = {name: {"outdated": ["opennebula"]} for name in ("fe1", "fe2")}
+    hosts["node"] = {"outdated": ["opennebula-node-kvm"]}
+    answers = {
+        "all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]},
+        "fe2": {"command": [{"failed": True, "rc": 255, "stdout": "", "stderr": "FATAL : it looks outdated!"}]},
+    }
+    calls = played(tmp_path, UPDATE, hosts, answers, entry="upgrade.yml")
+    for name in ("fe1", "fe2"):
+        assert list_onecfg_steps(calls, name) == ["mark", "packages", "onecfg", "unmark"]
+    assert list_onecfg_steps(calls, "node") == ["packages"]
+    output = (tmp_path / "output").read_text()
+    assert "fe2: OpenNebula was updated" in output and "it looks outdated!" in output
+    assert "fe1: OpenNebula was updated" not in output
+
+
+def test_next_run_finishes_onecfg_after_an_interrupted_update(tmp_path: Path) -> None:
+    answers = {"all": {"command": [POLICY], "repository_source": [{"written": []}]}}
+    calls = played(tmp_path, UPDATE, {"fe1": {"due": True}, "fe2": {}}, answers, entry="main.yml")
+    assert [list_onecfg_steps(calls, name) for name in ("fe1", "fe2")] == [["onecfg", "unmark"], []]

@@ -327,3 +327,10 @@ def test_a_check_that_cannot_be_killed_is_abandoned(tmp_path, monkeypatch, check
     process = checks[0][1]
     assert process.poll() is None
     assert {str(Path(f"/proc/{process.pid}/fd/{number}").readlink()) for number in range(3)} == {os.devnull}
+
+
+def test_interrupted_update_leaves_onecfg_due(run: Run, root: Path) -> None:
+    assert not run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
+    (root / "var/lib").mkdir(parents=True, exist_ok=True)
+    (root / "var/lib/nebula-ha-onecfg").touch()
+    assert run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]

@@ -1,0 +1,3 @@
+---
+bugfixes:
+  - repository - run ``onecfg upgrade`` after an update of OpenNebula, as its upgrade guide requires.

@@ -1,0 +1,24 @@
+---
+# OpenNebula's upgrade guide requires this after every update. After a missed one, onecfg refuses to migrate any later release.
+- name: Migrate OpenNebula's configuration files
+  ansible.builtin.command:
+    argv: [/usr/bin/onecfg, upgrade]
+    removes: /usr/bin/onecfg
+  register: __repository_onecfg
+  # A failed migration leaves the files as they were, and must not keep this front-end's oned stopped. The next task reports it.
+  failed_when: false
+
+- name: Report a failed migration
+  ansible.builtin.debug:
+    msg: >-
+      {{ inventory_hostname }}: OpenNebula was updated, but its configuration files were not migrated:
+      {{ (__repository_onecfg.stderr_lines | default([], true) or __repository_onecfg.stdout_lines | default([], true)
+      or ['onecfg gave no reason'])[-3:] | join(' ') }}
+      Before the next update, run `onecfg status` and `onecfg upgrade` on that host, then nebula.ha.site.
+  when: __repository_onecfg.rc | default(0) != 0
+
+# Also after a failure: onecfg migrates the packages' snapshot of the files, so a retry by a later run would undo newer settings.
+- name: Record that onecfg has run
+  ansible.builtin.file:
+    path: "{{ __repository_onecfg_marker }}"
+    state: absent
