@@ -4,6 +4,7 @@ requires_ansible: ">=2.19.0"
 # module_defaults of group/nebula.ha.zone say once how to reach the zone.
 action_groups:
   zone:
+    - cpu_model
     - datastore
     - evacuation
     - host

@@ -60,10 +60,15 @@ updated:
   elements: str
 """
 
-from typing import Dict, Optional, Set, Tuple
+from typing import Dict, Set, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes import Vector, get_vectors
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.clusters import (
+    diff_vector,
+    get_vector,
+    read_clusters,
+    update_vector,
+)
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import (
     OFF,
@@ -71,35 +76,9 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing i
     build_one_drs,
     is_foreign,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import Kind, Resource, parse, template
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import MERGE, Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import change, first_look
-
-CLUSTERS = Kind("cluster", "cluster", "CLUSTER", owned=False)
-
-
-def read_clusters(client: Client) -> Dict[str, Resource]:
-    """Fetch all clusters by name."""
-    pool = client.pool(lambda text: parse(CLUSTERS, text), "one.clusterpool.info", CLUSTERS.owned)
-    return {cluster.name: cluster for cluster in pool}
-
-
-def get_one_drs(cluster: Resource) -> Vector:
-    """Return the ONE_DRS that oned reads, or an empty vector."""
-    return next(iter(get_vectors(cluster.attributes, "ONE_DRS")), {})
-
-
-def update(client: Client, cluster: Resource, wanted: Vector, wait: float) -> None:
-    """Replace a cluster's ONE_DRS. Merging an empty vector removes the attribute."""
-
-    def call() -> None:
-        client.call("one.cluster.update", cluster.id, template({"ONE_DRS": [wanted]}), MERGE)
-
-    def poll() -> Optional[bool]:
-        return get_one_drs(read_clusters(client)[cluster.name]) == wanted or None
-
-    what = f"ONE_DRS of the cluster {cluster.name}"
-    change(f"the update of {what}", call, poll, f"{what} is not as requested", wait)
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import Resource
+from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import first_look
 
 
 def reconcile(module: AnsibleModule, client: Client) -> None:
@@ -113,7 +92,7 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
     clusters, selected = first_look(module, read, wait) or ({}, set())
     updated, diff = [], []
     for name, cluster in clusters.items():
-        found, wanted = get_one_drs(cluster), build_one_drs(policy) if name in selected else {}
+        found, wanted = get_vector(cluster, "ONE_DRS"), build_one_drs(policy) if name in selected else {}
         if is_foreign(found):
             if wanted:
                 module.warn(
@@ -122,10 +101,9 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
                 )
         elif found != wanted:
             updated.append(name)
-            before, after = (template({"ONE_DRS": [value] if value else []}) for value in (found, wanted))
-            diff.append({"before_header": name, "after_header": name, "before": before, "after": after})
+            diff.append(diff_vector(cluster, "ONE_DRS", wanted))
             if not module.check_mode:
-                update(client, cluster, wanted, wait)
+                update_vector(client, cluster, "ONE_DRS", wanted, wait)
     module.exit_json(changed=bool(updated), updated=updated, diff=diff)
 
 

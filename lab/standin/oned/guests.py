@@ -111,8 +111,11 @@ class Guest:
         """Return the VM with a new history record."""
         return replace(self, stays=(*self.stays, Stay(host, name, now, tm_mad=tm_mad, seq=len(self.stays))))
 
-    def libvirt(self, emulated: bool) -> str:
+    def libvirt(self, emulated: bool, cluster_model: str = "") -> str:
         """What libvirt is told."""
+        model = (self.all_of("CPU_MODEL") or [{}])[0].get("MODEL", cluster_model)
+        cpu = f"<cpu mode='custom'><model fallback='forbid'>{cdata(model)}</model></cpu>"
+        cpu = {"": "", "host-passthrough": "<cpu mode='host-passthrough'/>"}.get(model, cpu)
         boot = (self.all_of("OS") or [{}])[0]
         names = {"KERNEL": "kernel", "INITRD": "initrd", "KERNEL_CMD": "cmdline"}
         system = "".join(f"<{tag}>{cdata(boot[name])}</{tag}>" for name, tag in names.items() if name in boot)
@@ -129,7 +132,7 @@ class Guest:
         )
         return (
             f"<domain type='{'qemu' if emulated else 'kvm'}'><name>{self.domain}</name>"
-            f"<memory unit='MiB'>{dict(self.template)['MEMORY']}</memory><vcpu>1</vcpu>"
+            f"<memory unit='MiB'>{dict(self.template)['MEMORY']}</memory><vcpu>1</vcpu>{cpu}"
             f"<os><type arch='x86_64' machine='pc'>hvm</type>{system}</os><features><acpi/></features>"
             f"<devices>{disks}{cards}{screens}</devices></domain>"
         )

@@ -31,6 +31,7 @@ class Zone(Protocol):
     def leading(self) -> int | None: ...
     def guest(self, oid: int) -> Guest: ...
     def emulates(self, host: int) -> bool: ...
+    def cpu_model(self) -> str: ...
     def change_guest(self, oid: int, change: Change) -> Guest | None:
         """Keep what change makes of it as it is then; None leaves it alone."""
 
@@ -147,7 +148,7 @@ class Hypervisor:
         elif guest.state in BOOTS:
             contexts = [disks.write_context(context, guest.folder) for context in guest.all_of("CONTEXT")]
             start = " && ".join([*contexts, f"{LIBVIRT} create /dev/stdin"])
-            shell(start, last.name, guest.libvirt(self._zone.emulates(last.host)))
+            shell(start, last.name, guest.libvirt(self._zone.emulates(last.host), self._zone.cpu_model()))
         elif guest.state == MIGRATE:
             shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.stays[-2].name)
         elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):

@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
+from xml.etree import ElementTree
 
 from . import api, cloud, conf, guests, methods, probe, raft, template, wire
 from .api import Refused, Zone
@@ -453,6 +454,11 @@ class Server:
 
     def emulates(self, host: int) -> bool:
         return Host.read(self.store.body("host_pool", host) or "").vm_mad == "qemu"
+
+    def cpu_model(self) -> str:
+        """Return the default CPU model of the only cluster."""
+        cluster = ElementTree.fromstring(self.store.body("cluster_pool", 0) or "")
+        return cluster.findtext("TEMPLATE/CPU_MODEL/MODEL", "")
 
     def guest(self, oid: int) -> Guest:
         return Guest.read(self.store.body(guests.TABLE, oid) or "")

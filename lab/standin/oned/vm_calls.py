@@ -22,7 +22,7 @@ FIRST_VNC_PORT = 5900
 # Operations of one.vm.recover.
 SUCCESS, RETRY = 1, 2
 # The attributes that oned moves from the user template to the VM's own.
-_OWN = ("CPU", "VCPU", "MEMORY", "OS", "NIC", "DISK", "GRAPHICS", "CONTEXT", "VMGROUP")
+_OWN = ("CPU", "CPU_MODEL", "VCPU", "MEMORY", "OS", "NIC", "DISK", "GRAPHICS", "CONTEXT", "VMGROUP")
 
 
 def _guest(request: Request, position: int = 0) -> Guest:

@@ -173,3 +173,11 @@ def test_qcow2_is_detected_and_the_context_is_a_read_only_cd(tmp_path):
     assert own.find("driver").get("type") == "qcow2"
     assert (context.get("device"), context.find("source").get("file")) == ("cdrom", f"{vm.folder}/disk.1")
     assert context.find("readonly") is not None
+
+
+def test_own_cpu_model_wins_over_the_clusters():
+    def model(own, cluster):
+        vm = replace(VM, template=[("MEMORY", "96"), *([("CPU_MODEL", own)] if own else [])])
+        return ElementTree.fromstring(vm.libvirt(True, cluster)).findtext("cpu/model")
+
+    assert [model({}, ""), model({}, "Westmere"), model({"MODEL": "EPYC"}, "Westmere")] == [None, "Westmere", "EPYC"]

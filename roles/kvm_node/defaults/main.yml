@@ -19,6 +19,10 @@ kvm_node_name: "{{ inventory_hostname }}"
 # Name of the host's cluster. Empty means the default cluster.
 kvm_node_cluster: ""
 
+# CPU model of the VMs in the host's cluster whose template sets none. auto selects the best that all nodes share, once, for a cluster
+# without VMs. Also a libvirt model name, host-passthrough, or none for QEMU's default.
+kvm_node_cpu_model: auto
+
 # Memory in MiB that VMs may not use. With the cloud's own Ceph, it defaults to the needs of the host's services. 0 leaves the host's
 # setting in OpenNebula unchanged.
 kvm_node_reserved_memory_mb: "{{ (inventory_hostname | nebula.ha.ceph_layout).reserved_memory_mb | default(0) }}"

@@ -33,6 +33,12 @@ argument_specs:
         description: Name of the host's cluster. Empty means the default cluster.
         type: str
         default: ""
+      kvm_node_cpu_model:
+        description: >-
+          CPU model of the VMs in the host's cluster whose template sets none. C(auto) selects the best that all nodes share, once, for
+          a cluster without VMs. Also a libvirt model name, C(host-passthrough), or C(none) for QEMU's default.
+        type: str
+        default: auto
       kvm_node_reserved_memory_mb:
         description: >-
           Memory in MiB that VMs may not use. With the cloud's own Ceph, it defaults to the needs of the host's services. 0 leaves the

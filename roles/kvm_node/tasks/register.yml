@@ -1,35 +1,56 @@
 ---
-- name: Check whether the node has /dev/kvm
-  ansible.builtin.stat:
-    path: /dev/kvm
-    get_checksum: false
-    get_mime: false
-  register: __kvm_node_kvm
-  when: kvm_node_emulation == 'auto'
+- name: Read the node's virtualization type and CPU models
+  nebula.ha.cpu_model_info:
+    virt_type: "{{ kvm_node_emulation }}"
+  register: __kvm_node_probe
 
 # A fact, because hostvars lacks the role's defaults.
 - name: Collect the node's settings
   ansible.builtin.set_fact:
     __kvm_node_entry:
-      name: "{{ kvm_node_name }}"
-      vm_mad: "{{ kvm_node_emulation if kvm_node_emulation != 'auto' else 'kvm' if __kvm_node_kvm.stat.exists else 'qemu' }}"
-      cluster: "{{ kvm_node_cluster | default(none, true) }}"
-      state: "{{ kvm_node_state }}"
-      reserved_memory_mb: "{{ kvm_node_reserved_memory_mb | default(none, true) }}"
-      wait: "{{ kvm_node_wait_s }}"
+      host:
+        name: "{{ kvm_node_name | string }}"
+        vm_mad: "{{ __kvm_node_probe.virt_type }}"
+        cluster: "{{ kvm_node_cluster | default(none, true) }}"
+        state: "{{ kvm_node_state }}"
+        reserved_memory_mb: "{{ kvm_node_reserved_memory_mb | default(none, true) }}"
+        wait: "{{ kvm_node_wait_s }}"
+      cpu: >-
+        {{ __kvm_node_probe.cpu
+        | combine({'name': kvm_node_name, 'cluster': kvm_node_cluster | default(none, true), 'model': kvm_node_cpu_model | string}) }}
 
 # One call for all nodes: by default, sshd drops connections beyond ten at once.
-- name: Register the nodes and wait until the zone monitors them
-  nebula.ha.host:
-    host: "{{ __kvm_node_frontend_address }}"
-    port: "{{ kvm_node_port }}"
-    hosts: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
+- name: Update the zone
   delegate_to: "{{ kvm_node_frontend }}"
   run_once: true
-  register: __kvm_node_registration
+  vars:
+    __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
+  block:
+    # First, so that no VM starts without the model or on a node that lacks it.
+    - name: Set the default CPU model of the clusters
+      nebula.ha.cpu_model:
+        host: "{{ __kvm_node_frontend_address }}"
+        port: "{{ kvm_node_port }}"
+        nodes: "{{ __kvm_node_entries | map(attribute='cpu') }}"
+        wait: "{{ [kvm_node_wait_s | int, 10] | max }}"
+      register: __kvm_node_cpu_models
 
-# Without `errors`, the front-end was unreachable, which Ansible counts against the first node only.
+    - name: Register the nodes and wait until the zone monitors them
+      nebula.ha.host:
+        host: "{{ __kvm_node_frontend_address }}"
+        port: "{{ kvm_node_port }}"
+        hosts: "{{ __kvm_node_entries | map(attribute='host') | rejectattr('name', 'in', __kvm_node_cpu_models.errors) }}"
+      register: __kvm_node_registration
+
+- name: Report on the CPU models
+  ansible.builtin.debug:
+    msg: "{{ __kvm_node_cpu_models.messages }}"
+  run_once: true
+  when: __kvm_node_cpu_models.messages | length > 0
+
 - name: Check the node's registration
   ansible.builtin.fail:
-    msg: "{{ __kvm_node_registration.errors[kvm_node_name | string] | default(__kvm_node_registration.msg) }}"
-  when: __kvm_node_registration.errors is undefined or kvm_node_name | string in __kvm_node_registration.errors
+    msg: "{{ __kvm_node_errors[__kvm_node_entry.host.name] }}"
+  vars:
+    __kvm_node_errors: "{{ __kvm_node_cpu_models.errors | combine(__kvm_node_registration.errors) }}"
+  when: __kvm_node_entry.host.name in __kvm_node_errors

@@ -103,24 +103,37 @@ REGISTER = """
 NODES = [f"node{number}" for number in range(20)]
 
 
-def register(tmp_path, errors, *options, status=0):
-    """Return the hosts of each call on the front-end, and the nodes that are still in the play afterwards."""
+def register(tmp_path, errors, cpu_errors, *options, status=0):
+    """Return the list in each call on the front-end, and the nodes that are still in the play afterwards."""
     hosts = {"fe1": {}, **{name: {} for name in NODES}, "node7": {"kvm_node_name": "kvm7", "kvm_node_cluster": "gpu"}}
-    answers = {"all": {"stat": [PRESENT], "host": [{"errors": errors}]}, "node3": {"stat": [MISSING]}}
+    hosts["node4"]["kvm_node_cpu_model"] = False
+    cpu = {"models": ["Westmere"], "vendor": "", "error": ""}
+    answers = {
+        "all": {
+            "cpu_model_info": [{"virt_type": "kvm", "cpu": cpu}],
+            "cpu_model": [{"errors": cpu_errors, "messages": ["Some advice"]}],
+            "host": [{"errors": errors}],
+        },
+        "node3": {"cpu_model_info": [{"virt_type": "qemu", "cpu": cpu}]},
+    }
     calls = played(tmp_path, REGISTER, hosts, answers, *options, status=status, kvm_node_frontend="fe1")
     remaining = {host for host, module, _given in calls if module == "ping"}
-    return [given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
+    return [given.get("nodes") or given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
 
 
 def test_twenty_nodes_register_in_one_call_and_fail_separately(tmp_path):
-    (entries,), remaining = register(tmp_path, {"kvm7": "kvm7 cannot be monitored"}, status=2)
-    assert [entry["name"] for entry in entries] == [name.replace("node7", "kvm7") for name in NODES]
+    errors = {"kvm7": "kvm7 cannot be monitored"}, {"node19": "node19 lacks the model"}
+    (cpus, entries), remaining = register(tmp_path, *errors, status=2)
+    assert [entry["name"] for entry in entries] == [name.replace("node7", "kvm7") for name in NODES[:19]]
+    assert [cpu["model"] for cpu in cpus[3:5]] == ["auto", "False"]
+    assert (len(cpus), cpus[7]["cluster"], cpus[7]["models"]) == (20, "gpu", ["Westmere"])
     assert [entry["name"] for entry in entries if entry["vm_mad"] == "qemu"] == ["node3"]
     assert [entry["cluster"] for entry in entries[6:8]] == [None, "gpu"]
-    assert remaining == set(NODES) - {"node7"}
-    assert (tmp_path / "output").read_text().count("kvm7 cannot be monitored") == 1
+    assert remaining == set(NODES) - {"node7", "node19"}
+    output = (tmp_path / "output").read_text()
+    assert [output.count(text) for text in ("kvm7 cannot be", "node19 lacks", "Some advice")] == [1, 1, 1]
 
 
 def test_limit_registers_only_the_selected_nodes(tmp_path):
-    (entries,), remaining = register(tmp_path, {}, "--limit=node4,node5")
+    (_cpus, entries), remaining = register(tmp_path, {}, {}, "--limit=node4,node5")
     assert {entry["name"] for entry in entries} == remaining == {"node4", "node5"}
