@@ -7,7 +7,7 @@ from dataclasses import replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import datastore, restic, system
+from ansible_collections.nebula.ha.plugins.daemons.backup import access, datastore, restic, system
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain
 from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open_repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
@@ -76,6 +76,18 @@ def test_unreachable_server_is_reported_without_restics_retries():
             system.UnresponsiveError, match=r"cannot connect to 127\.0\.0\.1 port \d+: Connection refused$"
         ):
             open_repository(config, create=True)
+
+
+def test_server_that_only_the_proxy_reaches_is_used(server, tmp_path, monkeypatch):
+    runner = tmp_path / "with-proxy"
+    runner.write_text(f'#!/bin/sh\nhttp_proxy=http://127.0.0.1:{server.server_port} exec "$@"\n')
+    runner.chmod(0o755)
+    for module in (access, restic):
+        monkeypatch.setattr(module, "RUNNER", str(runner))
+    monkeypatch.setattr(socket, "create_connection", lambda *_arguments: pytest.fail("connected directly"))
+    with pytest.raises(system.BackupError, match="does not exist"):
+        open_repository(replace(CONFIG, repository="s3:http://storage.invalid/backups"), create=False)
+    assert server.regions == {REGION}
 
 
 def test_error_suggests_that_an_unknown_providers_host_name_has_the_bucket():

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import socket
 from collections.abc import Iterator
 
 from ...module_utils.backup.location import S3, S3_EXAMPLE
+from ...module_utils.network.proxy import RUNNER
 from .config import SERVER, Config
-from .restic import Repository
 from .system import CONNECT_S, SSH, BackupError, Command, UnresponsiveError, run
 
 # restic shows only the status if the response to a HEAD request rejects the region.
@@ -41,8 +42,8 @@ def _probe_sftp() -> str:
 
 def _probe_s3(config: Config) -> str:
     location = config.location
-    environment = Repository.of(config).command("version").environment
-    if any(value for name, value in environment.items() if name.lower() == f"{location.scheme}_proxy"):
+    # Behind a proxy, a direct connection proves nothing.
+    if os.path.exists(RUNNER):
         return ""
     port = location.port or (80 if location.scheme == "http" else 443)
     try:
