@@ -28,6 +28,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     check_hosts,
     collect_host_warnings,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.preflight.monitoring import check_alertmanager_release
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.rebalancing import check_rebalancing_series
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.redaction import redact
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.releases import (
@@ -85,6 +86,12 @@ class ActionModule(ActionBase):
             self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts, settings.dedicated
         )
         faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
+        leaving = self._value(variables, "one_leaving", ())
+        faults += check_alertmanager_release(
+            self._value(variables, "one_alert_webhook", ""),
+            self._value(variables, "one_alert_format", "auto"),
+            {name: one for name, one in found.items() if settings.in_group(name, "frontends") and name not in leaving},
+        )
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         faults += ceph_faults
         # Repository URLs and the errors of apt and Ansible can contain credentials.

@@ -15,9 +15,11 @@ description:
   - Returns a file for the current host as JSON, from the cloud's hosts and variables.
 options:
   _input:
-    description: The file. That of Alertmanager contains secrets.
+    description:
+      - The file. That of Alertmanager contains secrets.
+      - V(integrations) lists the kinds of notification in that file, for M(nebula.ha.alert_test).
     type: str
-    choices: [exporter, targets, prometheus, alertmanager]
+    choices: [exporter, targets, prometheus, alertmanager, integrations]
     required: true
   probes:
     description: For the exporter, the host's options of M(nebula.ha.machine_info).
@@ -43,6 +45,7 @@ from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.nebula.ha.plugins.filter.proxy_for import read_proxy
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.filter.staying import staying
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import PARTS
@@ -76,6 +79,11 @@ def monitoring_config(context: Any, kind: str, probes: Mapping[str, Any] | None 
     groups = map_host_groups({group: staying(context, group) for group in PARTS}, PARTS)
     addresses = {host: host_address(host, context["hostvars"][host]) for host in groups}
     agent_port = setting(context, "one_health_port")
+
+    def configure_alertmanager() -> dict[str, Any]:
+        values = {variable: setting(context, variable) for variable in config.ALERT_VARIABLES}
+        return config.configure_alertmanager(values, name, addresses.get(name, ""), read_proxy(context))
+
     builders: dict[str, Callable[[], Any]] = {
         "exporter": lambda: {
             "name": name,
@@ -89,9 +97,8 @@ def monitoring_config(context: Any, kind: str, probes: Mapping[str, Any] | None 
         },
         "targets": lambda: config.list_targets(setting(context, "one_zone_name"), addresses, frontends, agent_port),
         "prometheus": lambda: config.configure_prometheus(name, addresses[name], [addresses[one] for one in frontends]),
-        "alertmanager": lambda: config.configure_alertmanager(
-            {variable: setting(context, variable) for variable in config.ALERT_VARIABLES}, name
-        ),
+        "alertmanager": configure_alertmanager,
+        "integrations": lambda: config.list_integrations(configure_alertmanager()["receivers"][0]),
     }
     if kind not in builders:
         raise AnsibleFilterError(f"monitoring_config expects one of {', '.join(builders)}, not {kind}")

@@ -22,6 +22,7 @@ from .backup.location import parse_location
 from .backup.schedule import parse_time, parse_times
 from .declarations.vm_groups import declared_groups
 from .errors import InvalidValueError
+from .monitoring.config import IMPLICIT_TLS_PORT
 from .network.proxy import parse_network
 from .opennebula.rebalancing import OFF
 from .opennebula.resources import declared
@@ -331,6 +332,9 @@ def smtp_server(value: Any) -> str:
     if match is None:
         raise InvalidValueError("it is not a host with an optional port", "write it as mail.example.org:587")
     given = match["port"] or ("465" if match["secure"] else "")
+    if match["secure"] and port(given) != IMPLICIT_TLS_PORT:
+        fix = f"write {match['host']}:465, or {match['host']}:587 for STARTTLS"
+        raise InvalidValueError("Debian's Alertmanager begins with TLS only on port 465", fix)
     return f"{host_name(match['host'])}:{port(given)}" if given else host_name(match["host"])
 
 
@@ -448,6 +452,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_alert_email": mail_addresses,
     "one_smtp_server": smtp_server,
     "one_smtp_from": mail_address,
+    "one_smtp_hello": host_name,
     "one_smtp_password": keep_unchanged,
     "one_alert_webhook": http_url,
     "one_heartbeat_url": http_url,

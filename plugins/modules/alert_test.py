@@ -12,7 +12,7 @@ version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Waits until the mail server or the webhook has accepted the alert, and otherwise fails with the cause.
+  - Waits until the mail server, webhook or chat service has accepted the alert, and otherwise fails with the cause.
   - Alertmanager counts notifications only by kind, so a heartbeat or another alert sent at the same time can be
     mistaken for the test alert. A failure of any of them fails the module.
 extends_documentation_fragment:
@@ -34,7 +34,7 @@ options:
     description: The kinds of notification to wait for.
     type: list
     elements: str
-    choices: [email, webhook]
+    choices: [email, webhook, slack, discord, telegram, msteams, msteamsv2]
     required: true
   timeout:
     description: Seconds to wait for the delivery.
@@ -70,6 +70,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager 
 from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import ALERTMANAGER_PORT
 
 UNIT = "nebula-alertmanager.service"
+INTEGRATIONS = ["email", "webhook", "slack", "discord", "telegram", "msteams", "msteamsv2"]
 POLL_S = 0.5
 
 
@@ -104,7 +105,7 @@ def main() -> None:
             "address": {"type": "str", "required": True},
             "port": {"type": "int", "default": ALERTMANAGER_PORT},
             "cloud": {"type": "str", "required": True},
-            "integrations": {"type": "list", "elements": "str", "choices": ["email", "webhook"], "required": True},
+            "integrations": {"type": "list", "elements": "str", "choices": INTEGRATIONS, "required": True},
             "timeout": {"type": "int", "default": 90},
         },
         supports_check_mode=True,

@@ -58,6 +58,15 @@ class Mailbox:
     def __exit__(self, *_error: object) -> None:
         self._server.stop()
 
+    async def handle_RCPT(self, _server, session, envelope, address, _options) -> str:  # noqa: N802 - aiosmtpd's hook
+        """Like Postfix with reject_non_fqdn_helo_hostname, which also rejects only at this command."""
+        if "." not in session.host_name:
+            return f"504 5.5.2 <{session.host_name}>: Helo command rejected: need fully-qualified hostname"
+        if address.startswith("unknown@"):
+            return "550 5.1.1 No such user"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
     async def handle_DATA(self, _server, _session, envelope) -> str:  # noqa: N802 - aiosmtpd's hook
         message = email.message_from_bytes(envelope.content, policy=email.policy.default)
         text = message.get_body(("plain",)).get_content().replace("\r\n", "\n")

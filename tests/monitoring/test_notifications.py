@@ -5,19 +5,25 @@ import contextlib
 import json
 import os
 import re
+import signal
 import subprocess
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from types import SimpleNamespace
+from urllib.parse import urlsplit
+from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring import config
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring import chat, config
 from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager import (
     Alertmanager,
     AlertmanagerError,
     find_last_failure,
+    find_undelivered,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import Proxy
 from ansible_collections.nebula.ha.plugins.modules import alert_silence, alert_test
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
 
@@ -28,7 +34,8 @@ from tests.zone.ask import wait_for
 
 HERE = "127.0.0.1"
 PROMETHEUS = ROOT / ".cache/prometheus/usr/bin/prometheus"
-UNPACKED = ROOT / ".cache/prometheus-alertmanager"
+# To test another release, unpack Debian's package with dpkg-deb -x and name the directory in this variable.
+UNPACKED = Path(os.environ.get("ALERTMANAGER_PACKAGE", ROOT / ".cache/prometheus-alertmanager"))
 # Debian's build reads its default templates from /usr/share.
 LAUNCHER = (
     *("unshare", "--map-root-user", "--mount", "sh", "-c"),
@@ -37,19 +44,25 @@ LAUNCHER = (
 )
 PASSWORD = "p\"a's\\s {{ wörd }} #"
 WAIT_S = 120
+TELEGRAM_RESPONSE = b'{"ok": true, "result": {"message_id": 1, "chat": {"id": -100}}}'
 
 
 class Webhook(BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         self.server.received.append((self.path, self.headers["Authorization"], body))
+        self.server.proxy_logins.append(self.headers["Proxy-Authorization"])
         self.send_response(400 if "broken" in self.path else 200)
         self.end_headers()
+        if "broken" in self.path:
+            self.wfile.write(f"Cannot POST {self.path}".encode())
+        else:
+            self.wfile.write(TELEGRAM_RESPONSE if "sendMessage" in self.path else b"ok")
 
 
 def serve_webhook(stack):
     webhook = stack.enter_context(HTTPServer((HERE, 0), Webhook))
-    webhook.received = []
+    webhook.received, webhook.proxy_logins = [], []
     threading.Thread(target=webhook.serve_forever, daemon=True).start()
     stack.callback(webhook.shutdown)
     return webhook
@@ -66,17 +79,21 @@ def start(tmp_path):
         mailbox = stack.enter_context(Mailbox(HERE, smtp_port, "cloud@example.org", PASSWORD, tmp_path))
         webhook = serve_webhook(stack)
 
-        def run(path="/hook", password=PASSWORD):
+        def run(path="/hook", password=PASSWORD, beat="/beat", proxied=False, **more):
+            # As a proxy, the webhook takes the requests for a second loopback address, on which nothing listens.
+            server = f"{'127.0.0.2' if proxied else HERE}:{webhook.server_port}"
+            proxy = Proxy(f"http://proxy:p%40ss-of-proxy@{HERE}:{webhook.server_port}" if proxied else "", ())
             values = settings(
                 one_alert_email="Ops <ops@example.org>; b@example.org",
                 one_smtp_server=f"{HERE}:{smtp_port}",
                 one_smtp_user="cloud@example.org",
                 one_smtp_password=password,
-                one_alert_webhook=f"http://user:s%40cret@{HERE}:{webhook.server_port}{path}",
-                one_heartbeat_url=f"http://{HERE}:{webhook.server_port}/beat",
+                one_alert_webhook=f"http://user:s%40cret@{server}{path}",
+                one_heartbeat_url=f"http://{server}{beat}",
                 one_alerts_ignored="ha_paused",
+                **more,
             )
-            document = config.configure_alertmanager(values, "fe1")
+            document = config.configure_alertmanager(values, "fe1", "192.0.2.11", proxy)
             for route in (document["route"], *document["route"]["routes"]):
                 route.update(group_wait="1s", group_interval="1s")
             (tmp_path / "config.yml").write_text(json.dumps(document).replace(config.DIRECTORY, str(FILES)))
@@ -94,7 +111,10 @@ def start(tmp_path):
             stack.enter_context(process)
             stack.callback(process.kill)
             assert "Listening on" in wait_for((tmp_path / "log").read_text, lambda log: "Listening on" in log, WAIT_S)
-            return SimpleNamespace(api=Alertmanager(HERE, port), mailbox=mailbox, hooks=webhook.received)
+            api, log = Alertmanager(HERE, port), (tmp_path / "log").read_text
+            return SimpleNamespace(
+                api=api, mailbox=mailbox, hooks=webhook.received, webhook=webhook, log=log, process=process
+            )
 
         yield run
 
@@ -211,6 +231,7 @@ def test_a_failed_delivery_names_its_cause_and_no_secret(start, tmp_path, wrong,
         ({}, "mail:25", True, "ops@example.org"),
         ({"one_smtp_user": "DOMAIN\\cloud", "one_smtp_password": "x"}, "mail:587", True, "ops@example.org"),
         ({"one_smtp_server": "smtps://mail", "one_smtp_from": "a@b.org"}, "mail:465", False, "a@b.org"),
+        ({"one_smtp_port": 465, "one_smtp_user": "cloud"}, "mail:465", False, "ops@example.org"),
         ({"one_smtp_tls": "no"}, "mail:25", False, "ops@example.org"),
     ],
 )
@@ -218,3 +239,109 @@ def test_mail_defaults(given, smarthost, starttls, sender):
     values = settings(**{"one_alert_email": "ops@example.org", "one_smtp_server": "mail", **given})
     (mail,) = config.configure_alertmanager(values, "fe1")["receivers"][0]["email_configs"]
     assert (mail["smarthost"], mail["require_tls"], mail["from"]) == (smarthost, starttls, sender)
+
+
+@pytest.mark.parametrize(
+    ("host", "given", "greeting"),
+    [
+        ("fe1", {}, "[192.0.2.11]"),
+        ("192.0.2.11", {"one_service_name": "cloud"}, "[192.0.2.11]"),
+        ("fe1", {"one_service_name": "cloud.example.org"}, "cloud.example.org"),
+        ("fe1.example.org", {"one_service_name": "cloud.example.org"}, "fe1.example.org"),
+        ("fe1.example.org", {"one_smtp_hello": "out.example.org"}, "out.example.org"),
+    ],
+)
+def test_the_greeting_is_a_full_name_or_an_address_literal(host, given, greeting):
+    values = settings(one_alert_email="ops@example.org", one_smtp_server="relay.example.org:25", **given)
+    (mail,) = config.configure_alertmanager(values, host, "192.0.2.11")["receivers"][0]["email_configs"]
+    assert mail["hello"] == greeting
+
+
+def test_the_log_names_what_is_undelivered_until_the_next_reload(start):
+    cloud = start(path="/broken/token123", password="wrong-password")
+    cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+    fire(cloud, "node1")
+    found = wait_for(lambda: find_undelivered(cloud.log()), lambda got: len(got) > 1, WAIT_S)
+    assert (set(found), found["webhook"]) == ({"email", "webhook"}, "unexpected status code 400")
+    assert "535" in found["email"]
+    assert silence(cloud, "node1", 600)
+    cloud.process.send_signal(signal.SIGHUP)
+    assert wait_for(lambda: find_undelivered(cloud.log()), lambda got: not got, WAIT_S) == {}
+
+
+def test_a_failed_heartbeat_is_not_taken_for_the_alerts_webhook(start):
+    cloud = start(beat="/broken")
+    cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+    assert list(wait_for(lambda: find_undelivered(cloud.log()), bool, WAIT_S)) == ["heartbeat"]
+
+
+def read_card(body):
+    return tuple(block["text"] for block in body["attachments"][0]["content"]["body"])
+
+
+MARKUP = "VM ä <!channel> & [x](http://y) *b* `c`"
+# For each integration: how to read the title and the text from a request, and MARKUP as it must arrive.
+CHATS = {
+    "slack": (
+        lambda body: (body["attachments"][0]["title"], body["attachments"][0]["text"]),
+        "VM ä &lt;!channel&gt; &amp; [x](http://y) *b* `c`",
+    ),
+    "discord": (
+        lambda body: (body["embeds"][0]["title"].replace("\\[", "["), body["embeds"][0]["description"]),
+        r"VM ä \<!channel> & \[x](http://y) \*b\* \`c\`",
+    ),
+    "telegram": (lambda body: tuple(body["text"].split("\n\n", 1)), MARKUP),
+    "msteams": (lambda body: (body["title"], body["text"]), "VM ä < !channel> & [x] (http://y) *b* `c`"),
+    "msteamsv2": (read_card, "VM ä < !channel> & [x] (http://y) *b* `c`"),
+}
+
+
+def require_release(integration):
+    version = subprocess.check_output([UNPACKED / "usr/bin/amtool", "--version"], stderr=subprocess.STDOUT, text=True)
+    if tuple(map(int, re.search(r"(\d+)\.(\d+)", version).groups())) < chat.FIRST_RELEASE.get(integration, (0, 0)):
+        pytest.skip("needs a newer Alertmanager in ALERTMANAGER_PACKAGE")
+
+
+@pytest.mark.parametrize("integration", CHATS)
+def test_a_chat_gets_the_alert_and_its_end_as_text_of_limited_length(start, integration):
+    require_release(integration)
+    parse, escaped = CHATS[integration]
+    path = "/bot1:token/sendMessage?chat_id=-100" if integration == "telegram" else "/hook?sp=%2Ftriggers&sig=a_b"
+    cloud = start(path=path, one_alert_format=integration)
+    labels = {"alertname": "NebulaHostFailed", "cloud": "One", "host": "node1"}
+    annotations = {"summary": "node1 has failed", "description": f"{MARKUP} {'ü' * 5000}", "history": "It was fenced."}
+    for count, seconds in enumerate((600, 0), 1):
+        cloud.api.send_alert(labels, annotations, time.time() + seconds)
+        assert len(wait_for(lambda: cloud.hooks, lambda got, count=count: len(got) >= count, WAIT_S)) == count
+    (title, text), (last_title, last_text) = (parse(body) for _path, _login, body in cloud.hooks)
+    assert (title, last_title) == ("[One] node1 has failed", "[One] Resolved: node1 has failed")
+    assert (text.rstrip("ü"), 3000 < len(text) < 3900) == (f"{escaped} ", True)
+    assert " ".join(last_text.split()) == "Resolved: node1 has failed It was fenced."
+    requested, _login, body = cloud.hooks[0]
+    if integration == "telegram":
+        assert (requested, body["chat_id"], body.get("parse_mode", "")) == ("/bot1:token/sendMessage", "-100", "")
+    else:
+        assert requested == path
+    alert_test.deliver(cloud.api, "One", [integration], WAIT_S)
+
+
+@pytest.mark.parametrize("integration", ["webhook", *CHATS])
+def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, integration):
+    require_release(integration)
+    cloud = start(path="/bot1:token/sendMessage?chat_id=-100", proxied=True, one_alert_format=integration)
+    cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+    fire(cloud, "node1")
+    logins = wait_for(lambda: cloud.webhook.proxy_logins, lambda got: len(got) > 1, WAIT_S)
+    assert {base64.b64decode(login.split()[1]) for login in logins} == {b"proxy:p@ss-of-proxy"}
+    assert {urlsplit(url).path for url, _login, _body in cloud.hooks} == {"/beat", "/bot1:token/sendMessage"}
+    with build_opener(ProxyHandler({})).open(f"http://{HERE}:{cloud.api.port}/api/v2/status") as response:
+        shown = response.read().decode()
+    assert ("proxy_url" in shown, "of-proxy" in shown + cloud.log()) == (True, False)
+
+
+def test_a_url_in_no_proxy_is_requested_directly():
+    values = settings(one_alert_webhook="https://hooks.example.org/x", one_heartbeat_url="https://example.com/x")
+    proxy = Proxy.build("http://proxy:3128", ["example.org"])
+    operators, _events, heartbeat, _nobody = config.configure_alertmanager(values, "fe1", "", proxy)["receivers"]
+    assert "http_config" not in operators["webhook_configs"][0]
+    assert heartbeat["webhook_configs"][0]["http_config"] == {"proxy_url": "http://proxy:3128"}

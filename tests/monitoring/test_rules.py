@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.monitoring.timeline import FILES, ROOT, STEP_S, Timeline, down, vms
-from tests.unit.plugins.module_utils.cloud.clouds import DAY, NOW, fails, login, says
+from tests.unit.plugins.module_utils.cloud.clouds import DAY, NOW, all_of, fails, login, says
 
 PROMTOOL = ROOT / ".cache/prometheus/usr/bin/promtool"
 FIRING = 'count by (alertname, host, code) (ALERTS{alertstate="firing",alertname!="NebulaHeartbeat"})'
@@ -128,6 +128,36 @@ def test_the_heartbeat_stops_and_an_alert_fires_without_quorum(cloud, expect):
     series = convert(cloud.run(60).run(100, down("fe2", "fe3")).history)
     expect(series, {50: [], 150: ['{alertname="NebulaQuorumLost",host="fe1"}']})
     expect(series, {50: ["{}"], 150: []}, query='count(ALERTS{alertname="NebulaHeartbeat"})')
+
+
+FRONTENDS = ("fe1", "fe2", "fe3")
+
+
+def sends(*integrations, undelivered=(), hosts=FRONTENDS):
+    return all_of(*(says(host, "monitoring", integrations=integrations, undelivered=undelivered) for host in hosts))
+
+
+def rejects_mail(*hosts):
+    return all_of(*(says(host, "mail", error="the server rejects the login") for host in hosts))
+
+
+@pytest.mark.parametrize(
+    ("faults", "beats"),
+    [
+        ((sends("email"), rejects_mail(*FRONTENDS)), False),
+        ((sends("email", hosts=FRONTENDS[:2]), rejects_mail("fe1", "fe2"), down("fe3")), False),
+        ((sends("email", "slack", undelivered=["slack"]), rejects_mail(*FRONTENDS)), False),
+        ((sends("webhook", undelivered=["webhook"]),), False),
+        ((sends("email"), rejects_mail("fe1", "fe2")), True),
+        ((sends("email", "slack"), rejects_mail(*FRONTENDS)), True),
+        ((sends("webhook", undelivered=["heartbeat"]),), True),
+        ((sends(),), True),
+    ],
+)
+def test_the_heartbeat_stops_only_while_no_alert_can_be_delivered(cloud, expect, faults, beats):
+    series = convert(cloud.run(60, sends("email")).run(60, *faults).run(60, sends("email")).history)
+    firing = {50: ["{}"], 80: ["{}"] * beats, 115: ["{}"] * beats, 130: ["{}"]}
+    expect(series, firing, query='count(ALERTS{alertname="NebulaHeartbeat"})')
 
 
 def test_stopped_exporters_and_a_full_disk_are_alerts(expect):

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ...module_utils.cloud import probes
+from ...module_utils.cloud.checks.monitoring import is_undeliverable
 from ...module_utils.cloud.evaluation import best_zone, evaluate_cloud
 from ...module_utils.cloud.model import Host, build_host, cloud_from
 from .. import events
@@ -35,6 +36,8 @@ class Snapshot:
     # Each node's HOST_SHARE values, and the used part of each kind of storage.
     capacity: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     storage: Mapping[str, float] = field(default_factory=dict)
+    # Whether no front-end can deliver an alert.
+    undeliverable: bool = False
 
 
 def fetch(address: str, port: int) -> dict[str, Any]:
@@ -76,6 +79,7 @@ def evaluate(config: Config, results: Mapping[str, Mapping[str, Any]], now: floa
         tuple(event for name in config.frontends for event in events.parse(results[name].get("events", ()))),
         next(filter(None, (host.value("capacity", "nodes") for host in frontends)), {}),
         _measure_storage(frontends),
+        is_undeliverable(frontends),
     )
 
 

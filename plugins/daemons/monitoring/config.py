@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...module_utils.monitoring.config import DIRECTORY
+from ...module_utils.monitoring.config import ALERTMANAGER_FILE, DIRECTORY
 from ...module_utils.monitoring.settings import EXPORTER_PORT, PROMETHEUS_PORT
 
 CONFIG = f"{DIRECTORY}/exporter.json"
@@ -35,6 +35,7 @@ class Config:
     login: Path = Path("/run/nebula-probes/login.json")
     state: Path = Path("/var/lib/nebula-exporter/state.json")
     events: Path = Path("/var/lib/nebula-vm-failover/events.json")
+    alertmanager: Path = Path(ALERTMANAGER_FILE)
 
     @classmethod
     def read(cls, path: str = CONFIG) -> Config:

@@ -34,6 +34,7 @@ def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float
             [] if snapshot.quorate else [({"host": name, "unreachable": listed(sorted(snapshot.unreachable))}, 1)],
         ),
         "cloud_healthy": ("1 if nebula.ha.health would report the cloud as healthy.", [({}, health["healthy"])]),
+        "alerts_undeliverable": ("1 if no front-end can deliver an alert.", [({}, snapshot.undeliverable)]),
         "problem": (
             "1 for each health problem. A covered one is reported with its host's failure.",
             _problems(tracker),

@@ -37,7 +37,11 @@ SLOW_S = {
     **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
+    # So does a mail server.
+    "mail": 600.0,
 }
+# After a temporary error, the mail server is probed again before the missing heartbeat raises an alarm.
+TEMPORARY_S = 120.0
 # The probe `protection` reads all VMs from oned, at no more than this average rate.
 VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
@@ -87,6 +91,8 @@ def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
     failed = result is not None and result["failure"] is not None
     if name == "protection" and result and result.get("status"):
         return age >= len(result["status"]["vms"]) / VMS_PER_S
+    if name == "mail" and result and result.get("temporary"):
+        return age >= TEMPORARY_S
     return failed or age >= SLOW_S.get(name, 0.0)
 
 
@@ -103,9 +109,11 @@ class Prober:
         self._ran = dict.fromkeys(self._probes, float("-inf"))
         self._abandoned: dict[str, int] = {}
         self._session = ""
+        self._configured = 0
 
     def run_once(self) -> None:
         """Run the probes that are due, and publish all results."""
+        self._notice_mail_settings()
         now = time.monotonic()
         due = {
             name: probe
@@ -118,6 +126,12 @@ class Prober:
         write_json(self._config.results, {"probed": time.monotonic(), "looks": self._results})
         if self._config.probes["frontend"]:
             self._publish_login()
+
+    def _notice_mail_settings(self) -> None:
+        """Make the mail probe due when Alertmanager's configuration has changed."""
+        with contextlib.suppress(FileNotFoundError):
+            if (changed := self._config.alertmanager.stat().st_mtime_ns) != self._configured:
+                self._configured, self._ran["mail"] = changed, float("-inf")
 
     def _publish_login(self) -> None:
         """Let the exporter verify oneadmin's password, which it may not read."""

@@ -19,6 +19,10 @@ TIMEOUT_S = 5.0
 AUTHOR = "nebula.ha"
 _REQUESTS = re.compile(r'^alertmanager_notification_requests(_failed)?_total\{integration="(\w+)"[^}]*\} (\S+)$', re.M)
 _FAILURE = re.compile(r'msg="Notify .* err="(.*)"$', re.M)
+# Logged when a notification has failed for good or for a whole group interval, with one part for each integration.
+_GIVEN_UP = re.compile(r'msg="Notify for alerts failed" .*? err="(.*)"$', re.M)
+_PART = re.compile(r"(?:^|; )(\w+)/(\w+)\[\d+\]: notify retry canceled [^:]*: ")
+_LOADED = 'msg="Completed loading of configuration file"'
 
 
 class AlertmanagerError(Exception):
@@ -32,8 +36,27 @@ def format_time(seconds: float) -> str:
 
 def find_last_failure(log: str) -> str:
     """Return why the last notification in a log failed, without the paths of URLs, which may be secret."""
-    error = "".join(_FAILURE.findall(log)[-1:]).replace('\\"', '"')
-    return re.sub(r'(https?://[^/?\s"]+)[^\s"]*', r"\1/...", error)
+    return _hide_paths("".join(_FAILURE.findall(log)[-1:]))
+
+
+def find_undelivered(log: str) -> dict[str, str]:
+    """Return the last cause for each integration that has failed since the configuration was loaded.
+
+    The heartbeat has the key `heartbeat`. The metrics of Alertmanager 0.25 cannot tell it from the alerts' webhook.
+    """
+    found = {}
+    for error in _GIVEN_UP.findall(log.rpartition(_LOADED)[2]):
+        parts = _PART.split(error)[1:]
+        for receiver, integration, cause in zip(parts[::3], parts[1::3], parts[2::3]):
+            # The body of an HTTP response may quote the secret path.
+            short = re.sub(r".*?(unexpected status code \d+).*", r"\1", _hide_paths(cause))
+            found[receiver if receiver == "heartbeat" else integration] = short[:300]
+    return found
+
+
+def _hide_paths(error: str) -> str:
+    """Hide the paths of URLs, and bare paths, which the error pages of web servers quote."""
+    return re.sub(r'(https?://[^/?\s"]+|(?<![\w/<])(?=/\w))[^\s"]*', r"\1/...", error.replace('\\"', '"'))
 
 
 class Alertmanager:

@@ -13,19 +13,27 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
+from ..network.proxy import Proxy
+from . import chat
 from .settings import ALERTMANAGER_PORT, EXPORTER_PORT, NODE_EXPORTER_PORT, PROMETHEUS_PORT
 
 DIRECTORY = "/etc/nebula-ha/monitoring"
+ALERTMANAGER_FILE = f"{DIRECTORY}/alertmanager.yml"
 SMTP_PORT, SUBMISSION_PORT, IMPLICIT_TLS_PORT = 25, 587, 465
+NO_PROXY = Proxy()
 # Alerts that report something that happened. Their end is no news.
 EVENT_ALERTS = "NebulaVmRestarted|NebulaTest"
 ALERT_VARIABLES = (
     "one_alert_email",
+    "one_alert_format",
     "one_alert_webhook",
     "one_alerts_ignored",
     "one_heartbeat_url",
+    "one_service_name",
     "one_smtp_from",
+    "one_smtp_hello",
     "one_smtp_password",
+    "one_smtp_port",
     "one_smtp_server",
     "one_smtp_tls",
     "one_smtp_user",
@@ -85,8 +93,10 @@ def configure_prometheus(host: str, own: str, frontends: Sequence[str]) -> dict[
     }
 
 
-def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, Any]:
-    """Return Alertmanager's configuration for the ALERT_VARIABLES. It contains secrets."""
+def configure_alertmanager(
+    values: Mapping[str, Any], host: str, address: str = "", proxy: Proxy = NO_PROXY
+) -> dict[str, Any]:
+    """Return the configuration for the ALERT_VARIABLES, with the operators' receiver first. It contains secrets."""
     routes: list[dict[str, Any]] = [
         {
             "matchers": ['alertname="NebulaHeartbeat"'],
@@ -116,7 +126,8 @@ def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, An
     if values["one_alerts_ignored"]:
         codes = "|".join(values["one_alerts_ignored"])
         routes.insert(0, {"matchers": [f'code=~"{codes}"'], "receiver": "nobody"})
-    heartbeat = [_configure_webhook(values["one_heartbeat_url"], False)] if values["one_heartbeat_url"] else []
+    url, hello = values["one_heartbeat_url"], choose_greeting(values, host, address)
+    heartbeat = [_configure_webhook(chat.WEBHOOK, url, proxy, resolved=False)] if url else []
     return {
         "templates": [f"{DIRECTORY}/mail.tmpl"],
         "route": {
@@ -128,32 +139,38 @@ def configure_alertmanager(values: Mapping[str, Any], host: str) -> dict[str, An
             "routes": routes,
         },
         "receivers": [
-            _configure_receiver("operators", values, host, resolved=True),
-            _configure_receiver("events", values, host, resolved=False),
+            _configure_receiver("operators", values, hello, proxy, resolved=True),
+            _configure_receiver("events", values, hello, proxy, resolved=False),
             {"name": "heartbeat", "webhook_configs": heartbeat},
             {"name": "nobody"},
         ],
     }
 
 
-def _configure_receiver(name: str, values: Mapping[str, Any], host: str, resolved: bool) -> dict[str, Any]:
+def list_integrations(receiver: Mapping[str, Any]) -> list[str]:
+    """Return the integrations of a receiver, as Alertmanager's metrics and log name them."""
+    return [key.removesuffix("_configs") for key, entries in receiver.items() if key.endswith("_configs") and entries]
+
+
+def _configure_receiver(
+    name: str, values: Mapping[str, Any], hello: str, proxy: Proxy, resolved: bool
+) -> dict[str, Any]:
     url = values["one_alert_webhook"]
+    integration = chat.choose_integration(url, values.get("one_alert_format", chat.AUTO)) if url else chat.WEBHOOK
     return {
         "name": name,
-        "email_configs": [_configure_mail(values, host, resolved)] if values["one_alert_email"] else [],
-        "webhook_configs": [_configure_webhook(url, resolved)] if url else [],
+        "email_configs": [_configure_mail(values, hello, resolved)] if values["one_alert_email"] else [],
+        f"{integration}_configs": [_configure_webhook(integration, url, proxy, resolved)] if url else [],
     }
 
 
-def _configure_mail(values: Mapping[str, Any], host: str, resolved: bool) -> dict[str, Any]:
-    server, user = values["one_smtp_server"], values["one_smtp_user"]
-    if ":" not in server:
-        server = f"{server}:{SUBMISSION_PORT if user else SMTP_PORT}"
+def _configure_mail(values: Mapping[str, Any], hello: str, resolved: bool) -> dict[str, Any]:
+    server, user = choose_smarthost(values), values["one_smtp_user"]
     mail = {
         "to": ", ".join(values["one_alert_email"]),
         "from": choose_sender(values),
         "smarthost": server,
-        "hello": host,
+        "hello": hello,
         # This option means STARTTLS, which a server does not offer on a connection that is already encrypted.
         "require_tls": values["one_smtp_tls"] and not server.endswith(f":{IMPLICIT_TLS_PORT}"),
         "send_resolved": resolved,
@@ -172,11 +189,30 @@ def choose_sender(values: Mapping[str, Any]) -> str:
     return str(values["one_smtp_from"] or account or values["one_alert_email"][0])
 
 
-def _configure_webhook(url: str, resolved: bool) -> dict[str, Any]:
+def choose_smarthost(values: Mapping[str, Any]) -> str:
+    """Return the mail server as HOST:PORT."""
+    server = str(values.get("one_smtp_server") or "")
+    usual = SUBMISSION_PORT if values.get("one_smtp_user") else SMTP_PORT
+    return server if ":" in server else f"{server}:{values.get('one_smtp_port') or usual}"
+
+
+def choose_greeting(values: Mapping[str, Any], host: str, address: str) -> str:
+    """Return the name for EHLO. RFC 5321 requires a full domain name or an address literal, and many relays insist."""
+    if values.get("one_smtp_hello"):
+        return str(values["one_smtp_hello"])
+    for name in (host, values.get("one_service_name") or "", address):
+        if re.fullmatch(r"([A-Za-z0-9-]+\.)+[A-Za-z][A-Za-z0-9-]*", name):
+            return name
+    return f"[{address}]" if address else host
+
+
+def _configure_webhook(integration: str, url: str, proxy: Proxy, resolved: bool) -> dict[str, Any]:
     """Move credentials out of the URL, which Alertmanager 0.25 logs when a request fails."""
     parts = urlsplit(url)
-    webhook = {"url": parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl(), "send_resolved": resolved}
-    if parts.username is None:
-        return webhook
-    login = {"username": unquote(parts.username), "password": unquote(parts.password or "")}
-    return {**webhook, "http_config": {"basic_auth": login}}
+    client: dict[str, Any] = {}
+    if parts.username is not None:
+        client["basic_auth"] = {"username": unquote(parts.username), "password": unquote(parts.password or "")}
+    if through := proxy.for_url(url):
+        client["proxy_url"] = through
+    target = chat.configure_target(integration, parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl())
+    return {**target, "send_resolved": resolved, **({"http_config": client} if client else {})}

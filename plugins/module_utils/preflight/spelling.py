@@ -21,6 +21,15 @@ GROUP_SYNONYMS: Mapping[str, Sequence[str]] = {
     "nodes": ("node", "hypervisor", "compute", "computenode", "kvm", "kvmnode", "kvmhost", "worker", "virthost"),
     "ceph_hosts": ("cephhost", "cephnode"),
 }
+# Other programs' words for the end of a variable's name, which spelling alone would match to the wrong variable.
+WORD_SYNONYMS = {
+    "host": "server",
+    "login": "user",
+    "username": "user",
+    "pass": "password",
+    "sender": "from",
+    "ssl": "tls",
+}
 
 
 def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str]:
@@ -33,7 +42,10 @@ def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str
         plain = re.sub(r"[^a-z0-9]+", "_", name.lower())
         if name in valid or not plain.startswith(PREFIX):
             continue
-        near = difflib.get_close_matches(plain[len(PREFIX) :], by_suffix, n=1, cutoff=0.6)
+        stem, _separator, word = plain[len(PREFIX) :].rpartition("_")
+        synonym = f"{stem}_{WORD_SYNONYMS.get(word, word)}"
+        wanted = synonym if synonym in by_suffix else plain[len(PREFIX) :]
+        near = difflib.get_close_matches(wanted, by_suffix, n=1, cutoff=0.6)
         hint = f"did you mean {by_suffix[near[0]]}?" if near else "see roles/one/README.md for the valid names."
         found.append(f"Unknown variable {name}; {hint}")
     return found

@@ -26,6 +26,8 @@ class System:
     fence_packages: Tuple[str, ...]
     # Parts of QEMU that OpenNebula's VMs can use and that qemu-system-x86 only recommends.
     qemu_packages: Tuple[str, ...] = ("qemu-system-modules-spice",)
+    # The release of prometheus-alertmanager.
+    alertmanager: Tuple[int, int] = (0, 25)
     # Whether ceph-volume is a package of its own, as from Ceph 17.
     ceph_volume_packaged: bool = True
     # Whether the system's bcrypt keeps the modules of Ceph's manager from loading.
@@ -53,6 +55,7 @@ SYSTEMS = {
     ),
     ("debian", "13"): System(
         codename="trixie",
+        alertmanager=(0, 28),
         bcrypt_breaks_ceph=True,
         apparmor_vm_rules=_APPARMOR_DROP_IN,
         firmware_links=_OVMF_4M,
@@ -60,6 +63,7 @@ SYSTEMS = {
     ),
     ("ubuntu", "24.04"): System(
         codename="noble",
+        alertmanager=(0, 26),
         apparmor_vm_rules=_APPARMOR_DROP_IN,
         firmware_links=_OVMF_4M,
         fence_packages=("fence-agents-base", "fence-agents-extra"),

@@ -13,8 +13,7 @@ __drill_files: >-
 __drill_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 __drill_nodes: "{{ 'nodes' | nebula.ha.staying }}"
 __drill_balancers: "{{ 'balancers' | nebula.ha.staying }}"
-__drill_integrations: >-
-  {{ (['email'] if 'one_alert_email' | nebula.ha.setting else []) + (['webhook'] if 'one_alert_webhook' | nebula.ha.setting else []) }}
+__drill_integrations: "{{ 'integrations' | nebula.ha.monitoring_config | from_json }}"
 
 __drill_titles:
   leader: Stop oned on the leader

@@ -106,9 +106,11 @@ groups:
           summary: No front-end reports the cloud's health
           description: Run the playbook nebula.ha.health, and on a front-end systemctl status nebula-exporter.
 
-      # Fires while all is well. The receiver outside the cloud raises an alarm when it stops.
+      # Fires while there is quorum and alerts can be delivered. The receiver outside the cloud raises an alarm when it stops.
       - alert: NebulaHeartbeat
-        expr: max by (cloud) (last_over_time(nebula:reporter[1s]) unless on (cloud, instance) last_over_time(nebula:isolated[1s]))
+        expr: >-
+          max by (cloud) (last_over_time(nebula:reporter[1s]) unless on (cloud, instance) last_over_time(nebula:isolated[1s])
+          unless on (cloud, instance) last_over_time(nebula_alerts_undeliverable[15s]) == 1)
         annotations:
           summary: The cloud's monitoring works
           description: This alert is sent to one_heartbeat_url.

@@ -177,8 +177,15 @@ one_rebalance: "off"
 # Mail addresses that receive alerts. Needs one_smtp_server.
 one_alert_email: []
 
-# The SMTP server as HOST or HOST:PORT. The port defaults to 587 with one_smtp_user, and otherwise to 25.
+# The SMTP server as HOST or HOST:PORT.
 one_smtp_server: ""
+
+# The port, if one_smtp_server has none. Defaults to 587 with one_smtp_user, and otherwise to 25.
+one_smtp_port: ""
+
+# The name in the greeting (EHLO). Defaults to the front-end's inventory name or one_service_name, whichever has a domain, and otherwise to
+# the front-end's address in brackets.
+one_smtp_hello: ""
 
 # The login at the SMTP server, if it needs one.
 one_smtp_user: ""
@@ -192,8 +199,11 @@ one_smtp_from: ""
 # Whether to require STARTTLS. Port 465 always uses TLS.
 one_smtp_tls: true
 
-# A URL that receives alerts in Alertmanager's JSON format.
+# The webhook of Slack, Microsoft Teams, Discord or Telegram, or a URL that receives alerts in Alertmanager's JSON format.
 one_alert_webhook: ""
+
+# Alertmanager's integration for one_alert_webhook. auto selects it by the URL, and webhook is Alertmanager's JSON.
+one_alert_format: auto
 
 # A URL outside the cloud that gets a POST request about every minute, and should raise an alarm when they stop.
 one_heartbeat_url: ""

@@ -263,7 +263,17 @@ argument_specs:
         elements: str
         default: []
       one_smtp_server:
-        description: The SMTP server as C(HOST) or C(HOST:PORT). The port defaults to 587 with one_smtp_user, and otherwise to 25.
+        description: The SMTP server as C(HOST) or C(HOST:PORT).
+        type: str
+        default: ""
+      one_smtp_port:
+        description: The port, if one_smtp_server has none. Defaults to 587 with one_smtp_user, and otherwise to 25.
+        type: str
+        default: ""
+      one_smtp_hello:
+        description: >-
+          The name in the greeting (EHLO). Defaults to the front-end's inventory name or one_service_name, whichever has a domain, and
+          otherwise to the front-end's address in brackets.
         type: str
         default: ""
       one_smtp_user:
@@ -284,10 +294,17 @@ argument_specs:
         type: bool
         default: true
       one_alert_webhook:
-        description: A URL that receives alerts in Alertmanager's JSON format.
+        description: >-
+          The webhook of Slack, Microsoft Teams, Discord or Telegram, or a URL that receives alerts in Alertmanager's JSON format.
         type: str
         default: ""
         no_log: true
+      one_alert_format:
+        description: >-
+          Alertmanager's integration for one_alert_webhook. C(auto) selects it by the URL, and C(webhook) is Alertmanager's JSON.
+        type: str
+        choices: [auto, webhook, slack, discord, telegram, msteams, msteamsv2]
+        default: auto
       one_heartbeat_url:
         description: A URL outside the cloud that gets a POST request about every minute, and should raise an alarm when they stop.
         type: str

@@ -1,3 +1,2 @@
 ---
-__test_alert_integrations: >-
-  {{ (['email'] if 'one_alert_email' | nebula.ha.setting else []) + (['webhook'] if 'one_alert_webhook' | nebula.ha.setting else []) }}
+__test_alert_integrations: "{{ 'integrations' | nebula.ha.monitoring_config | from_json }}"

@@ -120,10 +120,13 @@ one_timezone: Etc/UTC
 # A mail address with its SMTP server, or a webhook, starts Prometheus, Alertmanager and the status page (examples).
 # one_alert_email: [ops@example.org]
 # one_smtp_server: mail.example.org:587
+# one_smtp_port: 587
+# one_smtp_hello: cloud.example.org
 # one_smtp_user: cloud@example.org
 # one_smtp_from: cloud@example.org
 # one_smtp_tls: true
 # Put one_smtp_password, one_alert_webhook and one_heartbeat_url in the vault.
+# one_alert_format: auto
 # one_alerts_ignored: [vm_unprotected]
 # The status page and graphs without alerts:
 # one_monitoring: true

@@ -328,3 +328,12 @@ def test_one_election_timeout_for_all_front_ends_is_rejected(play: Play) -> None
     play.inventory(three(), one_subnet="192.0.2.0/24", frontend_election_timeout_ms="5000", **SECRETS)
     _code, _text, found = play.run("localhost", INVENTORY)
     assert [fault["host"] for fault in found["localhost"]["faults"] if "split votes" in fault["problem"]] == [*three()]
+
+
+def test_teams_on_debian_12_is_refused_without_the_url(play: Play) -> None:
+    url = "https://prod-1.westus.logic.azure.com/workflows/made-up-word/triggers/manual/paths/invoke"
+    play.inventory({"fe1": {"ansible_host": "192.0.2.11"}}, one_alert_webhook=url, **SECRETS)
+    found = {"fe1": {"facts": {"system": "debian", "release": "12", "init": "systemd"}}}
+    _code, text, _found = play.run("localhost", {"nebula.ha.preflight_machines": {"found": found}})
+    assert "fe1: one_alert_webhook: Microsoft Teams needs Alertmanager 0.28" in text
+    assert "made-up-word" not in text

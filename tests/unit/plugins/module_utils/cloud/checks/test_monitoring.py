@@ -16,7 +16,13 @@ FAULTS: dict[str, Fault] = {
         ("fe2", "degraded", "monitoring service down"),
     ),
     "mail is rejected": (
-        says("fe1", "monitoring", undelivered=["email"]),
+        says("fe1", "mail", error="the server rejects the login of cloud (535 5.7.8 Bad credentials)"),
+        ["alerts_undelivered"],
+        "healthy",
+        ("fe1", "healthy", "leader"),
+    ),
+    "the heartbeat is rejected": (
+        says("fe1", "monitoring", undelivered=["heartbeat"], causes={"heartbeat": "unexpected status code 404"}),
         ["alerts_undelivered"],
         "healthy",
         ("fe1", "healthy", "leader"),
@@ -43,3 +49,21 @@ def test_the_probe_names_each_service_that_is_down(monkeypatch):
         "nebula-alertmanager",
         "nebula-prometheus",
     ]
+
+
+def test_the_probe_reads_the_integrations_and_the_journal(monkeypatch, tmp_path):
+    path = tmp_path / "alertmanager.yml"
+    path.write_text('{"receivers": [{"name": "operators", "email_configs": [], "telegram_configs": [{}]}]}')
+    log = (
+        'level=error msg="Notify for alerts failed" num_alerts=1 err="operators/telegram[0]: notify retry canceled '
+        'after 7 attempts: telebot: Post \\"https://api.telegram.org/bot1:token/sendMessage\\": EOF"\n'
+    )
+    monkeypatch.setattr(monitoring, "ALERTMANAGER_FILE", str(path))
+    monkeypatch.setattr(monitoring, "_get", lambda *_target: None)
+    monkeypatch.setattr(monitoring.probes, "output", lambda *_command: log)
+    assert monitoring.probe_monitoring({"address": "127.0.0.1", "servers": True, "timeout": 5}) == {
+        "down": {},
+        "integrations": ["telegram"],
+        "undelivered": ["telegram"],
+        "causes": {"telegram": 'telebot: Post "https://api.telegram.org/...": EOF'},
+    }

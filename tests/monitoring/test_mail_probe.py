@@ -1,0 +1,97 @@
+"""The probe of the mail settings, against an SMTP server on the loopback address."""
+
+import json
+import os
+import socket
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
+from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
+from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import monitoring
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring import config
+
+from tests.monitoring.mailbox import Mailbox
+from tests.monitoring.test_notifications import HERE, PASSWORD, settings
+from tests.monitoring.timeline import configure
+from tests.ports import free_port
+
+OPTIONS = {"servers": True, "timeout": 60}
+
+
+@pytest.fixture
+def write(tmp_path, monkeypatch):
+    """Yield a function that writes Alertmanager's configuration. No test may send mail."""
+    port, path = free_port(), tmp_path / "alertmanager.yml"
+    monkeypatch.setattr(monitoring, "ALERTMANAGER_FILE", str(path))
+
+    def write_config(**changed):
+        mail = {"one_alert_email": "ops@example.org", "one_smtp_server": f"{HERE}:{port}"}
+        login = {"one_smtp_user": "cloud@example.org", "one_smtp_password": PASSWORD}
+        values = settings(**{**mail, **login, **changed})
+        path.write_text(json.dumps(config.configure_alertmanager(values, "fe1", "192.0.2.11")))
+        return path
+
+    with Mailbox(HERE, port, "cloud@example.org", PASSWORD, tmp_path) as mailbox:
+        monkeypatch.setenv("SSL_CERT_FILE", str(mailbox.certificate))
+        yield write_config
+    assert mailbox.mails == []
+
+
+def test_correct_settings_pass(write):
+    assert monitoring.probe_mail(OPTIONS) is None
+    write()
+    assert monitoring.probe_mail(OPTIONS) == {}
+    write(one_alert_email="")
+    assert monitoring.probe_mail(OPTIONS) is None
+
+
+@pytest.mark.parametrize(
+    ("changed", "words"),
+    [
+        ({"one_smtp_password": "wrong-password"}, "the login of cloud@example.org (535"),
+        ({"one_smtp_user": ""}, "the sender ops@example.org (530"),
+        ({"one_alert_email": "ops@example.org, unknown@example.org"}, "the recipient unknown@example.org (550"),
+        ({"one_smtp_hello": "fe1"}, "need fully-qualified hostname"),
+    ],
+)
+def test_a_rejection_is_reported_with_the_reply(write, changed, words):
+    write(**changed)
+    found = monitoring.probe_mail(OPTIONS)
+    assert (words in found["error"], found["temporary"], "wrong-password" in found["error"]) == (True, False, False)
+
+
+def test_an_untrusted_certificate_is_reported(write, monkeypatch):
+    write()
+    monkeypatch.delenv("SSL_CERT_FILE")
+    assert "the certificate of 127.0.0.1 is not trusted" in monitoring.probe_mail(OPTIONS)["error"]
+
+
+def test_a_closed_port_and_one_that_waits_for_tls_are_temporary_errors(write):
+    with socket.create_server((HERE, 0)) as listener:
+        write(one_smtp_server=f"{HERE}:{listener.getsockname()[1]}")
+        assert "if it begins with TLS, use port 465" in monitoring.probe_mail({**OPTIONS, "timeout": 0.5})["error"]
+    found = monitoring.probe_mail(OPTIONS)
+    assert ("Connection refused" in found["error"], found["temporary"]) == (True, True)
+    assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (60, 120)] == [False, True]
+
+
+def test_a_wrong_password_is_not_repeated_but_a_corrected_one_is_tried_at_once(write, tmp_path, monkeypatch):
+    path = write(one_smtp_password="wrong-password")
+    options = complete_probes({"timeout": 60, "monitoring": {"address": HERE, "servers": True}})
+    mail = checks.probes(options)["mail"]
+    monkeypatch.setattr(checks, "probes", lambda _options: {"mail": mail})
+    own = replace(configure(tmp_path), probes=options, alertmanager=path)
+    probing = prober.Prober(own)
+
+    def probe():
+        probing.run_once()
+        return json.loads(own.results.read_text())["looks"]["mail"].get("error", "")
+
+    assert "535" in probe()
+    written = path.stat().st_mtime_ns
+    os.utime(write(), ns=(written, written))
+    assert "535" in probe()
+    os.utime(path, ns=(written, written + 10**9))
+    assert probe() == ""

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The inventory's variables reach Alertmanager's configuration and the test alert."""
+
+import json
+
+from .pretended import played
+
+PLAY = """
+- hosts: frontends
+  gather_facts: false
+  tasks:
+    - ansible.builtin.import_role: {name: nebula.ha.test_alert, rolespec_validate: false}
+    - ansible.builtin.ping: {data: "x{{ 'alertmanager' | nebula.ha.monitoring_config }}"}
+"""
+
+
+def test_mail_and_a_chat_behind_a_proxy(tmp_path):
+    variables = {
+        "one_alert_email": "ops@example.org",
+        "one_smtp_server": "mail.example.org",
+        "one_smtp_port": 465,
+        "one_alert_webhook": "https://hooks.slack.com/services/T0000/B0000/made-up",
+        "one_http_proxy": "proxy.example.org:3128",
+    }
+    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, {"all": {}}, **variables)
+    given = {module: arguments for _host, module, arguments in calls}
+    assert given["alert_test"]["integrations"] == ["email", "slack"]
+    receiver = json.loads(given["ping"]["data"][1:])["receivers"][0]
+    (mail,), (slack,) = receiver["email_configs"], receiver["slack_configs"]
+    assert (mail["smarthost"], mail["hello"]) == ("mail.example.org:465", "[10.0.0.1]")
+    assert slack["http_config"] == {"proxy_url": "http://proxy.example.org:3128"}
+    assert slack["text"].startswith("{{ $s")
