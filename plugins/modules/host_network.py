@@ -102,7 +102,7 @@ from pathlib import Path
 from typing import Any, Dict, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.host_network import ifupdown, networkd
+from ansible_collections.nebula.ha.plugins.module_utils.host_network import ifupdown, networkd, sysctl
 from ansible_collections.nebula.ha.plugins.module_utils.host_network.links import Link, parse_links, strip_prefix
 from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import (
     DIRECTORY,
@@ -201,7 +201,7 @@ def observe(module: AnsibleModule) -> Host:
     """Read the host's interfaces and their configuration."""
     document = query_ip(module, "-details", "address", "show")
     paths = [RECORD, KEEPALIVED, ifupdown.CLOUD_INIT, networkd.NETPLAN_WAIT, networkd.OWN_WAIT]
-    paths += glob.glob(f"{networkd.PREFIX}*")
+    paths += glob.glob(f"{networkd.PREFIX}*") + sorted(glob.glob(sysctl.FILES))
     files = {path: read(path) for path in paths if os.path.isfile(path)}
     backends: List[Backend] = []
     if is_active(module, "systemd-networkd.service"):

@@ -8,23 +8,31 @@ from __future__ import annotations
 import difflib
 import ipaddress
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from functools import partial
 from typing import AbstractSet, Any, Callable, Dict, Iterator, List, Mapping, Sequence, Tuple
 
 from ..errors import InvalidValueError
 from ..preflight.redaction import describe
 from ..variables import empty, interface_name, number, texts, word
+from . import bonds
 from .links import BOND, BRIDGE, VLAN
 
 MANAGEMENT = "management"
 NETWORKS = (MANAGEMENT, "storage", "migration")
-# In the order of the kernel's numbers for them.
-BOND_MODES = ("balance-rr", "active-backup", "balance-xor", "broadcast", "802.3ad", "balance-tlb", "balance-alb")
 MAX_VLAN_ID = 4094
 # IPv6 needs 1280 bytes.
 MIN_MTU, MAX_MTU = 1280, 65535
 # The keys that only some types have.
-_OWN_KEYS = {"ports": (BOND, BRIDGE), "mode": (BOND,), "parent": (VLAN,), "id": (VLAN,)}
+_OWN_KEYS: Mapping[str, Tuple[str, ...]] = {
+    "ports": (BOND, BRIDGE),
+    **dict.fromkeys(("mode", *bonds.OPTIONS), (BOND,)),
+    **dict.fromkeys(("parent", "id"), (VLAN,)),
+}
+_OTHER_BOND_OPTIONS = (
+    ", or set other bond options in the bond's stanza in /etc/network/interfaces or in its .netdev file, "
+    "where site keeps them"
+)
 _DOTTED = re.compile(r"(.+)\.([0-9]+)")
 
 
@@ -49,6 +57,8 @@ class Interface:
     mtu: int = 0
     addresses: Tuple[str, ...] = ()
     networks: Tuple[str, ...] = ()
+    lacp_rate: str = ""
+    xmit_hash_policy: str = ""
 
     @property
     def lower(self) -> Tuple[str, ...]:
@@ -78,8 +88,13 @@ def _read_type(value: Any) -> str:
 
 
 def _read_mode(value: Any) -> str:
-    synonyms = {"lacp": "802.3ad", **{str(index): mode for index, mode in enumerate(BOND_MODES)}}
-    return _choose(synonyms.get(word(value), word(value).replace("_", "-")), BOND_MODES)
+    mode = word(value).replace("_", "-")
+    return _choose(bonds.LACP if mode == "lacp" else bonds.resolve_number(mode, bonds.MODES), bonds.MODES)
+
+
+def _read_bond_option(option: str, value: Any) -> str:
+    choices = bonds.OPTIONS[option]
+    return _choose(bonds.resolve_number(word(value).replace(" ", ""), choices), choices)
 
 
 def _read_between(value: Any, low: int, high: int) -> int:
@@ -110,6 +125,7 @@ _READERS: Mapping[str, Callable[[Any], Any]] = {
     "type": _read_type,
     "ports": _each(interface_name),
     "mode": _read_mode,
+    **{option: partial(_read_bond_option, option) for option in bonds.OPTIONS},
     "parent": interface_name,
     "id": lambda value: _read_between(value, 1, MAX_VLAN_ID),
     "mtu": lambda value: _read_between(value, MIN_MTU, MAX_MTU),
@@ -142,7 +158,7 @@ def parse(value: Any) -> Tuple[Dict[str, Interface], List[Problem]]:
 def _parse_entry(name: str, settings: Any) -> Tuple[Interface, List[Problem]]:
     if not isinstance(settings, Mapping):
         return Interface(), [Problem(f"{name} is not a mapping", "write it like {type: bridge, ports: [eno1]}")]
-    given = {str(key).strip().lower(): value for key, value in settings.items() if not empty(value)}
+    given = {str(key).strip().lower().replace("-", "_"): value for key, value in settings.items() if not empty(value)}
     dotted = _DOTTED.fullmatch(name)
     if dotted:
         given = {"type": VLAN, "parent": dotted[1], "id": dotted[2], **given}
@@ -150,15 +166,15 @@ def _parse_entry(name: str, settings: Any) -> Tuple[Interface, List[Problem]]:
     for key, value in given.items():
         if key not in _READERS:
             close = difflib.get_close_matches(key, _READERS, n=1)
-            problems.append(Problem(f"{name} has the unknown key {key}", f"write {' or '.join(close or _READERS)}"))
+            other = _OTHER_BOND_OPTIONS if str(given.get("type")).strip().lower() == BOND else ""
+            fix = f"write {' or '.join(close or _READERS)}{other}"
+            problems.append(Problem(f"{name} has the unknown key {key}", fix))
             continue
         try:
             values[key] = _READERS[key](value)
         except InvalidValueError as error:
             problems.append(Problem(f"{key} of {name} is {describe(value)}, but {error.problem}", error.fix))
     interface = Interface(**values)
-    if interface.type == BOND and not interface.mode:
-        interface = replace(interface, mode="active-backup")
     return interface, problems or list(_check_entry(name, interface))
 
 
@@ -168,10 +184,21 @@ def _check_entry(name: str, interface: Interface) -> Iterator[Problem]:
             yield Problem(f"{name} has {key}, but is not a {' or '.join(types)}", f"set its type, or remove {key}")
     if interface.type == BOND and not interface.ports:
         yield Problem(f"the bond {name} has no ports", "list its NICs in ports")
+    if interface.type == BOND and interface.mode:
+        yield from check_bond_options(name, interface, interface.mode)
     if interface.type == VLAN and not (interface.parent and interface.id):
         yield Problem(f"the VLAN {name} lacks parent or id", "set both, or name it like bond0.20")
     elif "." in name and name != f"{interface.parent}.{interface.id}":
         yield Problem(f"{name} has a period, which is reserved for VLANs named PARENT.ID", "choose another name")
+
+
+def check_bond_options(name: str, interface: Interface, mode: str) -> Iterator[Problem]:
+    """Report the declared options that a bond does not have in this mode."""
+    for option in bonds.OPTIONS:
+        modes = bonds.list_modes(option)
+        if getattr(interface, option) and mode not in modes:
+            problem = f"{name} has {option}, which has no effect in the mode {mode}"
+            yield Problem(problem, f"set mode to {' or '.join(modes)}, or remove {option}")
 
 
 def find_masters(interfaces: Interfaces) -> Dict[str, str]:

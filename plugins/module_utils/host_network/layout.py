@@ -8,11 +8,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Callable, Dict, Iterator, List, Mapping, Sequence, Set, Tuple
 
-from .declaration import MANAGEMENT, Interface, Interfaces, Problem, find_declared_mtu, find_masters
+from . import bonds
+from .declaration import MANAGEMENT, Interface, Interfaces, Problem, check_bond_options, find_declared_mtu, find_masters
 from .links import (
     BOND,
     BRIDGE,
     DEFAULT_MTU,
+    OVS,
     TAP,
     Link,
     Links,
@@ -35,6 +37,11 @@ class Record:
     addresses: Sequence[str] = ()
 
 
+def _refuse_ovs(name: str, setting: str) -> Problem:
+    fix = f"remove {setting}, and give the networks in one_networks VN_MAD: ovswitch and that bridge as BRIDGE"
+    return Problem(f"{name} is an Open vSwitch bridge or its internal port, which site does not configure", fix)
+
+
 def add_bridge(
     bridge: str, interfaces: Interfaces, carrier: str, links: Links, record: Record
 ) -> Tuple[Dict[str, Interface], List[Problem]]:
@@ -46,6 +53,9 @@ def add_bridge(
 
     chosen = next((name for name, interface in found.items() if MANAGEMENT in interface.networks), "")
     port = chosen or carrier
+    for name in (carrier, bridge):
+        if links.get(name, Link()).kind == OVS:
+            return found, [replace(_refuse_ovs(name, "one_bridge"), variable="one_bridge")]
     if port == bridge and (port in found or port not in record.created):
         kind = found.get(port, Interface()).type or links.get(port, Link()).kind
         return (found, []) if kind == BRIDGE else refuse(f"{port} is not a bridge", "choose another name, such as br0")
@@ -65,11 +75,16 @@ def add_bridge(
     return found, []
 
 
+def _clear_bond_options(link: Link) -> Link:
+    return replace(link, lacp_rate="", xmit_hash_policy="")
+
+
 class Layout:
     """The interfaces that a host should have.
 
     `addresses` has the host's address on each network, with a prefix length on the dedicated ones. `is_configured`
-    tells the interfaces in the system's configuration from those of VMs and of OpenNebula.
+    tells the interfaces in the system's configuration from those of VMs and of OpenNebula. `find_mode`
+    returns the mode that this configuration gives a bond, if any.
     """
 
     def __init__(
@@ -79,9 +94,10 @@ class Layout:
         links: Links,
         record: Record,
         is_configured: Callable[[str], bool],
+        find_mode: Callable[[str], str] = lambda _name: "",
     ) -> None:
         self._interfaces, self._addresses, self._links, self._record = interfaces, addresses, links, record
-        self._is_configured = is_configured
+        self._is_configured, self._find_configured_mode = is_configured, find_mode
         self._masters = find_masters(interfaces)
         self._defined = {name for name, interface in interfaces.items() if interface.type}
         self._named = {*interfaces, *(lower for interface in interfaces.values() for lower in interface.lower)}
@@ -117,6 +133,9 @@ class Layout:
             problems.append(Problem(problem, "add networks: [management] to the interface that should have it"))
         for name in sorted((self.managed | self.removed) & set(self._links)):
             problems += [*self._check_device(name), *self._check_addresses(name)]
+        for name, interface in self._interfaces.items():
+            if interface.type == BOND:
+                problems += check_bond_options(name, interface, self._find_mode(name))
         for name, added in self._added.items():
             for address in map(strip_prefix, added):
                 holder = find_carrier(address, self._links)
@@ -130,7 +149,10 @@ class Layout:
         link, interface = self._links[name], self._interfaces.get(name, Interface())
         master = self._interfaces.get(self._masters.get(name, ""), Interface())
         replaced = interface.type and link.identity != (interface.type, interface.parent, interface.id)
-        if replaced and name not in self._record.created:
+        joins = master.type and link.master != self._masters[name]
+        if link.kind == OVS and (replaced or joins or name == self.source != self.carrier):
+            yield _refuse_ovs(name, "what changes it from one_interfaces")
+        elif replaced and name not in self._record.created:
             yield Problem(f"the host already has a different {name}", "choose another name, or remove its type")
         others = {other: item for other, item in self._links.items() if other not in self.managed | self.removed}
         above = [other for other, item in others.items() if item.parent == name]
@@ -139,7 +161,9 @@ class Layout:
         if users and (name in self.removed or (replaced and name in self._record.created)):
             problem = f"{name} would be deleted, but is in use by {', '.join(users)}"
             yield Problem(problem, "declare it as before, or first move the VMs that use it")
-        if master.type and link.master and link.master not in self._defined | self.removed:
+        if master.type and self._links.get(link.master, Link()).kind == OVS:
+            yield Problem(f"{name} is a port of an Open vSwitch bridge", "use another interface")
+        elif master.type and link.master and link.master not in self._defined | self.removed:
             yield Problem(f"{name} is already a port of {link.master}", f"use {link.master}, or another interface")
         if master.type == BOND and above:
             yield Problem(f"{name} cannot join a bond while it carries {', '.join(above)}", "remove those first")
@@ -187,10 +211,34 @@ class Layout:
         candidates = dict.fromkeys((self.source, name, *sorted(self.managed | self.removed)))
         return tuple(other for other in candidates if self._find_successor(other) == name)
 
+    def _find_mode(self, name: str) -> str:
+        """Return a declared bond's mode. The switch expects the one that an existing bond has."""
+        current = self._links.get(name, Link()).mode
+        return self._interfaces[name].mode or current or self._find_configured_mode(name) or bonds.DEFAULT_MODE
+
+    def _build_bond(self, name: str, link: Link) -> Link:
+        interface, mode = self._interfaces[name], self._find_mode(name)
+        # The options of a bond that no file defines would be lost at the next boot.
+        unsaved = {} if self._find_configured_mode(name) else self._links.get(name, Link()).bond_options
+        kept = {
+            option: value
+            for option, value in unsaved.items()
+            if value in bonds.OPTIONS[option][1:] and mode in bonds.list_modes(option)
+        }
+        return replace(
+            link,
+            mode=mode,
+            lacp_rate=interface.lacp_rate or kept.get("lacp_rate", ""),
+            xmit_hash_policy=interface.xmit_hash_policy or kept.get("xmit_hash_policy", ""),
+        )
+
     def _build_link(self, name: str) -> Link:
         link, interface = self._links.get(name, Link()), self._interfaces.get(name, Interface())
+        link = _clear_bond_options(link)
         if interface.type:
-            link = replace(link, kind=interface.type, parent=interface.parent, id=interface.id, mode=interface.mode)
+            link = replace(link, kind=interface.type, parent=interface.parent, id=interface.id, mode="")
+        if interface.type == BOND:
+            link = self._build_bond(name, link)
         master = self._masters.get(name, "") if name in self._rewired else link.master
         bonded = self._interfaces.get(master, Interface()).type == BOND
         kept = (address for source in self._list_sources(name) for address in self._links.get(source, Link()).addresses)
@@ -203,7 +251,7 @@ class Layout:
 
     def build_links(self) -> Dict[str, Link]:
         """Return all interfaces of the host after the change."""
-        links = {name: link for name, link in self._links.items() if name not in self.removed}
+        links = {name: _clear_bond_options(link) for name, link in self._links.items() if name not in self.removed}
         links.update({name: self._build_link(name) for name in sorted(self.managed)})
         for name in self.managed:
             # The kernel gives a bond's MTU to its ports.

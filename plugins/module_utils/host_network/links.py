@@ -9,7 +9,9 @@ import ipaddress
 from dataclasses import dataclass
 from typing import Any, Dict, Iterable, Iterator, List, Mapping, Set, Tuple
 
-BOND, BRIDGE, VLAN, TAP = "bond", "bridge", "vlan", "tun"
+from .bonds import LACP, OPTIONS
+
+BOND, BRIDGE, VLAN, TAP, OVS = "bond", "bridge", "vlan", "tun", "openvswitch"
 DEFAULT_MTU = 1500
 
 
@@ -28,6 +30,14 @@ class Link:
     # Permanent addresses with their prefix lengths, and IPv4 addresses that expire.
     addresses: Tuple[str, ...] = ()
     leased: Tuple[str, ...] = ()
+    # In a planned bond, an empty option is left to the host's configuration.
+    lacp_rate: str = ""
+    xmit_hash_policy: str = ""
+
+    @property
+    def bond_options(self) -> Dict[str, str]:
+        """The bond options that have a value, by the kernel's name."""
+        return {option: getattr(self, option) for option in OPTIONS if getattr(self, option)}
 
     @property
     def identity(self) -> Tuple[str, str, int]:
@@ -59,6 +69,11 @@ def strip_prefix(address: str) -> str:
     return address.partition("/")[0]
 
 
+def map_moves(targets: Mapping[str, Target]) -> Dict[str, str]:
+    """Map each interface whose IP settings move to the interface that gets them."""
+    return {source: name for name, target in targets.items() for source in target.sources if source != name}
+
+
 def list_foreign(target: Target, declared: Iterable[str]) -> Set[str]:
     """Return the declared addresses, without prefix lengths, that are withdrawn or belong to another interface."""
     return set(map(strip_prefix, declared)) - set(map(strip_prefix, target.added))
@@ -85,6 +100,8 @@ def parse_links(document: Iterable[Mapping[str, Any]]) -> Dict[str, Link]:
             up="UP" in item["flags"],
             addresses=tuple(address for address, dynamic in found if not dynamic),
             leased=tuple(address for address, dynamic in found if dynamic and ":" not in address),
+            lacp_rate=data.get("ad_lacp_rate", "") if data.get("mode") == LACP else "",
+            xmit_hash_policy=data.get("xmit_hash_policy", ""),
         )
     return links
 
@@ -135,6 +152,7 @@ def compare(name: str, wanted: Link, links: Links) -> Iterator[str]:
         ("master", link.master, wanted.master),
         ("bond mode", link.mode, wanted.mode),
         ("MTU", link.mtu, wanted.mtu),
+        *((option, getattr(link, option), value) for option, value in wanted.bond_options.items()),
     ):
         if value != expected:
             yield f"the {label} of {name} is {value or 'none'} instead of {expected or 'none'}"

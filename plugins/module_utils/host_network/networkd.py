@@ -6,22 +6,48 @@
 from __future__ import annotations
 
 import posixpath
-from typing import AbstractSet, Dict, List, Mapping, Optional, Sequence, Set, Tuple
+import re
+from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
-from .declaration import choose_interim_mtu
-from .links import BOND, BRIDGE, VLAN, Link, Links, Target, list_foreign, strip_prefix
+from . import bonds
+from .declaration import Problem, choose_interim_mtu
+from .links import BOND, BRIDGE, VLAN, Link, Links, Target, list_foreign, map_moves, strip_prefix
+from .quoting import quote
 
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
 NETPLAN_WAIT = "/run/systemd/system/systemd-networkd-wait-online.service.d/10-netplan.conf"
 OWN_WAIT = "/etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf"
 _WAIT_ONLINE = "/lib/systemd/systemd-networkd-wait-online"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
-# Sections and keys of [Network] that configure the device. All others are IP settings, which move with the address.
+# Sections and keys of [Network] that configure the device.
 _DEVICE_SECTIONS = ("Link", "Bridge", "BridgeFDB", "BridgeMDB", "BridgeVLAN", "SR-IOV")
 _DEVICE_KEYS = (
     *("Bond", "Bridge", "VLAN", "MACVLAN", "MACVTAP", "IPVLAN", "VXLAN", "KeepMaster"),
     *("PrimarySlave", "ActiveSlave", "BindCarrier", "LLDP", "EmitLLDP"),
 )
+# The IP settings of systemd 252 to 257, which move with the address.
+_IP_SECTION = re.compile(r"Address|Neighbor|Route|RoutingPolicyRule|NextHop|(DHCP|IPv6)\w*")
+_IP_KEY = re.compile(
+    r"(IPv[46]|DHCP|DNS|Multicast)\w*|Address|Gateway|(Use)?Domains|NTP|LLMNR|LinkLocalAddressing|DefaultRouteOnDevice"
+    r"|IPForward|IPMasquerade|ProxyARP|ConfigureWithoutCarrier|IgnoreCarrierLoss|KeepConfiguration|Description"
+    r"|VRF|Tunnel|L2TP|Xfrm"
+)
+# The IP settings whose values may name an interface.
+_NAMING_KEYS = ("IncomingInterface", "OutgoingInterface", "UplinkInterface", "MultiPathRoute", "DNS", "Label")
+_BOND_KEYS = {
+    "lacp_rate": "LACPTransmitRate",
+    "xmit_hash_policy": "TransmitHashPolicy",
+    "ad_select": "AdSelect",
+    "ad_actor_sys_prio": "AdActorSystemPriority",
+    "ad_actor_system": "AdActorSystem",
+    "ad_user_port_key": "AdUserPortKey",
+    "arp_interval": "ARPIntervalSec",
+    "arp_ip_target": "ARPIPTargets",
+    "arp_validate": "ARPValidate",
+    "arp_missed_max": "ARPMissedMax",
+    "tlb_dynamic_lb": "DynamicTransmitLoadBalancing",
+    "packets_per_slave": "PacketsPerSlave",
+}
 _MASTER_KEYS = ("Bond", "Bridge", "VRF", "BatmanAdvanced", "KeepMaster")
 _WRITE_KEEP_MASTER = r'mkdir -p "$1" && printf "[Network]\nKeepMaster=yes\n" >"$1/nebula-ha.conf"'
 _NO_IP = (("LinkLocalAddressing", "no"), ("IPv6AcceptRA", "no"))
@@ -54,6 +80,25 @@ def _select(sections: Sequence[Section], name: str) -> List[Entry]:
     return [entry for section, entries in sections if section == name for entry in entries]
 
 
+def _rename(sections: Sequence[Section], old: str, new: str) -> List[Section]:
+    pattern = re.compile(rf"(?<![\w.-]){re.escape(old)}(?![\w.-])")
+    return [
+        (name, [(key, pattern.sub(new, value) if key in _NAMING_KEYS else value) for key, value in entries])
+        for name, entries in sections
+    ]
+
+
+def _list_unknown(sections: Sequence[Section]) -> Iterator[str]:
+    """Yield the lines that are known neither as settings of the device nor as IP settings."""
+    for name, entries in sections:
+        if name == "Network":
+            yield from (
+                f"{key}={value}" for key, value in entries if not (key in _DEVICE_KEYS or _IP_KEY.fullmatch(key))
+            )
+        elif name not in ("Match", *_DEVICE_SECTIONS) and not _IP_SECTION.fullmatch(name):
+            yield f"[{name}]"
+
+
 def find_netdev_name(content: str) -> str:
     """Return the interface that a .netdev file creates, or an empty string."""
     return dict(_select(parse(content), "NetDev")).get("Name", "")
@@ -76,6 +121,14 @@ class Networkd:
     def _read(self, name: str) -> List[Section]:
         return parse(self._files.get(f"{PREFIX}{name}.network") or self._networks.get(name, ("", ""))[1])
 
+    def _read_netdev(self, name: str) -> List[Section]:
+        return parse(self._files.get(f"{PREFIX}{name}.netdev") or self._netdevs.get(name, ("", ""))[1])
+
+    def find_bond_mode(self, name: str) -> str:
+        """Return the mode that the configuration gives a bond, or an empty string."""
+        mode = dict(_select(self._read_netdev(name), "Bond")).get("Mode", "")
+        return mode if mode in bonds.MODES else ""
+
     def knows(self, name: str) -> bool:
         """Return whether networkd manages an interface."""
         return bool(self._read(name))
@@ -88,6 +141,19 @@ class Networkd:
                 return f"{path} sorts before {own}"
         return ""
 
+    def check_lines(
+        self, targets: Mapping[str, Target], links: Links, former: AbstractSet[str], declared: AbstractSet[str]
+    ) -> Iterator[Problem]:
+        """Report the unknown settings of the interfaces that give up their IP settings."""
+        for name in sorted({*map_moves(targets), *(name for name in targets if name not in targets[name].sources)}):
+            own = f"{PREFIX}{name}.network"
+            path = own if own in self._files else self._networks.get(name, ("", ""))[0]
+            for line in _list_unknown(self._read(name)):
+                setting = f"{quote(line)} belongs ({path} or a drop-in)"
+                problem = f"{name} gives up its IP settings, and site does not know where {setting}"
+                fix = f"remove it, run site, and add it to a drop-in for the right one of {PREFIX}*.network"
+                yield Problem(problem, fix)
+
     def render(
         self, targets: Mapping[str, Target], links: Links, removed: AbstractSet[str], declared: AbstractSet[str]
     ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
@@ -99,9 +165,7 @@ class Networkd:
         for name, target in targets.items():
             own = {f"{PREFIX}{name}.network": self._build_network(name, targets, removed, declared)}
             if target.defined:
-                path = f"{PREFIX}{name}.netdev"
-                current = self._files.get(path) or self._netdevs.get(name, ("", ""))[1]
-                own[path] = _build_netdev(name, target.link, parse(current))
+                own[f"{PREFIX}{name}.netdev"] = _build_netdev(name, target.link, self._read_netdev(name))
             for path, sections in own.items():
                 files[path] = format_sections(sections)
                 if parse(files[path] or "") != parse(self._files.get(path, "")):
@@ -128,7 +192,7 @@ class Networkd:
         elif not {"Bond", "Bridge"} & {key for key, _entries in device}:
             # OpenNebula may add the interface to a bridge, as a network's PHYDEV.
             device.append(("KeepMaster", "yes"))
-        network, sections = self._collect_ip_settings(target, declared)
+        network, sections = self._collect_ip_settings(name, target, declared)
         return [
             ("Match", [("Name", name)]),
             ("Link", [*link, ("MTUBytes", str(target.link.mtu))]),
@@ -137,12 +201,14 @@ class Networkd:
             *sections,
         ]
 
-    def _collect_ip_settings(self, target: Target, declared: AbstractSet[str]) -> Tuple[List[Entry], List[Section]]:
+    def _collect_ip_settings(
+        self, name: str, target: Target, declared: AbstractSet[str]
+    ) -> Tuple[List[Entry], List[Section]]:
         """Return the IP settings in [Network], and the sections with all others."""
         network: List[Entry] = []
         sections: List[Section] = []
         for source in target.sources:
-            found = self._read(source)
+            found = _rename(self._read(source), source, name)
             entries = [entry for entry in _select(found, "Network") if entry[0] not in _DEVICE_KEYS]
             entries = [(key, value) for key, value in entries if key != "Address" or value not in declared]
             if tuple(entries) != _NO_IP:
@@ -192,6 +258,18 @@ class Networkd:
         return [["networkctl", "reload"], *(["networkctl", "reconfigure", name] for name in names if name in existing)]
 
 
+def _build_bond(link: Link, current: Sequence[Entry]) -> List[Entry]:
+    declared = {_BOND_KEYS[option]: value for option, value in link.bond_options.items()}
+    dropped = {"Mode"}
+    if dict(current).get("Mode", "balance-rr") != link.mode:
+        # The kernel does not create a bond with an option that its mode lacks, such as ARP monitoring with 802.3ad.
+        dropped |= {key for option, key in _BOND_KEYS.items() if link.mode not in bonds.list_modes(option)}
+    entries = [("Mode", link.mode), *((key, declared.get(key, value)) for key, value in current if key not in dropped)]
+    entries += [entry for entry in declared.items() if entry not in entries]
+    monitored = dict(entries).keys() & {"MIIMonitorSec", "ARPIntervalSec"}
+    return entries if monitored else [*entries, ("MIIMonitorSec", "100ms")]
+
+
 def _build_netdev(name: str, link: Link, current: Sequence[Section]) -> List[Section]:
     """Merge the declaration into the current .netdev file, which the new one shadows."""
     if dict(_select(current, "NetDev")).get("Kind") != link.kind:
@@ -203,11 +281,7 @@ def _build_netdev(name: str, link: Link, current: Sequence[Section]) -> List[Sec
     section = {BOND: "Bond", BRIDGE: "Bridge", VLAN: "VLAN"}[link.kind]
     details = _select(current, section)
     if link.kind == BOND:
-        # The kernel does not create a bond with an option that its mode lacks, such as ARP monitoring with 802.3ad.
-        same_mode = dict(details).get("Mode", "balance-rr") == link.mode
-        details = [("Mode", link.mode), *(entry for entry in details if same_mode and entry[0] != "Mode")]
-        if not dict(details).keys() & {"MIIMonitorSec", "ARPIntervalSec"}:
-            details.append(("MIIMonitorSec", "100ms"))
+        details = _build_bond(link, details)
     elif link.kind == VLAN:
         details = [("Id", str(link.id)), *(entry for entry in details if entry[0] != "Id")]
     elif "STP" not in dict(details):

@@ -8,8 +8,10 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import asdict, dataclass, field, replace
+from fnmatch import fnmatch
 from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
+from . import sysctl
 from .declaration import MANAGEMENT, Problem, check_networks, check_structure, choose_interim_mtu, parse
 from .ifupdown import Ifupdown
 from .layout import Layout, Record, add_bridge
@@ -23,6 +25,7 @@ from .links import (
     compare,
     find_carrier,
     is_on_link,
+    map_moves,
     sort_for_start,
     strip_prefix,
 )
@@ -101,16 +104,29 @@ def make_plan(bridge: str, declared: Any, addresses: Mapping[str, str], host: Ho
             f"neither ifupdown nor systemd-networkd configures {source} (NetworkManager and ifupdown2 are unsupported)"
         )
         return Plan(host.links, [Problem(problem, "switch to one of them, or configure the host by hand", variable)])
-    layout = Layout(interfaces, addresses, links, record, backend.knows)
+    layout = Layout(interfaces, addresses, links, record, backend.knows, backend.find_bond_mode)
     problems = layout.check() + [
         Problem(f"{name} cannot be managed: {obstacle}", "change that file, or configure the host by hand")
         for name in sorted(layout.managed)
         if (obstacle := backend.find_obstacle(name))
     ]
-    problems = problems or list(_check_routes(host.routes, links, layout.build_links()))
-    if problems:
-        return Plan(host.links, [replace(problem, variable=variable) for problem in problems])
-    return _plan_change(layout, backend, replace(host, links=links))
+    if not problems:
+        plan = _plan_change(layout, backend, replace(host, links=links))
+        problems = list(_check_routes(host.routes, links, plan.links))
+        # A host that needs no change keeps its files, whatever they contain.
+        if plan.changed:
+            problems += _check_lines(layout, backend, host, record)
+        if not problems:
+            return plan
+    return Plan(host.links, [replace(problem, variable=variable) for problem in problems])
+
+
+def _check_lines(layout: Layout, backend: Backend, host: Host, record: Record) -> Iterator[Problem]:
+    """Report the lines of the host's files that the change would misplace, lose or make ineffective."""
+    targets = layout.build_targets()
+    yield from backend.check_lines(targets, host.links, {*record.managed, *layout.removed}, layout.declared_addresses)
+    settings = {path: content for path, content in host.files.items() if fnmatch(path, sysctl.FILES)}
+    yield from sysctl.check_files(settings, map_moves(targets))
 
 
 def _check_routes(routes: Sequence[Tuple[str, str, str]], old: Links, new: Links) -> Iterator[Problem]:
@@ -202,7 +218,7 @@ def _build_transition(
     rebuilt = {
         name
         for name in staying
-        if old[name].kind == BOND and (current.rebuilds_bonds or old[name].mode != new[name].mode)
+        if old[name].kind == BOND and (current.rebuilds_bonds or _changes_bond(old[name], new[name]))
     }
     before = current.stop(stopping)
     before += [["ip", "link", "delete", "dev", name] for name in stopping if name not in staying]
@@ -214,6 +230,8 @@ def _build_transition(
     for name in reversed(staying):
         if name in rebuilt:
             before += [_set(name, "down"), _set(name, "type", "bond", "mode", new[name].mode)]
+            # systemd 252 does not change an existing bond, and no file may have the value that a rollback restores.
+            before += [_set(name, "type", "bond", *option) for option in new[name].bond_options.items()]
         if old[name].kind == BRIDGE:
             before += [_set(name, "mtu", str(mtu)) for mtu in (choose_interim_mtu(new[name].mtu), new[name].mtu)]
         elif old[name].mtu != new[name].mtu:
@@ -227,6 +245,11 @@ def _build_transition(
         _set(name, "master", new[name].master) for name in staying if new[name].master and new[name].master not in names
     ]
     return Transition(before, files, after)
+
+
+def _changes_bond(old: Link, new: Link) -> bool:
+    options = new.bond_options.items()
+    return old.mode != new.mode or any(old.bond_options.get(option, value) != value for option, value in options)
 
 
 def _set(name: str, *settings: str) -> Command:

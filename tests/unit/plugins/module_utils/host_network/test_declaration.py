@@ -16,15 +16,15 @@ BOND = "bond0: {type: bond, ports: [a, b]}"
 
 def test_loose_spellings_give_the_clean_result() -> None:
     typed = """
-    bond0: {Type: Bond, ports: "eno1, eno2", mode: LACP, mtu: "9000"}
-    bond1: {type: bond, ports: eno3}
+    bond0: {Type: Bond, ports: "eno1, eno2", mode: LACP, mtu: "9000", LACP-rate: 1}
+    bond1: {type: bond, ports: eno3, xmit_hash_policy: Layer 3+4}
     " bond0.20 ": {networks: Storage, addresses: "2001:DB8::1/64"}
     eno4:
     """
     assert parse(yaml.safe_load(typed)) == (
         {
-            "bond0": Interface("bond", ("eno1", "eno2"), "802.3ad", mtu=9000),
-            "bond1": Interface("bond", ("eno3",), "active-backup"),
+            "bond0": Interface("bond", ("eno1", "eno2"), "802.3ad", mtu=9000, lacp_rate="fast"),
+            "bond1": Interface("bond", ("eno3",), xmit_hash_policy="layer3+4"),
             "bond0.20": Interface("vlan", parent="bond0", id=20, addresses=("2001:db8::1/64",), networks=("storage",)),
             "eno4": Interface(),
         },
@@ -44,6 +44,10 @@ def test_loose_spellings_give_the_clean_result() -> None:
         ("br0: {ports: a}", "br0 has ports, but is not a bond or bridge"),
         ("bond0: {type: bond}", "has no ports"),
         ("bond0: {type: bond, ports: a, mode: fast}", "choose from balance-rr"),
+        ("bond0: {type: bond, ports: a, lacp_rate: quick}", "choose from slow, fast"),
+        ("bond0: {type: bond, ports: a, mode: 1, xmit_hash_policy: 1}", "no effect in the mode active-backup"),
+        ("bond0: {type: bond, ports: a, updelay: 200}", "set other bond options in the bond's stanza"),
+        ("a: {lacp_rate: fast}", "a has lacp_rate, but is not a bond"),
         ("a.4095: {}", "from 1 to 4094"),
         ("v: {type: vlan, parent: a, id: 0}", "from 1 to 4094"),
         ("v: {type: vlan, id: 5}", "lacks parent or id"),
@@ -81,7 +85,7 @@ VALUES = st.recursive(
     lambda inner: st.lists(inner, max_size=3),
     max_leaves=3,
 )
-KEYS = st.sampled_from(["type", "ports", "mode", "parent", "id", "mtu", "addresses", "networks"])
+KEYS = st.sampled_from(["type", "ports", "mode", "lacp_rate", "parent", "id", "mtu", "addresses", "networks"])
 
 
 @settings(max_examples=100)
