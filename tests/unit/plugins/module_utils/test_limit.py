@@ -21,12 +21,12 @@ FRONTENDS = ["fe1", "fe2", "fe3"]
     [list(CLOUD), FRONTENDS, [*FRONTENDS, "n1"], ["web1"], ["cache1", "lb1"], ["lb1"], []],
     ids=["all", "front-ends", "a node with them", "the web tier", "a cache and a balancer", "a balancer", "nothing"],
 )
-def test_what_may_run(run: list[str]) -> None:
+def test_valid_limits_pass(run: list[str]) -> None:
     assert limit_faults(CLOUD, run) == []
 
 
 @pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
-def test_front_ends_are_all_or_none(run: list[str]) -> None:
+def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
     (fault,) = limit_faults(CLOUD, run)
     missing = ", ".join(name for name in FRONTENDS if name not in run)
     assert fault.sentence == (
@@ -35,11 +35,11 @@ def test_front_ends_are_all_or_none(run: list[str]) -> None:
     )
 
 
-def test_a_node_needs_the_front_ends() -> None:
+def test_limit_with_a_node_must_include_the_front_ends() -> None:
     (fault,) = limit_faults(CLOUD, ["n1", "web1"])
     assert fault.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
     assert fault.fix == "add them to the run, as in --limit 'n1,frontends'"
 
 
-def test_without_front_ends_in_the_inventory_the_inventory_is_at_fault() -> None:
+def test_limit_check_ignores_an_inventory_without_front_ends() -> None:
     assert limit_faults({"n1": ["nodes"]}, ["n1"]) == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What people type for a variable, and what comes of it in preflight and in every role."""
+"""How user input for a variable is parsed for preflight and the roles."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
         ("one_db_password", " kept as it is ", " kept as it is "),
     ],
 )
-def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> None:
+def test_input_is_normalized(variable: str, typed: Any, clean: Any) -> None:
     found = read(variable, typed)
     assert (found, type(found)) == (clean, type(clean))
 
@@ -69,7 +69,7 @@ def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> Non
 @pytest.mark.parametrize(
     ("variable", "typed", "words"),
     [
-        # 250000 to some and 250 to others; INI files make a number or a tuple of it.
+        # Ambiguous: 250000 or 250, depending on the locale. INI inventories turn it into a float or a tuple.
         *(("one_log_retention", typed, "only digits") for typed in ("250.000", 250.0, "250,000", (250, 0))),
         ("one_rpc_port", 65536, "from 1 to 65535"),
         ("one_rpc_port", "9" * 5000, "only digits"),
@@ -80,7 +80,7 @@ def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> Non
         ("one_timezone", "europe/berlin", "write Europe/Berlin, if"),
         ("one_timezone", "America/New York", "write America/New_York, if"),
         ("one_timezone", "../localtime", "timedatectl list-timezones"),
-        # /etc/localtime would lead to itself.
+        # /etc/localtime would link to itself.
         ("one_timezone", "localtime", "no such time zone"),
         ("one_service_name", "https://cloud.example.org/", "write only cloud.example.org"),
         ("one_service_name", "cloud.example.org:8443", "write only cloud.example.org"),
@@ -88,7 +88,7 @@ def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> Non
         ("one_service_name", "https://[", "write only the name"),
         ("one_service_name", "cloud.example.org, www.example.org", "write one name"),
         ("one_service_name", "*.example.org", "write one name"),
-        # The older rules for names, which Python knows, make another name of it: strasse.
+        # Python implements IDNA 2003, which would turn this into a different name, strasse.
         ("one_service_name", "straße.example.org", "the xn-- form"),
         ("one_service_name", "a..ü", "the xn-- form"),
         ("one_ceph_monitors", "rbd://mon1/one", "write only mon1"),
@@ -103,11 +103,11 @@ def test_a_value_is_what_was_meant(variable: str, typed: Any, clean: Any) -> Non
         ("one_zone_name", ["a"], "a single value"),
         ("one_datastore_source", "a\nb", "one line"),
         ("one_zone_name", "Berlin # the first", "its own line"),
-        # What Ansible makes of a byte that is no UTF-8.
+        # How Ansible decodes a byte that is not valid UTF-8.
         ("one_zone_name", "Z\udcfcrich", "save the file as UTF-8"),
     ],
 )
-def test_a_value_that_nobody_can_mean_is_named_with_what_to_write(variable: str, typed: Any, words: str) -> None:
+def test_invalid_value_is_rejected_with_a_fix(variable: str, typed: Any, words: str) -> None:
     found = read(variable, typed)
     assert isinstance(found, InvalidSetting)
     assert found.fault.variable == variable and words in found.fault.sentence
@@ -127,7 +127,7 @@ ODD = st.recursive(
 
 @settings(max_examples=400)
 @given(st.sampled_from(OPTIONAL), ODD)
-def test_whatever_is_typed_is_read_or_refused(variable: str, typed: Any) -> None:
+def test_any_input_is_parsed_or_rejected(variable: str, typed: Any) -> None:
     found = read(variable, typed)
     if isinstance(found, InvalidSetting):
         assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()
@@ -135,7 +135,7 @@ def test_whatever_is_typed_is_read_or_refused(variable: str, typed: Any) -> None
         assert read(variable, found) == found, "what was read is read as itself"
 
 
-def test_a_name_that_nothing_reads_comes_with_the_one_that_was_meant() -> None:
+def test_unknown_variable_warning_suggests_the_closest_name() -> None:
     known = [*SETTINGS, "one_db_password_before"]
     slips = {
         "one_datastore_sorce": "one_datastore_source",
@@ -157,7 +157,7 @@ def test_a_name_that_nothing_reads_comes_with_the_one_that_was_meant() -> None:
     ("name", "meant"),
     [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "sunstones")],
 )
-def test_a_group_with_another_name(name: str, meant: str) -> None:
+def test_group_synonym_gets_a_warning(name: str, meant: str) -> None:
     (sentence,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
     assert name in sentence and f"did you mean {meant}?" in sentence
     assert warn_about_groups({"frontends": ["a"], name: ["b"], meant: ["b"]}) == []
@@ -175,7 +175,7 @@ def test_a_group_with_another_name(name: str, meant: str) -> None:
         *(("one_ceph_wipe", typed, None) for typed in ("one1:''", "one1:[,one2:sdb")),
     ],
 )
-def test_disks_are_named_one_by_one(variable: str, typed: Any, clean: list[str] | None) -> None:
+def test_ceph_disks_must_be_single_device_paths(variable: str, typed: Any, clean: list[str] | None) -> None:
     found = read(variable, typed)
     assert isinstance(found, InvalidSetting) if clean is None else found == clean
 
@@ -185,7 +185,7 @@ DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"])
 
 @settings(max_examples=150)
 @given(DISK_TEXT | st.lists(DISK_TEXT | st.none() | st.integers(), max_size=3))
-def test_whatever_is_typed_names_single_devices_or_is_refused(typed: Any) -> None:
+def test_any_disk_input_gives_single_devices_or_is_rejected(typed: Any) -> None:
     for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):
         found = read(variable, typed)
         assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)

@@ -33,12 +33,12 @@ def test_a_failure_shows_no_key() -> None:
         client.run(["sh", "-c", "cat; false"], stdin=f"--add-key {DUMMY_KEY}")
 
 
-def test_an_objection_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ok_to_stop_refusal_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     FakeCeph(tmp_path, monkeypatch).refuse("osd ok-to-stop 1", "Error EBUSY: unsafe")
     assert [client.find_objection("osd", "ok-to-stop", osd) for osd in "12"] == ["EBUSY: unsafe", ""]
 
 
-def test_waiting_outlasts_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wait_until_retries_after_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "POLL_S", 0)
     commands = [["false"], ["echo", "electing"], ["true"]]
     client.wait_until("done", lambda: client.run(commands.pop(0)), 60)

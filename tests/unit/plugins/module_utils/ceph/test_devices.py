@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Temporary files take the place of block devices, and a script that of wipefs."""
+"""Device inspection and erasure, with temporary files as block devices and a script as wipefs."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_a_blank_disk_is_found_behind_its_link(disk: Path) -> None:
 
 
 @pytest.mark.parametrize("offset", [0, devices.EDGE - 1, SIZE - devices.EDGE, SIZE - 1])
-def test_one_byte_at_either_end_is_data(disk: Path, offset: int) -> None:
+def test_single_byte_at_either_end_counts_as_data(disk: Path, offset: int) -> None:
     write(disk, offset, b"x")
     assert devices.inspect(str(disk)).contents == "data of an unknown kind"
 
@@ -68,7 +68,7 @@ def test_a_disk_that_cannot_be_examined_is_not_blank(disk: Path) -> None:
     assert devices.inspect(f"{disk}2").error == "it does not exist"
 
 
-def test_a_file_is_no_disk(tmp_path: Path) -> None:
+def test_regular_file_is_rejected_as_a_disk(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     assert devices.inspect(str(tmp_path / "file")).error == "it is not a block device"
 

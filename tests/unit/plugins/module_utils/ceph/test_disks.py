@@ -63,7 +63,7 @@ def test_data_is_erased_only_on_request(device: Device, problem: str) -> None:
         (Device("/dev/sdb", error="it does not exist"), "it does not exist"),
     ],
 )
-def test_an_unusable_disk_stops_all_others_despite_a_wipe(device: Device, problem: str) -> None:
+def test_unusable_disk_blocks_the_whole_plan_despite_a_wipe(device: Device, problem: str) -> None:
     found = plan(replace(BLANK, path="/dev/sdc"), device, wipe=("/dev/sdb",))
     assert ([one.problem for one in found.refusals], found.wipe, found.create) == ([problem], (), ())
 
@@ -72,7 +72,7 @@ def test_an_interrupted_creation_is_repeated() -> None:
     assert plan(osd("new", "")) == Plan(wipe=("/dev/sdb",), create=("/dev/sdb",))
 
 
-def test_preflight_leaves_to_the_role_what_only_the_cluster_knows() -> None:
+def test_preflight_defers_checks_that_need_the_cluster() -> None:
     assert plan(osd("gone"), of=Cluster("ours")) == Plan(keep=(osd("gone"),))
     assert not plan(osd("any", ""), of=Cluster("ours")).refusals
 
@@ -83,7 +83,7 @@ def test_two_names_of_one_device_are_refused() -> None:
 
 
 @pytest.mark.parametrize("device", [BLANK, EXT4])
-def test_after_a_renaming_the_osd_runs_and_nothing_is_written(device: Device) -> None:
+def test_renamed_osd_device_is_kept_and_nothing_is_written(device: Device) -> None:
     moved = osd("a", path="/dev/sdc")
     found = plan(device, others=(moved,), wipe=("/dev/sdb",))
     assert replace(found, warnings=()) == Plan(keep=(moved,))
@@ -102,7 +102,7 @@ def test_a_wipe_applies_to_one_host() -> None:
 
 
 @pytest.mark.parametrize("device", [BLANK, osd("a")])
-def test_a_device_survives_its_way_to_the_controller(device: Device) -> None:
+def test_device_round_trips_through_a_dict(device: Device) -> None:
     assert Device.load(asdict(device)) == device
 
 
@@ -125,7 +125,7 @@ def test_only_named_and_expendable_disks_are_written(drawn: list[tuple[Device, b
         assert not device.contents or name in wipe or device.label == Label("new")
 
 
-def test_no_osd_is_created_beside_another_clusters() -> None:
+def test_foreign_osd_on_the_host_blocks_osd_creation() -> None:
     foreign = osd("x", "theirs", "/dev/dm-0")
     (refusal,) = plan(BLANK, others=(foreign,)).refusals
     assert "another Ceph cluster's OSD on /dev/dm-0" in refusal.problem

@@ -6,7 +6,7 @@ import base64
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid, derive_key, render_keyring
 
 
-def test_the_derivation_never_changes() -> None:
+def test_fsid_and_key_derivation_is_stable() -> None:
     """A change would lock every deployed cloud out of its cluster."""
     assert derive_fsid("secret") == "27962ce9-03cc-4342-aca7-ac8818ef3c82"
     assert derive_key("secret", "client.admin") == "AQAAAAAAAAAAABAAdT2CF7IBJ8uIXETOz3eSyw=="

@@ -26,7 +26,7 @@ def test_a_real_label_is_read() -> None:
 
 
 @pytest.mark.parametrize("block", [b"", bytes(4096), b" " + LABEL, MAGIC[:-1]])
-def test_other_data_is_no_label(block: bytes) -> None:
+def test_non_bluestore_data_has_no_label(block: bytes) -> None:
     assert parse_label(block) is None
 
 
@@ -38,7 +38,7 @@ def test_an_unfinished_osd_belongs_to_no_cluster(missing: str) -> None:
     assert parse_label(encode(meta)) == Label(UUID)
 
 
-def test_a_label_that_is_cut_anywhere_is_unfinished() -> None:
+def test_truncated_label_counts_as_unfinished() -> None:
     assert {parse_label(LABEL[:length]) for length in range(len(MAGIC) + 36, len(LABEL))} == {Label(UUID)}
 
 
@@ -51,7 +51,7 @@ def test_unknown_entries_are_skipped(more: dict[str, str], number: int) -> None:
 
 @QUICK
 @given(st.integers(len(MAGIC), len(LABEL)), st.binary(min_size=1, max_size=8))
-def test_a_damaged_label_is_still_a_label(offset: int, damage: bytes) -> None:
+def test_damaged_label_is_still_recognized(offset: int, damage: bytes) -> None:
     label = parse_label(LABEL[:offset] + damage + LABEL[offset + len(damage) :])
     assert label is not None
     assert label.osd is not None or not label.fsid

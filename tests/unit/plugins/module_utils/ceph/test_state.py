@@ -23,7 +23,7 @@ def even(hosts: str, used: int = 10, **more: tuple[int, ...]) -> ClusterState:
 
 
 @pytest.mark.parametrize(("tree", "size", "used"), [("osd tree", 0, 0), ("osd df tree", 12582912, 297344)])
-def test_a_real_cluster_is_read(tree: str, size: int, used: int) -> None:
+def test_recorded_cluster_state_is_parsed(tree: str, size: int, used: int) -> None:
     responses = load()
     responses["osd dump"]["crush_node_flags"] = {"one2": ["noout"], "one3": ["noin"]}
     responses["osd dump"]["osds"].append({"osd": 3, "uuid": "u", "up": 0, "in": 1, "up_from": 0})

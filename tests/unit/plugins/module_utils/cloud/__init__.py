@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 import pytest
 
-# So that a failure there shows both sides
+# Enable pytest's assertion details in the helper module.
 pytest.register_assert_rewrite(f"{__name__}.clouds")

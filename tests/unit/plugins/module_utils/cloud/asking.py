@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A question asked as on a machine, and answers over HTTP."""
+"""Helpers to run a probe as a host would, and to serve canned HTTP responses."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from typing import Any
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import Options, ProbeValues, run_probes
 
 HERE = "127.0.0.1"
-SECONDS = 60.0  # nobody waits for it: a busy machine may
+SECONDS = 60.0  # never reached normally; generous for a loaded host
 
 
 def ask(question: Callable[[Options], ProbeValues | None], **options: Any) -> ProbeValues:
-    """What a question answers with these options."""
+    """Run a probe with these options and return its result."""
     return run_probes({"it": (partial(question, {"timeout": SECONDS, **options}), SECONDS)})["it"]
 
 
 def http(status: str, body: str) -> Callable[[socket.socket], None]:
-    """What gives every request this answer."""
+    """Return a connection handler that sends this response to every request."""
 
     def talk(connection: socket.socket) -> None:
-        with connection.makefile("rb") as stream:  # all of the request: what is left unread would reset the connection
+        with connection.makefile("rb") as stream:  # read the whole request: unread data would reset the connection
             length = 0
             for line in iter(stream.readline, b"\r\n"):
                 if line.lower().startswith(b"content-length:"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A whole healthy cloud for the tests, in the words in which its machines answer, and ways to break it."""
+"""The probe results of a healthy cloud, and functions that inject faults into them."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def follows(service: str, there: bool) -> dict[str, Any]:
 
 
 class Scene:
-    """Every machine's answers, to be changed before they are judged."""
+    """The probe results of every host, which a test changes before they are evaluated."""
 
     def __init__(self, groups: dict[str, tuple[str, ...]] | None = None, floating: str = FLOATING) -> None:
         self.cloud = Cloud(floating_address=floating, share="10.0.0.51:/one")
@@ -95,7 +95,7 @@ class Scene:
 
     @staticmethod
     def lead(servers: list[dict[str, str]], *names: str, ways: tuple[str, ...] = LEADER_BACKENDS) -> None:
-        """What HAProxy says of servers of which these say that they lead: nothing is checked but in api."""
+        """Set HAProxy's server states as if the named hosts claimed leadership. Only the backend api has checks."""
         for item in servers:
             if item["backend"] in ways:
                 up = item["server"] in names
@@ -159,15 +159,15 @@ class Scene:
         return evaluate_cloud(self.cloud, self.machines(), self.zone(), NOW)
 
     def view(self) -> View:
-        """What the checks see."""
+        """Return the input of the checks."""
         return View(self.cloud, self.machines(), self.zone(), NOW, "", KINDS)
 
     def said(self, code: str) -> list[tuple[str | None, str]]:
-        """The machine and the sentence of each problem of a code."""
+        """Return the host and message of each problem with this code."""
         return [(item.machine, item.sentence) for item in self.verdict().problems if item.code == code]
 
 
-# -- ways to break it -------------------------------------------------------------------------------------------------
+# -- fault injection ---------------------------------------------------------------------------------------------------
 
 Break = Callable[[Scene], None]
 
@@ -181,17 +181,17 @@ def all_of(*breaks: Break) -> Break:
 
 
 def fails(machine: str, look: str, why: str = "connection refused") -> Break:
-    """A question to a machine gets no answer."""
+    """Make a host's probe fail."""
     return lambda scene: scene.fail(machine, look, why)
 
 
 def says(machine: str, look: str, **values: Any) -> Break:
-    """A machine answers a question with other values."""
+    """Override values in a host's probe result."""
     return lambda scene: scene.looks(machine).setdefault(look, good()).update(values)
 
 
 def servers(of: str, *changed: dict[str, str]) -> Break:
-    """What a balancer's checks say: the servers named differently, the others as they were."""
+    """Replace the given server entries in a balancer's HAProxy statistics."""
 
     def breaks(scene: Scene) -> None:
         said = scene.looks(of)["haproxy"]["servers"]
@@ -202,12 +202,12 @@ def servers(of: str, *changed: dict[str, str]) -> Break:
 
 
 def leads(*names: str, ways: tuple[str, ...] = LEADER_BACKENDS, of: str = "lb1") -> Break:
-    """What a balancer hears of who leads."""
+    """Make a balancer see the named hosts as leaders."""
     return lambda scene: scene.lead(scene.looks(of)["haproxy"]["servers"], *names, ways=ways)
 
 
 def hosts(*found: dict[str, Any]) -> Break:
-    """What the front-ends say of the zone's hosts."""
+    """Set the host pool that the front-ends report."""
 
     def breaks(scene: Scene) -> None:
         for name in scene.of("frontends"):
@@ -217,7 +217,7 @@ def hosts(*found: dict[str, Any]) -> Break:
 
 
 def login(step: str, *names: str, interface: str = "sunstone") -> Break:
-    """Logins fail at a step, for these front-ends or for all."""
+    """Make logins fail at a step, from the named front-ends or from all."""
 
     def breaks(scene: Scene) -> None:
         for name in names or scene.of("frontends"):
@@ -226,14 +226,14 @@ def login(step: str, *names: str, interface: str = "sunstone") -> Break:
     return breaks
 
 
-# -- what is said of it -----------------------------------------------------------------------------------------------
+# -- assertions --------------------------------------------------------------------------------------------------------
 
-# What was done to the cloud: the codes that it gives, the verdict, and state and words of a machine that it concerns.
+# The injected fault, then the expected codes, cloud state, and name, state and status text of an affected host.
 Fault = tuple[Break, list[str], str, tuple[str, str, str]]
 
 
 def check(fault: Fault) -> None:
-    """The verdict on a cloud with a fault."""
+    """Inject a fault and check the resulting status."""
     breaks, codes, state, (name, machine_state, words) = fault
     scene = Scene()
     breaks(scene)
@@ -248,7 +248,7 @@ def check(fault: Fault) -> None:
 
 
 def check_texts(recorded: Path, faults: Mapping[str, Fault], codes: Iterable[str]) -> None:
-    """Every sentence about these faults is as recorded, and each code has a fault."""
+    """Check that the reports for these faults match the recorded text, and that each code has a fault."""
     text = "\n".join(_told(name, breaks) for name, (breaks, *_expected) in faults.items())
     if os.environ.get("WRITE_VERDICTS"):
         recorded.write_text(text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The verdict on a cloud as a whole: what it says when all is well, and what it makes of several faults at once."""
+"""Evaluation of the whole cloud, when healthy and with several faults at once."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from ..zone.zones import down, up, zone
 from .clouds import Scene, host, hosts, server, servers
 
 
-def test_a_code_stands_in_one_table() -> None:
+def test_problem_codes_are_unique_across_checks() -> None:
     assert sum(len(checks.kinds) for checks in CHECKS) == len(KINDS)
     assert {code for kind in KINDS.values() for code in kind.after} <= set(KINDS)
 
 
-def test_a_zone_without_a_leader() -> None:
+def test_cloud_without_a_leader_is_out_of_service() -> None:
     scene = Scene()
     scene.answers = [up(n, ServerState.CANDIDATE, zone(3)) for n in range(3)]
     verdict = scene.verdict()
@@ -29,15 +29,15 @@ def test_a_zone_without_a_leader() -> None:
     )
 
 
-def test_the_api_of_front_ends_alone_is_the_leaders() -> None:
+def test_api_url_is_the_leaders_without_balancers() -> None:
     scene = Scene({f"fe{n}": ("frontends",) for n in (1, 2, 3)}, floating="")
     of = zone(3)
     scene.answers = [up(0, ServerState.FOLLOWER, of), up(1, ServerState.LEADER, of), up(2, ServerState.FOLLOWER, of)]
     assert scene.verdict().api == "http://10.0.0.2:2633/RPC2"
 
 
-def test_a_dead_machine_is_told_once() -> None:
-    """The zone, the balancers and the pool of hosts say it as well: that is no news."""
+def test_dead_host_is_reported_once() -> None:
+    """The zone, the balancers and the host pool also report the host, which must not add problems."""
     scene = Scene()
     of = zone(3)
     scene.answers = [
@@ -56,7 +56,7 @@ def test_a_dead_machine_is_told_once() -> None:
     ]
 
 
-def test_the_sentence_of_a_healthy_cloud() -> None:
+def test_healthy_cloud_summary_and_urls() -> None:
     verdict = Scene().verdict()
     assert verdict.sentence == "Cloud OpenNebula is healthy: 9 hosts, fe1 leads 3 of 3 servers, lb1 holds 10.0.0.100."
     assert (verdict.web, verdict.api) == ("https://10.0.0.100/", "https://10.0.0.100:2633/RPC2")
@@ -65,7 +65,7 @@ def test_the_sentence_of_a_healthy_cloud() -> None:
     assert (verdict.leader, verdict.holder, verdict.package, verdict.asked) == ("fe1", "lb1", "6.10.5-1", 9)
 
 
-def test_a_cloud_is_bare_where_front_ends_say_that_they_have_no_package() -> None:
+def test_cloud_is_bare_only_if_front_ends_report_no_package() -> None:
     scene = Scene()
     scene.looks("fe1")["package"]["version"] = None
     assert (scene.verdict().bare, scene.verdict().package) == (False, "6.10.5-1")
@@ -77,7 +77,7 @@ def test_a_cloud_is_bare_where_front_ends_say_that_they_have_no_package() -> Non
     assert (scene.verdict().bare, scene.verdict().package) == (False, None)
 
 
-def test_the_sentence_names_the_two_gravest_and_counts_the_rest() -> None:
+def test_summary_names_the_two_worst_problems_and_counts_the_rest() -> None:
     scene = Scene()
     scene.unreachable("node1")
     scene.fail("cache1", "cache")
@@ -91,7 +91,7 @@ def test_the_sentence_names_the_two_gravest_and_counts_the_rest() -> None:
     )
 
 
-def test_a_name_is_what_users_type() -> None:
+def test_urls_use_the_service_name() -> None:
     scene = Scene()
     scene.cloud = replace(scene.cloud, service_name="cloud.example.org", web_port=8443, api_port=443)
     verdict = scene.verdict()
@@ -99,7 +99,7 @@ def test_a_name_is_what_users_type() -> None:
     assert verdict.codes() == ()
 
 
-def test_what_was_left_out_is_not_judged() -> None:
+def test_unchecked_hosts_are_not_evaluated() -> None:
     scene = Scene()
     scene.only(["lb2", "cache1"])
     scene.zone_known = False
@@ -111,7 +111,7 @@ def test_what_was_left_out_is_not_judged() -> None:
     assert {machine.name for machine in verdict.machines if machine.state != "unknown"} == {"lb2", "cache1"}
 
 
-def test_front_ends_alone() -> None:
+def test_cloud_of_front_ends_only_is_healthy() -> None:
     scene = Scene({f"fe{n}": ("frontends",) for n in (1, 2, 3)}, floating="")
     verdict = scene.verdict()
     assert verdict.codes() == ()
@@ -119,7 +119,7 @@ def test_front_ends_alone() -> None:
     assert (verdict.reads, verdict.flow, verdict.gate) == (None, None, None)
 
 
-def test_three_machines_that_carry_everything() -> None:
+def test_host_with_all_roles_has_a_state_per_role() -> None:
     every = ("balancers", "sunstones", "caches", "frontends", "nodes")
     scene = Scene({f"fe{n}": every for n in (1, 2, 3)})
     scene.fail("fe2", "cache")
@@ -129,13 +129,13 @@ def test_three_machines_that_carry_everything() -> None:
     assert verdict.machines[1].state == "degraded"
 
 
-def test_web_machines_without_a_balancer_are_reached_directly() -> None:
+def test_web_url_is_the_web_host_without_a_balancer() -> None:
     scene = Scene({"fe1": ("frontends", "sunstones")}, floating="")
     assert scene.verdict().web == "http://10.0.0.1:9869/"
 
 
-def test_a_front_end_has_the_name_that_the_inventory_gives_it_now() -> None:
-    """Nothing renames a server of a zone; balancers and services go by the inventory."""
+def test_front_end_is_reported_by_its_inventory_name() -> None:
+    """Servers in a zone are never renamed, but balancers and services use the inventory's names."""
     scene = Scene()
     old = replace(zone(3), servers=tuple(replace(item, name=f"old{item.id}") for item in zone(3).servers))
     scene.answers = [up(0, ServerState.LEADER, old), *(up(n, ServerState.FOLLOWER, old) for n in (1, 2))]
@@ -145,15 +145,15 @@ def test_a_front_end_has_the_name_that_the_inventory_gives_it_now() -> None:
     assert scene.said("server_unreachable")[0][0] == "fe3"
 
 
-def test_the_view_of_most_answers_counts() -> None:
+def test_zone_view_with_the_most_responses_wins() -> None:
     alone = {"sentence": "a", "serving": False, "answering": 1}
     most = {"sentence": "b", "serving": True, "answering": 2}
     assert evaluation.best_zone([alone, most, {"msg": "one_auth is missing"}]) == most
     assert evaluation.best_zone([{"msg": "one_auth is missing"}]) is None
 
 
-def test_a_command_can_be_copied_to_its_end() -> None:
-    """Nothing but units follows, up to a semicolon or the end."""
+def test_advised_systemctl_commands_can_be_pasted() -> None:
+    """Only unit names may follow the verb, up to a semicolon or the end of the text."""
     commands = [
         text for kind in KINDS.values() for step in kind.steps for text in re.findall(r": (systemctl [^;]*)", step)
     ]
@@ -161,7 +161,7 @@ def test_a_command_can_be_copied_to_its_end() -> None:
     assert [text for text in commands if not re.fullmatch(r"systemctl \w+( [a-z-]+(\.timer)?| \{units\})+", text)] == []
 
 
-def test_a_verdict_is_plain_values() -> None:
+def test_status_serializes_to_plain_values() -> None:
     scene = Scene()
     scene.fail("cache1", "cache")
     plain = scene.verdict().as_dict()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The end of the last screen: what is typed next works as it stands there."""
+"""The next steps at the end of the report: each command must work as printed."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def commands(lines: list[str]) -> list[str]:
     return [line.strip() for line in lines if line.startswith("  ")]
 
 
-def test_the_login_comes_first() -> None:
+def test_login_instructions_come_first() -> None:
     assert next_lines(Scene().verdict().as_dict(), START, SECRETS) == [
         "OpenNebula   6.10.5-1",
         "Certificate  signed by the cloud's CA: import inventories/mine/group_vars/all/ca.crt into browsers",
@@ -36,7 +36,7 @@ def test_the_login_comes_first() -> None:
     ]
 
 
-def test_a_first_virtual_machine_has_its_command() -> None:
+def test_command_to_start_a_first_vm_is_shown() -> None:
     lines = next_lines(Scene().verdict().as_dict(), START, SECRETS, ["it's small", "large"])
     at = lines.index("Start a VM from the template it's small:")
     command = shlex.split(lines[at + 1])
@@ -52,7 +52,7 @@ def test_without_a_vault_the_password_is_on_a_front_end() -> None:
     assert commands(lines)[0] == "sudo cat /var/lib/one/.one/one_auth"
 
 
-def test_what_can_be_repaired_has_its_command() -> None:
+def test_repairable_problem_shows_the_recover_command() -> None:
     scene = Scene()
     scene.fail("cache1", "cache")
     assert commands(next_lines(scene.verdict().as_dict(), START, SECRETS))[1:] == [
@@ -61,7 +61,7 @@ def test_what_can_be_repaired_has_its_command() -> None:
     ]
 
 
-def test_what_is_advised_has_its_command() -> None:
+def test_advised_playbook_is_shown_as_a_command() -> None:
     scene = Scene()
     scene.unreachable("node2")
     advised = "ansible-playbook -i inventories/mine nebula.ha.site"
@@ -71,14 +71,14 @@ def test_what_is_advised_has_its_command() -> None:
     assert commands(next_lines(verdict, START))[1:] == [f"{advised[:-4]}health --limit fe2"]
 
 
-def test_nobody_logs_in_to_a_cloud_without_service() -> None:
+def test_login_is_omitted_when_the_cloud_is_out_of_service() -> None:
     scene = Scene()
     scene.unreachable(*scene.groups)
     scene.zone_known = False
     assert "oneadmin" not in "\n".join(next_lines(scene.verdict().as_dict(), START, SECRETS))
 
 
-def test_the_filter_names_the_files_that_are_there(tmp_path: Path) -> None:
+def test_filter_names_only_existing_files(tmp_path: Path) -> None:
     verdict = Scene().verdict().as_dict()
     nowhere = next_steps(verdict, None)
     assert commands(nowhere)[0].startswith("sudo cat ")
@@ -110,6 +110,6 @@ def test_the_filter_names_the_files_that_are_there(tmp_path: Path) -> None:
     ],
     ids=["no environment", "of the system", "from elsewhere", "by its path", "a password file", "several inventories"],
 )
-def test_commands_are_started_as_this_run_was(start: Start, command: str) -> None:
+def test_commands_repeat_the_options_of_this_run(start: Start, command: str) -> None:
     assert start.playbook("site") == command
     assert shlex.split(command)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How a machine is asked: each question in a process of its own."""
+"""How probes run on a host: each in its own process."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud import probes
 
-SECONDS = 60.0  # nobody waits for it: a busy machine may
+SECONDS = 60.0  # never reached normally; generous for a loaded host
 
 
 def ask(question: Callable[[], probes.ProbeValues], seconds: float = SECONDS) -> probes.ProbeValues:
     return probes.run_probes({"it": (question, seconds)})["it"]
 
 
-def test_questions_are_asked_at_once_and_one_that_hangs_is_left_behind(tmp_path: Path) -> None:
-    """Two that need each other can only be answered together."""
+def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> None:
+    """Two of the probes share a FIFO, so they can only finish if they run at the same time."""
     meeting = tmp_path / "meeting"
     os.mkfifo(meeting)
 
@@ -40,8 +40,8 @@ def test_questions_are_asked_at_once_and_one_that_hangs_is_left_behind(tmp_path:
     }
 
 
-def test_a_long_answer_is_read_whole_after_its_time() -> None:
-    """It came in time, and waited for the answer to another question, which may take longer."""
+def test_long_result_is_read_completely_after_its_deadline() -> None:
+    """The result was ready in time, but is read only after a slower probe with a longer timeout."""
 
     def slow() -> dict[str, str]:
         time.sleep(1.5)
@@ -53,14 +53,14 @@ def test_a_long_answer_is_read_whole_after_its_time() -> None:
 
 
 def command_line(pid: int) -> bytes:
-    """Give what a process runs: nothing once it has ended, though its parent may not have noticed."""
+    """Return a process's command line, which is empty once it has exited, even before it is reaped."""
     try:
         return Path(f"/proc/{pid}/cmdline").read_bytes()
     except OSError:
         return b""
 
 
-def test_what_a_question_started_is_ended_with_it(tmp_path: Path) -> None:
+def test_child_process_is_killed_with_its_probe(tmp_path: Path) -> None:
     script = tmp_path / "hangs"
     script.write_text(f"#!/bin/sh\necho $$ > {tmp_path}/pid\nexec sleep 600\n")
     script.chmod(0o755)
@@ -75,8 +75,8 @@ def test_what_a_question_started_is_ended_with_it(tmp_path: Path) -> None:
         time.sleep(0.05)
 
 
-def test_a_question_holds_no_file_of_the_parent(tmp_path: Path) -> None:
-    """Whoever reads the module's output waits until the last process that holds it has ended."""
+def test_probe_inherits_no_file_descriptors(tmp_path: Path) -> None:
+    """The reader of the module's output waits until every process that holds the pipe has exited."""
     held = os.open(tmp_path / "held", os.O_CREAT | os.O_RDWR)
 
     try:
@@ -85,22 +85,22 @@ def test_a_question_holds_no_file_of_the_parent(tmp_path: Path) -> None:
         os.close(held)
 
 
-def test_a_question_that_breaks_off_says_so() -> None:
+def test_crashed_probe_is_reported() -> None:
     assert ask(lambda: os._exit(1))["failure"] == "the probe exited without a result"
     nothing: probes.ProbeValues = {}
     assert ask(lambda: nothing["said"])["failure"] == "the probe exited without a result"
 
 
-def test_failures_in_words(tmp_path: Path) -> None:
+def test_command_failures_have_readable_messages(tmp_path: Path) -> None:
     assert ask(lambda: probes.output("no-such-program"))["failure"] == "no-such-program is not installed"
     assert ask(lambda: probes.output("ls", str(tmp_path / "no")))["failure"].endswith("No such file or directory")
 
 
-def test_a_question_that_has_nothing_to_ask_gives_no_answer() -> None:
+def test_probe_that_returns_none_has_no_result() -> None:
     assert probes.run_probes({"it": (lambda: None, SECONDS)}) == {}
 
 
-def test_packages() -> None:
+def test_package_version_is_none_unless_installed() -> None:
     assert probes.package("dpkg")
     assert probes.package("no-such-package") is None
 
@@ -110,17 +110,17 @@ def test_packages() -> None:
     [
         ("ii  6.10.5-1", "6.10.5-1"),
         ("hi  6.10.5-1", "6.10.5-1"),  # on hold
-        ("rc  6.10.5-1", None),  # removed, its settings stay
-        ("un  ", None),  # never installed, and another package names it
+        ("rc  6.10.5-1", None),  # removed, configuration files remain
+        ("un  ", None),  # never installed, but referenced by another package
     ],
 )
-def test_a_package_is_installed_whatever_is_wanted_of_it(
+def test_package_version_depends_on_status_not_selection(
     monkeypatch: pytest.MonkeyPatch, said: str, version: str | None
 ) -> None:
     monkeypatch.setattr(probes, "output", lambda *_command: said)
     assert probes.package("opennebula") == version
 
 
-def test_units(fixtures: Path) -> None:
+def test_unit_states_are_parsed(fixtures: Path) -> None:
     states = probes.unit_states((fixtures / "cloud/systemctl.show.txt").read_text())
     assert states == {"keepalived": "inactive", "ssh": "active"}

@@ -8,7 +8,7 @@ def problem(code: str) -> dict[str, str]:
     return {"code": code, "severity": "warning", "sentence": f"{code} it is.", "next_step": f"Mend {code}."}
 
 
-def test_the_plan_tells_what_a_run_repairs_from_what_it_cannot() -> None:
+def test_plan_separates_automatic_from_manual_repairs() -> None:
     found = {"sentence": "It is degraded.", "problems": [problem("disk_full"), problem("record_skipped")]}
     assert repair_lines(found) == [
         "It is degraded.",

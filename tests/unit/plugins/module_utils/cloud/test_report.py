@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The verdict for people: lines, a page, a picture, a file for programs."""
+"""Health reports as text, HTML, SVG and JSON."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def broken() -> dict[str, Any]:
 
 
 def clouds() -> dict[str, dict[str, Any]]:
-    """Clouds of all shapes, by name."""
+    """Return the status of clouds with different layouts, by name."""
     blind = Scene()
     blind.unreachable(*blind.groups)
     blind.zone_known = False
@@ -55,7 +55,7 @@ def clouds() -> dict[str, dict[str, Any]]:
 CLOUDS = clouds()
 
 
-def test_the_table() -> None:
+def test_text_report_lists_hosts_problems_and_urls() -> None:
     lines = health_table(broken())
     assert lines[2:6] == [
         "  HOST    ROLES           ADDRESS   HEALTH   STATUS",
@@ -80,7 +80,7 @@ def test_the_table() -> None:
 
 
 class Page(HTMLParser):
-    """What a browser would make of it: nesting, text, addresses that it would fetch."""
+    """A parsed HTML page: its unclosed tags, its text, and the URLs that a browser would fetch."""
 
     def __init__(self, text: str) -> None:
         super().__init__()
@@ -108,7 +108,7 @@ class Page(HTMLParser):
 
 
 @pytest.mark.parametrize("name", CLOUDS)
-def test_the_page_needs_nothing_but_itself(name: str) -> None:
+def test_html_report_is_self_contained(name: str) -> None:
     text = cloud_report(CLOUDS[name], "x.html")
     page = Page(text)
     assert page.open == []
@@ -120,7 +120,7 @@ def test_the_page_needs_nothing_but_itself(name: str) -> None:
     assert 'name="viewport"' in text
 
 
-def test_the_page_says_it_all() -> None:
+def test_html_report_contains_every_host_and_problem() -> None:
     verdict = broken()
     words = "".join(Page(cloud_report(verdict, "x.html")).text)
     for machine in verdict["machines"]:
@@ -132,7 +132,7 @@ def test_the_page_says_it_all() -> None:
     assert verdict["sentence"] in words
 
 
-def test_the_page_says_that_it_is_about_a_double() -> None:
+def test_html_report_flags_the_test_double() -> None:
     scene = Scene()
     for name in scene.of("frontends"):
         scene.looks(name)["package"]["version"] = "6.10.5-1+standin1"
@@ -145,7 +145,7 @@ def drawn(name: str) -> ElementTree.Element:
 
 
 def cards(svg: ElementTree.Element) -> list[tuple[str, str]]:
-    """What each card says when it is pointed at, and its colour."""
+    """Return the tooltip and colour class of each card in the diagram."""
     return [
         (str(group.findtext(f"{SVG}title")), str(path.get("class")))
         for group in svg.iter(f"{SVG}g")
@@ -154,7 +154,7 @@ def cards(svg: ElementTree.Element) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("name", CLOUDS)
-def test_every_part_of_every_machine_is_a_card_within_the_picture(name: str) -> None:
+def test_diagram_has_one_card_per_host_role_without_overlap(name: str) -> None:
     svg = drawn(name)
     height = float(str(svg.get("viewBox")).split()[3])
     boxes = [rect for rect in svg.iter(f"{SVG}rect") if rect.get("class") == "card"]
@@ -169,13 +169,13 @@ def test_every_part_of_every_machine_is_a_card_within_the_picture(name: str) -> 
         ]
 
 
-def test_health_is_a_colour() -> None:
+def test_diagram_colours_cards_by_health() -> None:
     said = dict(cards(drawn("broken")))
     assert said["lb1 (10.0.0.4): unreachable"] == "down"
     assert said["lb2 (10.0.0.5): standby, 7 of 7 up"] == "healthy"
 
 
-def test_ports_are_the_clouds() -> None:
+def test_diagram_shows_the_configured_ports() -> None:
     verdict = Scene().verdict().as_dict()
     verdict["ports"] = {"oned": 1111, "sunstone": 2222, "memcached": 3333}
     verdict["api"] = "https://10.0.0.100:4444/RPC2"
@@ -184,25 +184,25 @@ def test_ports_are_the_clouds() -> None:
     assert not {"2633", "9869", "11211"} & shown
 
 
-def test_a_cloud_that_nobody_saw_is_grey() -> None:
+def test_diagram_is_grey_when_no_host_responds() -> None:
     found = cards(drawn("blind"))
     assert {colour for _, colour in found} == {"unknown"}
     assert ("lb1 (10.0.0.4)", "unknown") in found
 
 
-def test_a_file_for_programs() -> None:
+def test_json_report_contains_the_state() -> None:
     for path in ("/x/y.json", ".json"):
         assert json.loads(cloud_report(CLOUDS["whole"], path))["state"] == "healthy"
 
 
-def test_a_file_of_no_form_is_refused() -> None:
+def test_unknown_report_format_is_refused() -> None:
     with pytest.raises(AnsibleFilterError, match=r"'cloud\.pdf': use one of the extensions \.html, \.svg, \.json"):
         cloud_report(CLOUDS["whole"], "cloud.pdf")
     with pytest.raises(AnsibleFilterError, match="cloud_health"):
         cloud_report({"sentence": "of a zone"}, "cloud.svg")
 
 
-def test_the_filter_reads_what_the_role_registered() -> None:
+def test_cloud_health_filter_reads_registered_results() -> None:
     groups = {"frontends": ["fe1"], "sunstones": ["fe1"], "caches": ["c1", "old"], "all": ["other"]}
     hostvars = {
         "fe1": {

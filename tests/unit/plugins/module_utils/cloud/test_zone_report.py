@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Server
 from ..zone.zones import down, expected, up, zone
 
 
-def test_a_report_in_full() -> None:
+def test_degraded_zone_report_text() -> None:
     of = zone(3)
     answers = [up(0, ServerState.LEADER, of, index=1000), up(1, ServerState.FOLLOWER, of, index=998), down(2), down(3)]
     verdict = judge(answers, expected(4)).as_dict()
@@ -42,10 +42,10 @@ def test_a_healthy_zone_has_no_problems_below_its_table() -> None:
     assert len(lines) == 6
 
 
-def test_nobody_answered() -> None:
+def test_zone_without_responses_is_out_of_service() -> None:
     assert health_table(judge([]).as_dict())[0].startswith("The zone is out of service")
 
 
-def test_what_is_no_verdict_is_refused() -> None:
+def test_health_table_rejects_other_input() -> None:
     with pytest.raises(AnsibleFilterError, match="zone_health"):
         health_table({"changed": False})

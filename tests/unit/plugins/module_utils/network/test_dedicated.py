@@ -23,7 +23,7 @@ HOST = {"ansible_host": "192.0.2.140", "one_subnet": "192.0.2.128/25"}
         ({"one_storage_subnet": "storage"}, "192.0.2.140"),
     ],
 )
-def test_a_host_keeps_its_number_unless_it_has_an_address(variables: dict[str, str], address: str) -> None:
+def test_dedicated_address_defaults_to_the_same_host_number(variables: dict[str, str], address: str) -> None:
     assert address_on("storage", "node1", {**HOST, **variables}) == address
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who may reach which port of which machine: the rules, read as the kernel would read them."""
+"""Which hosts may reach which port, with the rules evaluated as the kernel would."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import 
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES, of_every
 
 ROOT = Path(__file__).resolve().parents[5]
-# Of the series with most of them.
+# The series with the most ports.
 PORTS = SERIES["6.10"].ports
 FLOATING = "192.0.2.10"
 GROUPS = {
@@ -48,7 +48,7 @@ def fits(rule: dict[str, Any], protocol: str, port: int | None, to: str) -> bool
 def let_in(
     of: list[dict[str, Any]], source: str, port: int | None, protocol: str = "tcp", to: str = "192.0.2.11"
 ) -> bool:
-    """What the kernel does with a packet that begins something: the first rule that decides counts."""
+    """Return whether the kernel accepts the first packet of a connection. The first matching rule decides."""
     for rule in of:
         if fits(rule, protocol, port, to):
             if rule["open"]:
@@ -78,7 +78,7 @@ EVERYBODY = {*GROUPS["all"], "stranger"}
         ("fe2", 4124, {"node1", "node2"}),
         ("fe2", 2474, {"lb1", "lb2", "web1"}),
         ("fe2", 5030, {"lb1", "lb2"}),
-        # Sessions hold passwords.
+        # Sessions contain passwords.
         ("cache1", 11211, {"web1"}),
         ("web1", 11212, set()),
         ("web1", 9869, {"lb1", "lb2"}),
@@ -88,33 +88,33 @@ EVERYBODY = {*GROUPS["all"], "stranger"}
         ("node1", 32767, {"web1"}),
         ("node1", 49152, {"node2"}),
         ("node1", 32768, EVERYBODY - {"node1"}),
-        # Where nothing of the cloud listens nothing is closed.
+        # Ports that the cloud does not use stay open.
         ("cache1", 2633, EVERYBODY - {"cache1"}),
         ("fe1", 9100, EVERYBODY - {"fe1"}),
     ],
 )
-def test_who_may_reach_what(name: str, port: int, who: set[str]) -> None:
+def test_port_admits_only_the_expected_hosts(name: str, port: int, who: set[str]) -> None:
     assert allowed(name, port) == who
 
 
-def test_udp_and_vrrp() -> None:
+def test_udp_and_vrrp_admit_only_the_expected_hosts() -> None:
     assert allowed("fe1", 4124, "udp") == {"node1", "node2"}
     assert allowed("lb1", None, "vrrp") == {"lb2"}
     assert allowed("fe1", 4123, "udp") == EVERYBODY - {"fe1"}
 
 
 @pytest.mark.parametrize("name", [name for name in ADDRESSES if name != "printer"])
-def test_ssh_is_in_no_rule(name: str) -> None:
+def test_ssh_is_never_filtered(name: str) -> None:
     assert allowed(name, 22) == EVERYBODY - {name}
     assert not any(fits(rule, "tcp", 22, ADDRESSES[name]) for rule in made(name))
 
 
-def test_what_listens_on_the_loopback_address_needs_no_rule() -> None:
+def test_loopback_ports_have_no_rule() -> None:
     named = {rule["ports"] for name in ADDRESSES for rule in made(name)}
     assert not named & {"3306", "2101", "2102", "12633", "8404"}
 
 
-def test_every_port_for_machines_is_closed_to_a_stranger() -> None:
+def test_internal_ports_are_closed_to_outside_hosts() -> None:
     everything = {group: ["one1", "one2"] for group in ports.GROUPS}
     addresses = {"one1": "192.0.2.11", "one2": "192.0.2.12"}
     closed = 0
@@ -139,20 +139,20 @@ COMPACT = {
 THREE = {"one1": "192.0.2.11", "one2": "192.0.2.12", "one3": "192.0.2.13"}
 
 
-def test_a_port_of_users_beside_the_same_of_others() -> None:
-    """HAProxy's at the floating address, oned's at the machine's own."""
+def test_port_is_public_on_the_vip_and_internal_on_the_host_address() -> None:
+    """HAProxy listens on the VIP, and oned on the same port at the host's own address."""
     of = made("one1", COMPACT, addresses=THREE)
     assert let_in(of, STRANGER, 2633, to=FLOATING)
     assert not let_in(of, STRANGER, 2633, to="192.0.2.11")
     assert let_in(of, "192.0.2.13", 2633, to="192.0.2.11")
     assert let_in(of, STRANGER, 2474, to=FLOATING) and not let_in(of, STRANGER, 2474)
-    # Without a floating address the balancer's own is the users'.
+    # Without a VIP, users connect to the balancer's own address.
     alone = made("lb1", {"frontends": ["fe1"], "balancers": ["lb1"]}, floating="")
     assert {rule["to"] for rule in alone if rule["open"]} == {ADDRESSES["lb1"]}
 
 
-def test_a_single_port_inside_a_range_is_itself() -> None:
-    """11211 and 9869 lie in the range of the consoles, which web machines reach."""
+def test_single_port_rule_overrides_an_enclosing_range() -> None:
+    """11211 and 9869 are in the range of console ports, which web hosts may reach."""
     groups = {**COMPACT, "sunstones": ["one1", "one2", "web9"], "nodes": ["one1"]}
     of = made("one1", groups, addresses={**THREE, "web9": "192.0.2.19"})
     assert let_in(of, "192.0.2.19", 5901)
@@ -161,31 +161,31 @@ def test_a_single_port_inside_a_range_is_itself() -> None:
     assert not let_in(of, "192.0.2.19", 29876)
 
 
-def test_groups_of_one_machine_come_together() -> None:
+def test_host_gets_the_rules_of_all_its_groups() -> None:
     assert {rule["ports"] for rule in made("one1", COMPACT, addresses=THREE)} > {"2633", "11211", "9869", "5900-32767"}
     assert {rule["ports"] for rule in made("one3", COMPACT, addresses=THREE)} & {"11211", "5900-32767", "443"} == set()
 
 
-def test_nobody_is_a_peer_of_his_own() -> None:
-    """What a machine asks of itself comes over lo."""
+def test_rules_omit_the_hosts_own_address() -> None:
+    """A host's connections to itself use the loopback interface."""
     of = made("one1", COMPACT, addresses=THREE)
     assert "192.0.2.11" not in {address for rule in of for address in rule["ip"]}
 
 
-def test_who_leaves_is_let_in_nowhere() -> None:
+def test_leaving_host_is_admitted_nowhere() -> None:
     assert allowed("cache1", 11211, leaving=["web1"]) == set()
     assert allowed("fe1", 4124, leaving=["node2"]) == {"node1"}
     assert allowed("lb1", None, "vrrp", leaving=["lb2"]) == set()
 
 
-def test_ports_of_the_inventory() -> None:
+def test_rules_use_the_configured_ports() -> None:
     assert allowed("fe1", 2634, values={"one_rpc_port": "2634"}) == {"fe2", "fe3", "lb1", "lb2", "web1"}
     assert allowed("fe1", 2633, values={"one_rpc_port": "2634"}) == EVERYBODY - {"fe1"}
     with pytest.raises(ValueError, match="one_rpc_port is 'x', which is not a valid port"):
         made("fe1", values={"one_rpc_port": "x"})
 
 
-def test_addresses_of_either_family() -> None:
+def test_rules_support_ipv4_and_ipv6() -> None:
     six = {name: f"2001:db8::{n}" for n, name in enumerate(GROUPS["all"], 1)} | {"fe2": "192.0.2.12"}
     of = made("fe1", addresses=six, floating="2001:db8::10")
     rule = next(rule for rule in of if rule["ports"] == "2633")
@@ -195,8 +195,8 @@ def test_addresses_of_either_family() -> None:
     assert (opened["to"], opened["to_family"]) == ("2001:db8::10", "ip6")
 
 
-def test_sets_do_not_overlap() -> None:
-    """Nftables refuses one that does."""
+def test_overlapping_networks_are_merged() -> None:
+    """Nftables rejects a set with overlapping elements."""
     assert networks(
         ["198.51.100.0/24", "198.51.100.7", "2001:db8::/32", "2001:db8::1", "192.0.2.9/32", "192.0.2.9"]
     ) == (
@@ -220,7 +220,7 @@ def test_the_filter_reads_an_inventory() -> None:
             firewall_rules(name, GROUPS, hostvars, trusted=trusted)
 
 
-def test_the_role_passes_on_every_port_that_an_inventory_may_change() -> None:
+def test_role_passes_every_configurable_port() -> None:
     defaults = yaml.safe_load((ROOT / "roles/firewall/defaults/main.yml").read_text())
     changeable = {port.variable for port in of_every("ports") if port.variable}
     assert {name: f"{{{{ '{name}' | nebula.ha.setting }}}}" for name in changeable} == defaults["firewall_ports"]

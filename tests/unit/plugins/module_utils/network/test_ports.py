@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which machine listens on what, and where two roles want the same."""
+"""Which ports each host listens on, and conflicts between roles."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.network import ports
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES, of_every
 
-# Of the series with most of them.
+# The series with the most ports.
 PORTS = SERIES["6.10"].ports
 ADDRESS = "192.0.2.11"
 FLOATING = "192.0.2.100"
@@ -29,30 +29,30 @@ def clashes(found: list[ports.Claim]) -> list[tuple[str, str, int]]:
 
 
 @pytest.mark.parametrize("port", of_every("ports"), ids=lambda port: f"{port.role}-{port.number}")
-def test_every_row_can_be_read_by_a_firewall(port: ports.Port) -> None:
+def test_every_port_has_valid_groups_sources_and_listener(port: ports.Port) -> None:
     places = {ports.ALL, ports.OWN, ports.FLOATING, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
     assert port.listens in places
     assert set(port.groups) <= set(ports.GROUPS) and port.groups
     assert port.sources
     assert set(port.sources) <= {*ports.GROUPS, ports.USERS, ports.CONTROLLER, ports.ITSELF, ports.SCRAPERS}
-    # What is nobody else's business is where nobody else comes
+    # A port is for the host itself exactly if other hosts cannot reach it.
     assert (port.sources == (ports.ITSELF,)) == (port.listens in {ports.LOOPBACK, ports.OUTSIDE})
 
 
-def test_a_front_end_leaves_the_floating_address_free_where_it_is_a_balancer() -> None:
+def test_oned_does_not_bind_the_vip_on_a_balancer() -> None:
     assert (2633, None) in where(claims("frontends"), "frontend")
     assert (2633, ADDRESS) in where(claims("frontends", "balancers", floating=FLOATING), "frontend")
     assert (2633, "127.0.0.1") in where(claims("frontends", "balancers", floating=FLOATING), "loopback_proxy")
     assert where(claims("frontends"), "loopback_proxy") == set()
 
 
-def test_a_machine_that_carries_everything_has_room_for_it() -> None:
+def test_host_with_all_roles_has_no_port_conflict() -> None:
     assert clashes(claims(*ports.GROUPS, floating=FLOATING)) == []
     carried = {claim.port.role for claim in claims(*ports.GROUPS, floating=FLOATING)}
     assert carried >= {"frontend", "balancer", "memcached", "sunstone", "loopback_proxy"}
 
 
-def test_without_a_floating_address_the_balancer_wants_the_front_ends_own() -> None:
+def test_balancer_on_a_front_end_conflicts_without_a_vip() -> None:
     assert clashes(claims("frontends", "balancers")) == [
         ("frontend", "balancer", 2633),
         ("leader_services", "balancer", 2474),
@@ -72,32 +72,34 @@ def test_without_a_floating_address_the_balancer_wants_the_front_ends_own() -> N
         (("sunstones",), {"one_sunstone_port": 22}, ("common", "sunstone", 22)),
     ],
 )
-def test_a_port_given_twice(groups: tuple[str, ...], values: dict[str, Any], clash: tuple[str, str, int]) -> None:
+def test_port_used_twice_is_a_conflict(
+    groups: tuple[str, ...], values: dict[str, Any], clash: tuple[str, str, int]
+) -> None:
     assert clash in clashes(claims(*groups, floating=FLOATING, **values))
 
 
-def test_the_loopback_address_is_another_one() -> None:
+def test_loopback_and_host_address_do_not_conflict() -> None:
     found = claims("sunstones", "caches")
     assert {(11211, ADDRESS), (11211, "127.0.0.1")} <= where(found, "memcached") | where(found, "loopback_proxy")
     assert clashes(found) == []
 
 
-def test_udp_and_tcp_are_apart() -> None:
+def test_udp_and_tcp_do_not_conflict() -> None:
     tcp, udp = (ports.Port("x", name, 53, (name,), ports.ALL, ("nodes",), "", ("nodes",)) for name in ("tcp", "udp"))
     assert not ports.Claim(tcp, 53, None).meets(ports.Claim(udp, 53, None))
     assert ports.Claim(tcp, 53, None).meets(ports.Claim(tcp, 53, ADDRESS))
 
 
 @pytest.mark.parametrize("value", ["x", "", True, None, -1, 2.5])
-def test_what_is_no_number_is_no_claim(value: Any) -> None:
+def test_invalid_port_value_claims_no_port(value: Any) -> None:
     assert 443 not in {claim.number for claim in claims("balancers", one_web_port=value)}
 
 
-def test_a_machine_without_a_group_of_ours_listens_on_nothing() -> None:
+def test_host_outside_the_cloud_claims_no_port() -> None:
     assert claims() == []
     assert claims("printers") == []
 
 
-def test_a_range_is_no_claim_because_nothing_listens_there_beforehand() -> None:
+def test_ranges_of_on_demand_ports_are_not_claimed() -> None:
     assert {port.number for port in PORTS if port.last} == {5900, 6800, 49152}
     assert not {5900, 49152} & {claim.number for claim in claims("nodes")}

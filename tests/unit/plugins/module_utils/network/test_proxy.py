@@ -30,14 +30,14 @@ PROXY = Proxy.build(URL, ["Example.org", "10.0.0.0/8", "192.0.2.7", "2001:db8::/
         "",
     ],
 )
-def test_direct_requests(url):
+def test_local_and_excepted_urls_bypass_the_proxy(url):
     assert PROXY.for_url(url) == ""
 
 
 @pytest.mark.parametrize(
     "url", ["https://notexample.org", "https://example.org.example.com", "http://192.0.2.70", "http://fe1.example.com"]
 )
-def test_proxied_requests(url):
+def test_other_urls_use_the_proxy(url):
     assert PROXY.for_url(url) == URL
     assert Proxy().for_url(url) == ""
 

@@ -77,7 +77,7 @@ def changed_lines(before: str, after: str) -> list[tuple[str, str]]:
     return [pair for pair in zip(before.splitlines(), after.splitlines(), strict=True) if pair[0] != pair[1]]
 
 
-def test_the_sample_is_read() -> None:
+def test_sample_is_parsed_and_rendered_unchanged() -> None:
     assert find(SAMPLE, "LOG").get("debug_level") == "3"
     assert find(SAMPLE, "DB").get("TIMEOUT") == "2500"
     assert find(SAMPLE, "VNC_PORTS").get("RESERVED") == "32768:65536"
@@ -105,7 +105,7 @@ def test_a_scalar_keeps_its_quotes() -> None:
     assert 'SOMETHING_NEW = "other"  # and a comment' in edit(SAMPLE, {"SOMETHING_NEW": "other"})
 
 
-def test_the_database_of_a_front_end() -> None:
+def test_db_vector_is_switched_to_mysql() -> None:
     after = edit(
         SAMPLE,
         {"DB": {"BACKEND": "mysql", "SERVER": "localhost", "PORT": 0, "PASSWD": "pw#1, ]", "TIMEOUT": None}},
@@ -127,7 +127,7 @@ def test_new_keys_follow_the_style_of_the_vector() -> None:
     assert after.endswith('VM_MAD_OTHER = [\n    A = 1,\n    B = "b c"\n]\n')
 
 
-def test_a_new_key_goes_below_the_last_ones_comment() -> None:
+def test_new_key_goes_below_the_last_keys_comment() -> None:
     text = "A = [\n  X = 1 # about X\n]\nB = [ X = 1 # about X\n]\n"
     after = edit(text, {"A": {"Y": 2}, "B": {"Y": 2}})
     assert after == "A = [\n  X = 1, # about X\n  Y = 2\n]\nB = [ X = 1, Y = 2 # about X\n]\n"
@@ -165,7 +165,7 @@ def test_a_repeated_section_is_addressed_by_its_key() -> None:
     ]
 
 
-def test_a_new_section_joins_its_kind() -> None:
+def test_new_section_follows_those_of_the_same_name() -> None:
     section = Section("VM_MAD", {"NAME": "lxc"}, {"TYPE": "xml"}, None, True)
     after = edit(SAMPLE, {}, [section])
     assert '0" ]\nVM_MAD = [\n    NAME = "lxc",\n    TYPE = "xml"\n]\n\nVM_RESTRICTED_ATTR' in after
@@ -175,7 +175,7 @@ def test_a_new_section_joins_its_kind() -> None:
     assert edit(SAMPLE, {}, [gone]) == SAMPLE
 
 
-def test_repeated_values() -> None:
+def test_repeated_attribute_is_added_and_removed_by_value() -> None:
     one = Section("VM_RESTRICTED_ATTR", {}, {}, "NIC/BRIDGE", True)
     after = edit(SAMPLE, {}, [one])
     assert 'VLAN_ID"   # why\nVM_RESTRICTED_ATTR = "NIC/BRIDGE"\n' in after
@@ -200,9 +200,9 @@ def test_repeated_values() -> None:
         ("A = [ X 1 ]", "line 1: '=' was expected after A/X"),
     ],
 )
-def test_what_is_no_oned_conf_names_its_line(text: str, words: str) -> None:
+def test_syntax_error_names_its_line(text: str, words: str) -> None:
     if "Y = 2" in text:
-        # Without a comma the rest of the line is X's value: oned reads it so, too.
+        # Without a comma, the rest of the line is the value of X, as in oned.
         assert find(text, "B").get("X") == "1 Y = 2"
         return
     with pytest.raises(ConfError, match=words):
@@ -225,7 +225,7 @@ def test_what_is_no_oned_conf_names_its_line(text: str, words: str) -> None:
         ({"LOG": 1}, "LOG is a vector"),
     ],
 )
-def test_edits_that_cannot_be_made(wanted: dict[str, object], words: str) -> None:
+def test_invalid_edits_are_rejected(wanted: dict[str, object], words: str) -> None:
     with pytest.raises(ConfError, match=words):
         edit(SAMPLE, wanted)
 
@@ -239,30 +239,30 @@ def test_edits_that_cannot_be_made(wanted: dict[str, object], words: str) -> Non
         ({"name": "VM_MAD", "key": {"NAME": "a"}, "values": {"name": "b"}}, "in both"),
     ],
 )
-def test_sections_that_mean_nothing(given_section: dict[str, object], words: str) -> None:
+def test_invalid_sections_are_rejected(given_section: dict[str, object], words: str) -> None:
     with pytest.raises(ConfError, match=words):
         oned_conf.section_from(given_section)
 
 
-def test_yes_and_no_in_any_case() -> None:
+def test_booleans_are_compared_case_insensitively() -> None:
     assert edit('A = "yes"\n', {"A": True}) == 'A = "yes"\n'
     assert edit('A = "yes"\n', {"A": False}) == 'A = "NO"\n'
 
 
-def test_a_partial_raft_block_is_a_fault() -> None:
+def test_partial_raft_block_is_an_error() -> None:
     partial = edit("", {"RAFT": {"ELECTION_TIMEOUT_MS": 4000}})
     (fault,) = oned_conf.find_errors(partial)
     assert "lacks LIMIT_PURGE, LOG_RETENTION" in fault and "ELECTION" not in fault
     assert oned_conf.find_errors(edit(partial, {"RAFT": RAFT})) == []
 
 
-def test_a_mysql_database_wants_its_credentials() -> None:
+def test_mysql_backend_requires_credentials() -> None:
     (fault,) = oned_conf.find_errors(edit(SAMPLE, {"DB": {"BACKEND": "mysql"}}))
     assert "lacks SERVER, USER, PASSWD, DB_NAME" in fault
     assert oned_conf.find_errors(SAMPLE) == []
 
 
-def test_secrets_never_show() -> None:
+def test_secrets_are_masked() -> None:
     one = edit(SAMPLE, {"DB": {"PASSWD": "first-secret"}})
     two = edit(SAMPLE, {"DB": {"PASSWD": "second-secret"}, "PORT": 1})
     for text in (oned_conf.masked(one), oned_conf.masked(two, True), "".join(oned_conf.changes(one, two))):
@@ -294,7 +294,7 @@ BARE = st.from_regex(r"[A-Za-z0-9:/.-]{1,10}", fullmatch=True)
 
 @dataclass(frozen=True)
 class Made:
-    """A piece of text, and what reading it must give."""
+    """A generated piece of oned.conf, and the expected result of parsing it."""
 
     text: str
     name: str
@@ -345,7 +345,7 @@ QUICK = settings(max_examples=60)
 
 @QUICK
 @given(files())
-def test_reading_gives_what_was_written_and_rendering_is_identity(file: tuple[str, list[Made]]) -> None:
+def test_generated_files_round_trip(file: tuple[str, list[Made]]) -> None:
     text, made = file
     assert values(text) == [(piece.name, piece.value, piece.items) for piece in made]
     assert render(text, parse(text)) == text
@@ -431,7 +431,7 @@ def test_removing_a_key_leaves_the_others(file: tuple[str, list[Made]], data: st
 
 @QUICK
 @given(files(), NEW_VALUES)
-def test_a_new_scalar_and_a_new_section(file: tuple[str, list[Made]], value: str) -> None:
+def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list[Made]], value: str) -> None:
     text, _made = file
     section = Section("BRAND_NEW_TOO", {"NAME": value}, {"A": value}, None, True)
     after = edit(text, {"BRAND_NEW": value}, [section])

@@ -22,7 +22,7 @@ from hypothesis import strategies as st
 
 
 def release(text: str) -> Release:
-    """A release that the text certainly names."""
+    """Parse a release that is known to be valid."""
     found = parse(text)
     assert found is not None
     return found
@@ -41,7 +41,7 @@ def test_releases_compare_by_number() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "6", "6.", "6.10.", "6.10.0.1.2", "v6.10", "6.10.5-1", "6.10.x"])
-def test_what_is_no_release(text: str) -> None:
+def test_invalid_release_is_not_parsed(text: str) -> None:
     assert parse(text) is None
 
 
@@ -49,11 +49,11 @@ def test_what_is_no_release(text: str) -> None:
     ("version", "found"),
     [("6.10.0.1-1", "6.10.0.1"), ("6.10.5-1+standin1", "6.10.5"), ("1:6.10.5~rc1", "6.10.5"), ("2024a", "None")],
 )
-def test_the_release_in_the_version_of_a_package(version: str, found: str) -> None:
+def test_release_is_read_from_a_package_version(version: str, found: str) -> None:
     assert str(packaged(version)) == found
 
 
-def test_the_folders_of_upstreams_repository() -> None:
+def test_upstream_repository_directories_for_a_release() -> None:
     assert list_directories(None) == [NEWEST.name]
     assert (
         list_directories(release("6.10"))
@@ -65,7 +65,7 @@ def test_the_folders_of_upstreams_repository() -> None:
     assert list_directories(None, release("6.10.5")) == ["6.10", "6.10.5"]
 
 
-def test_an_interrupted_upgrade_is_finished_and_a_stranger_decides_nothing() -> None:
+def test_running_release_is_the_newest_among_zone_members() -> None:
     new = release("6.10.5")
     zone = [machine("6.10.4", frontend=True, zone=True), machine("6.10.4", sunstone="6.10.5", frontend=True, zone=True)]
     assert running(zone) == new
@@ -74,7 +74,7 @@ def test_an_interrupted_upgrade_is_finished_and_a_stranger_decides_nothing() -> 
     assert outdated({"opennebula": "6.10.4-1", "opennebula-flow": "6.10.5-1", "ruby": "3"}, new) == ["opennebula"]
 
 
-def test_who_asks() -> None:
+def test_selection_of_hosts_that_query_the_repository() -> None:
     cloud = {
         "fe1": machine("6.10.5", frontend=True),
         "old": machine("6.10.5", sunstone="6.10.4"),
@@ -95,10 +95,10 @@ CLOUDS = st.dictionaries(
 
 @settings(max_examples=300)
 @given(cloud=CLOUDS, wanted=st.sampled_from(["", NEWEST.name, f"{NEWEST.name}.4", f"{NEWEST.name}.0.1"]))
-def test_all_machines_get_one_release_and_never_an_older_one(
+def test_all_hosts_get_one_release_and_never_a_downgrade(
     cloud: dict[str, tuple[Release | None, list[Release]]], wanted: str
 ) -> None:
-    """Whatever is installed, offered and declared."""
+    """This holds for any installed, offered and declared releases."""
     machines = {
         name: machine(str(installed or ""), frontend=name.startswith("fe"))
         for name, (installed, _offer) in cloud.items()
@@ -113,14 +113,14 @@ def test_all_machines_get_one_release_and_never_an_older_one(
         assert str(chosen) == wanted
         return
     if current is None:
-        # A new cloud: the newest that everybody can install
+        # A new cloud gets the newest release that every host can install.
         common = [one for one in offers[next(iter(offers))] if all(one in offer for offer in offers.values())]
         assert chosen == max(common, default=None)
         return
     assert chosen is not None and chosen >= current
     if chosen != current:
         assert wanted == NEWEST.name and all(chosen in offer for offer in offers.values())
-    # Once all have it and nothing new is offered, nothing is left to do
+    # Once all hosts have the release and nothing newer is offered, the choice is stable.
     after = {name: machine(str(chosen), frontend=one.frontend) for name, one in machines.items()}
     assert choose(declared(wanted), after, offers) == chosen
     assert not wanted or select_hosts_to_query(None, after) == set()

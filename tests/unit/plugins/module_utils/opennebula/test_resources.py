@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Whatever an inventory declares is read, or refused with a sentence."""
+"""Any resource declaration is either parsed or rejected with a message."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def document(attributes: Attributes) -> str:
 
 @settings(max_examples=100)
 @given(ATTRIBUTES)
-def test_what_the_zone_has_as_declared_lacks_nothing(attributes: dict[str, Any]) -> None:
+def test_resource_stored_as_declared_needs_no_update(attributes: dict[str, Any]) -> None:
     wanted = declared({"small": attributes})["small"]
     (found,) = parse(KINDS["templates"], document(wanted))
     assert select_updates(KINDS["templates"], wanted, found.attributes) == {}
@@ -55,7 +55,7 @@ def test_what_the_zone_has_as_declared_lacks_nothing(attributes: dict[str, Any])
 
 @settings(max_examples=100)
 @given(ANYTHING)
-def test_anything_else_is_refused_with_a_sentence(value: Any) -> None:
+def test_any_value_is_accepted_or_rejected_with_a_fix(value: Any) -> None:
     said = "nothing"
     try:
         template({name: [value] for attributes in declared(value).values() for name, (value, *_) in attributes.items()})
@@ -64,19 +64,19 @@ def test_anything_else_is_refused_with_a_sentence(value: Any) -> None:
     assert said
 
 
-def test_nothing_declares_nothing() -> None:
+def test_empty_values_are_dropped() -> None:
     typed: dict[str, Any] = {"gateway": None, "DNS": "", "NIC": [], "PCI": {"IP": "192.0.2.1", "MAC": None}}
     assert declared({"lan": typed, "other": None}) == {"lan": {"PCI": [{"IP": "192.0.2.1"}]}, "other": {}}
 
 
-def test_a_text_stays_a_text() -> None:
-    """Quotes and brackets of a user begin nothing of their own."""
+def test_quotes_and_brackets_in_values_are_escaped() -> None:
+    """A user's value must not be able to inject attributes."""
     given = declared({"x": {"a": 'b" ]\nCPU = "9', "nic": {"network": "c\\d"}}})["x"]
     assert template(given) == 'A = "b\\" ]\nCPU = \\"9"\nNIC = [ NETWORK = "c\\d" ]\n'
 
 
 @pytest.mark.parametrize("text", ["", "<VNET_POOL/>", "<VMTEMPLATE_POOL>"])
-def test_an_answer_that_is_no_such_pool(text: str) -> None:
+def test_invalid_pool_document_is_rejected(text: str) -> None:
     with pytest.raises(DocumentError):
         parse(KINDS["templates"], text)
 
@@ -89,5 +89,5 @@ def test_creation_time_attributes_of_an_image_are_compared() -> None:
     assert [find_image_drift(item, image) for item in wanted.values()] == [[], ["PATH", "TYPE"]]
 
 
-def test_permissions_as_calls_take_them() -> None:
+def test_octal_permissions_convert_to_api_bits() -> None:
     assert bits("640") == (1, 1, 0, 1, 0, 0, 0, 0, 0)

@@ -39,7 +39,7 @@ TEXT = """\
 
 
 def loaded(text: str) -> dict[str, Any]:
-    """The file as YAML reads it: symbols are strings with a colon."""
+    """Parse the file as YAML, which reads Ruby symbols as strings with a leading colon."""
     values: dict[str, Any] = yaml.safe_load(text)
     return {name.strip(":"): value for name, value in values.items()}
 
@@ -73,7 +73,7 @@ def test_one_value_changes_and_nothing_else(name: str, value: Any) -> None:
     assert len(changes(TEXT, after)) == 1
 
 
-def test_comments_behind_a_value_stay() -> None:
+def test_trailing_comments_are_kept() -> None:
     after = edit(TEXT, {"host": "10.0.0.1", "commented": 1})
     assert ":host: '10.0.0.1'   # all of them\n" in after
     assert ":commented: 1 # nothing yet\n" in after
@@ -82,16 +82,16 @@ def test_comments_behind_a_value_stay() -> None:
 @pytest.mark.parametrize(
     ("name", "value"), [("port", 9869), ("sessions", "memory"), ("env", "prod"), ("endpoint", "http://localhost:2616")]
 )
-def test_what_is_said_already_stays_as_it_is_spelled(name: str, value: Any) -> None:
+def test_unchanged_value_keeps_its_spelling(name: str, value: Any) -> None:
     assert edit(TEXT, {name: value}) == TEXT
 
 
-def test_a_number_in_quotes_is_a_text_to_ruby() -> None:
+def test_quoted_number_is_replaced_by_an_integer() -> None:
     assert edit(":port: '9869'\n", {"port": 9869}) == ":port: 9869\n"
 
 
 @pytest.mark.parametrize("name", ["support_fs", "flat", "log", "paginate"])
-def test_what_is_no_single_value_is_refused(name: str) -> None:
+def test_non_scalar_setting_is_refused(name: str) -> None:
     with pytest.raises(ServiceConfError, match=rf"^{name}: line \d+ is not a scalar value"):
         edit(TEXT, {name: "x"})
 
@@ -125,7 +125,7 @@ def test_refusals_name_the_setting(text: str, settings: dict[str, Any], said: st
         (":r:\n  - two\n", ":r:\n  - two\n"),
     ],
 )
-def test_a_list_gets_what_it_lacks(text: str, after: str) -> None:
+def test_missing_list_items_are_appended(text: str, after: str) -> None:
     assert add_items(text, "r", ["two"]) == (after, [] if text == after else ["two"])
     assert add_items(after, "r", ["two"]) == (after, [])
 
@@ -158,8 +158,8 @@ def test_fireedge_has_plain_keys() -> None:
         edit("a: 1\n:b: 2\n", {"a": 3})
 
 
-def test_a_setting_within_another_one() -> None:
-    """As OneGate of 7.4 has it."""
+def test_nested_setting_is_edited() -> None:
+    """The sample has the layout of OneGate's configuration in 7.4."""
     text = ":server:\n  # Where it listens\n  :bind: 127.0.0.1\n  :port: 5030\n\n# More\n:auth: onegate\n"
     after = edit(text, {"server.bind": "10.0.0.1", "server.port": 5030})
     assert after == text.replace("127.0.0.1", "'10.0.0.1'")
@@ -171,19 +171,19 @@ def test_a_setting_within_another_one() -> None:
         edit(":server: x\n", {"server.bind": "x"})
 
 
-def test_line_ends_and_a_missing_last_one_are_kept() -> None:
+def test_line_endings_are_preserved() -> None:
     assert edit(":a: 1\r\n:b: 2", {"a": 5, "c": "x"}) == ":a: 5\r\n:b: 2\n:c: x\n"
 
 
-def test_changes_say_what_was_and_what_is() -> None:
+def test_changes_list_old_and_new_values() -> None:
     after = edit(TEXT, {"sessions": "memcache", "empty": "x", "new": 1})
     assert changes(TEXT, after) == ["sessions: memory -> memcache", "empty: nothing -> x", "new: added 1"]
 
 
-def test_parse_knows_only_the_left_margin() -> None:
+def test_parse_returns_only_top_level_keys() -> None:
     assert [entry.name for entry in parse(TEXT)].count("port") == 1
 
 
 @pytest.mark.parametrize("value", ["true", "Off", "null", "0x1f", "1.5", "-", "[", "{}", "!x", "&x", "a:", " a", "é"])
-def test_whatever_is_spelled_reads_back_as_a_text(value: str) -> None:
+def test_formatted_strings_are_read_back_as_strings(value: str) -> None:
     assert yaml.safe_load(format_value(value)) == value

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Inventories to judge: a good one, and what makes it bad."""
+"""A valid inventory, and helpers to vary and validate it."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ NAMES = ("fe1", "fe2", "fe3")
 
 
 def hosts(names: tuple[str, ...] = NAMES, **common: Any) -> dict[str, dict[str, Any]]:
-    """Machines with these variables as somebody typed them, read."""
+    """Return hosts with these variables, parsed as user input."""
     values = {variable: read(variable, value) for variable, value in {**GOOD, **common}.items()}
     return {name: {"one_address": f"192.0.2.{n + 11}", **values} for n, name in enumerate(names)}
 
@@ -81,7 +81,7 @@ NOW = datetime(2026, 11, 21, tzinfo=UTC)
 
 
 def pair(*names: str, days: int = 90, begins: int = -1, password: bytes = b"") -> tuple[bytes, bytes]:
-    """A certificate for these names, valid until `days` after NOW, and its key."""
+    """Return a certificate for these names, valid until `days` after NOW, and its key."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "cloud")])
     certificate = (
@@ -105,7 +105,7 @@ CA = {"one_ca_certificate": CERTIFICATE.decode(), "one_ca_key": KEY.decode()}
 
 
 def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
-    """The groups of a whole cloud, with these changed."""
+    """Return the groups of a complete cloud, with these overrides."""
     return {
         "frontends": NAMES,
         "sunstones": ("web1", "web2"),
@@ -117,7 +117,7 @@ def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
 
 
 def judged(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Finding]:
-    """The faults of a cloud with these groups, a floating address and a CA, but for `common`."""
+    """Return the errors of a cloud with these groups, a VIP and a CA. `common` overrides variables."""
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
     of = hosts(names, **{"one_floating_address": "192.0.2.100", **CA, **common})
     found: list[Finding] = check_inventory(groups, of, now=NOW)

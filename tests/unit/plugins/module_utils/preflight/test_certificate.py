@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Certificates that balancers cannot show, and what must be said about each."""
+"""Preflight's errors for certificates that the balancers cannot use."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ def given(files: dict[str, bytes | str], **common: Any) -> list[Finding]:
     return found
 
 
-def test_a_certificate_that_fits() -> None:
+def test_valid_certificate_passes() -> None:
     assert given(FILES) == []
     assert given(FILES, one_service_name="cloud.example.org") == []
 
 
-def test_one_file_of_two() -> None:
+def test_certificate_and_key_must_both_be_set() -> None:
     assert [fault.variable for fault in given(FILES, one_certificate_key="")] == ["one_certificate_key"]
     assert [fault.variable for fault in given(FILES, one_certificate="")] == ["one_certificate"]
 
@@ -61,7 +61,7 @@ OTHER = pair("cloud.example.org")
     ],
     ids=["no certificate", "no key", "two certificates", "not a pair", "locked", "old", "early", "good", "chain"],
 )
-def test_a_pair(certificate: bytes, key: bytes, words: str) -> None:
+def test_key_pair_validation(certificate: bytes, key: bytes, words: str) -> None:
     problem = validate_key_pair(certificate, key, NOW)
     assert words in problem and bool(words) == bool(problem)
     found = given({"/tls/cloud.pem": certificate, "/tls/cloud.key": key})
@@ -79,23 +79,23 @@ def test_a_pair(certificate: bytes, key: bytes, words: str) -> None:
         ((), "cloud.example.org", False),
     ],
 )
-def test_for_whom_a_certificate_stands(names: tuple[str, ...], wanted: str, fits: bool) -> None:
+def test_certificate_name_matching(names: tuple[str, ...], wanted: str, fits: bool) -> None:
     assert names_host(get_subject_names(pair(*names)[0]), wanted) is fits
 
 
-def test_a_certificate_for_another_name() -> None:
+def test_certificate_for_another_name_is_rejected() -> None:
     (fault,) = given(FILES, one_service_name="web.example.org")
     assert "for cloud.example.org, not for one_service_name (web.example.org)" in fault.problem
 
 
-def test_without_one_the_cloud_needs_its_own_ca() -> None:
+def test_ca_is_required_without_a_supplied_certificate() -> None:
     found = judged(whole(), one_ca_certificate=None, one_ca_key=None)
     assert [fault.variable for fault in found] == ["one_ca_certificate", "one_ca_key"]
     assert all("nebula.ha.secrets again, which adds only" in fault.fix for fault in found)
     assert judged(whole(balancers=()), one_ca_key=None, one_floating_address="") == []
 
 
-def test_a_ca_that_is_no_pair_is_told_without_its_key() -> None:
+def test_mismatched_ca_key_is_reported_and_redacted() -> None:
     (fault,) = judged(whole(), one_ca_key=OTHER[1].decode())
     assert fault.variable == "one_ca_certificate" and "another certificate" in fault.problem
     assert "BEGIN" not in fault.sentence

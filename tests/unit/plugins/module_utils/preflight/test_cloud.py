@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clouds whose parts do not fit together, and what must be said about each."""
+"""Preflight's errors and warnings for inconsistent cloud layouts."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def sentences(groups: dict[str, Any], **common: Any) -> list[str]:
 
 
 @pytest.mark.parametrize("groups", [whole(), COMPACT, {"frontends": NAMES}], ids=["whole", "compact", "front-ends"])
-def test_a_good_cloud_has_no_fault(groups: dict[str, Any]) -> None:
+def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
     assert sentences(groups, one_floating_address="192.0.2.100" if "balancers" in groups else "") == []
 
 
@@ -49,11 +49,11 @@ def test_a_good_cloud_has_no_fault(groups: dict[str, Any]) -> None:
         ("lab", ""),
     ],
 )
-def test_names_that_are_nearly_ours(name: str, meant: str) -> None:
+def test_misspelt_group_names_are_recognized(name: str, meant: str) -> None:
     assert find_intended_group(name) == meant
 
 
-def test_a_misspelt_group() -> None:
+def test_misspelt_group_is_reported_with_the_right_name() -> None:
     groups = whole()
     groups["node"] = groups.pop("nodes")
     (sentence,) = sentences(groups)
@@ -65,11 +65,11 @@ def test_a_misspelt_group_of_front_ends_is_named_beside_the_missing_one() -> Non
     assert [fault.variable for fault in found] == ["group frontend", "group frontends"]
 
 
-def test_a_child_of_ours_may_have_any_name() -> None:
+def test_similarly_named_subgroup_is_accepted() -> None:
     assert sentences({**whole(), "node": ("node1",), "cache": ()}) == []
 
 
-def test_every_machine_is_judged_and_not_the_front_ends_alone() -> None:
+def test_nodes_are_validated_too() -> None:
     of = hosts((*NAMES, "node_1", "node2"), **CA)
     of["node2"]["one_address"] = of["fe1"]["one_address"]
     of["node_1"]["one_rpc_port"] = 2634
@@ -95,26 +95,26 @@ def test_every_machine_is_judged_and_not_the_front_ends_alone() -> None:
         ("", "lb1 and lb2 are load balancers"),
     ],
 )
-def test_a_floating_address_that_cannot_work(address: str, words: str) -> None:
+def test_invalid_vip_is_rejected(address: str, words: str) -> None:
     (fault,) = judged(whole(), one_floating_address=address)
     assert fault.variable == "one_floating_address" and words in fault.problem
 
 
-def test_a_floating_address_without_balancers() -> None:
+def test_vip_without_balancers_is_rejected() -> None:
     (sentence,) = sentences(whole(balancers=()))
     assert "one_floating_address is '192.0.2.100': there is no load balancer" in sentence
 
 
-def test_three_balancers() -> None:
+def test_three_balancers_are_rejected() -> None:
     (fault,) = judged(whole(balancers=("lb1", "lb2", "lb3")))
     assert fault.variable == "group balancers" and "lb3" in fault.value
 
 
-def test_one_balancer_needs_no_floating_address() -> None:
+def test_single_balancer_needs_no_vip() -> None:
     assert sentences(whole(balancers=("lb1",)), one_floating_address="") == []
 
 
-def test_a_balancer_that_leaves_is_none() -> None:
+def test_leaving_balancer_is_not_counted() -> None:
     assert sentences(whole(), one_leaving=["lb2"], one_floating_address="") == []
     assert sentences(whole(balancers=("lb1", "lb2", "lb3")), one_leaving=["lb3"]) == []
 
@@ -123,12 +123,12 @@ def test_a_balancer_that_leaves_is_none() -> None:
     ("leaving", "words"),
     [(["node9"], "node9"), ("node8", "node8"), (["node1", "node8", "node9"], "node8, node9")],
 )
-def test_machines_that_cannot_leave(leaving: Any, words: str) -> None:
+def test_unknown_leaving_hosts_are_rejected(leaving: Any, words: str) -> None:
     (sentence,) = sentences(whole(), one_leaving=leaving)
     assert "one_leaving" in sentence and words in sentence
 
 
-def test_a_web_interface_without_a_cache() -> None:
+def test_web_hosts_require_a_cache() -> None:
     (fault,) = judged(whole(caches=()))
     assert fault.variable == "group caches" and "web1, web2" in fault.problem
     (left,) = judged(whole(caches=("cache1",)), one_leaving=["cache1"])
@@ -136,14 +136,14 @@ def test_a_web_interface_without_a_cache() -> None:
     assert sentences(whole(caches=(), sunstones=())) == []
 
 
-def test_two_services_that_want_one_port_are_named_once_with_all_machines() -> None:
+def test_port_conflict_is_reported_once_for_all_hosts() -> None:
     (fault,) = judged(COMPACT, one_sunstone_port=11211)
     assert fault.variable == "port 11211" and fault.host == "fe1, fe2, fe3"
     assert "memcached (role memcached) and Sunstone (role sunstone)" in fault.problem
     assert "one_memcached_port or one_sunstone_port" in fault.fix
 
 
-def test_a_balancer_on_a_front_end_needs_a_floating_address_or_another_port() -> None:
+def test_balancer_on_a_front_end_needs_a_vip_or_other_ports() -> None:
     alone = {**COMPACT, "balancers": NAMES[:1]}
     fault, flow, gate = judged(alone, one_floating_address="")
     assert fault.sentence == (
@@ -155,13 +155,13 @@ def test_a_balancer_on_a_front_end_needs_a_floating_address_or_another_port() ->
     assert sentences(alone, one_floating_address="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
 
 
-def test_a_floating_address_that_is_there_is_no_way_out() -> None:
+def test_port_conflict_does_not_suggest_a_vip_that_is_already_set() -> None:
     (fault,) = judged(whole(), one_web_port=80)
     assert fault.variable == "port 80" and fault.host == "lb1, lb2"
     assert "one_web_port" in fault.fix and "one_floating_address" not in fault.fix
 
 
-def test_a_port_beyond_the_last() -> None:
+def test_port_above_65535_is_rejected() -> None:
     (fault,) = judged(whole(), one_web_port=65536)
     assert fault.variable == "one_web_port"
 
@@ -183,7 +183,7 @@ def test_a_port_beyond_the_last() -> None:
         ({"one_datastore_source": "s:/one", "one_datastore_options": "x-systemd.automount"}, "one_datastore_options"),
     ],
 )
-def test_a_share_that_cannot_be_mounted(variables: dict[str, Any], variable: str) -> None:
+def test_invalid_shared_storage_settings_are_rejected(variables: dict[str, Any], variable: str) -> None:
     assert [fault.variable for fault in judged(whole(), **variables)] == [variable]
 
 
@@ -198,7 +198,7 @@ def test_a_share_that_cannot_be_mounted(variables: dict[str, Any], variable: str
         {"one_datastore_source": "/dev/drbd0", "one_datastore_fstype": "gfs2"},
     ],
 )
-def test_a_share_that_can(variables: dict[str, Any]) -> None:
+def test_valid_shared_storage_settings_pass(variables: dict[str, Any]) -> None:
     assert sentences(whole(), **variables) == []
 
 
@@ -209,7 +209,7 @@ CEPH = {
 }
 
 
-def test_a_ceph_that_can_be_used() -> None:
+def test_valid_external_ceph_settings_pass() -> None:
     assert sentences(whole(), **CEPH) == []
 
 
@@ -222,7 +222,7 @@ def test_a_ceph_that_can_be_used() -> None:
         ({"one_datastore_source": ""}, "one_datastore_source", "their other files need shared storage"),
     ],
 )
-def test_a_ceph_that_cannot(changed: dict[str, Any], variable: str, words: str) -> None:
+def test_invalid_external_ceph_settings_are_rejected(changed: dict[str, Any], variable: str, words: str) -> None:
     (fault,) = judged(whole(), **{**CEPH, "one_ceph_user": "cloud", **changed})
     assert (fault.variable, words in fault.sentence, "secret" in fault.sentence) == (variable, True, False)
 
@@ -236,7 +236,7 @@ def advice(groups: dict[str, Any], **common: Any) -> list[str]:
     return found
 
 
-def test_a_cloud_of_which_nothing_is_there_once_gets_no_advice() -> None:
+def test_redundant_cloud_gets_no_warning() -> None:
     assert advice(whole()) == []
     assert advice(COMPACT) == []
     assert advice({"frontends": NAMES}, one_datastore_source="") == []
@@ -251,7 +251,7 @@ def test_a_cloud_of_which_nothing_is_there_once_gets_no_advice() -> None:
         ({"balancers": ()}, {}, "unencrypted"),
     ],
 )
-def test_advice_is_for_what_works_and_is_weak(changed: Any, variables: dict[str, Any], words: str) -> None:
+def test_weak_layouts_get_a_warning(changed: Any, variables: dict[str, Any], words: str) -> None:
     (told,) = advice(whole(**changed), **variables)
     assert words in told
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Machines that cannot carry their parts of the cloud, and what must be said about each."""
+"""Preflight's errors and warnings for hosts that cannot run their roles."""
 
 from __future__ import annotations
 
@@ -63,11 +63,11 @@ def of_machine(settings: Settings = SETTINGS, **changes: Any) -> list[Finding]:
     return judged
 
 
-def test_fresh_machines_have_no_fault() -> None:
+def test_fresh_hosts_pass() -> None:
     assert of_machine() == []
 
 
-def test_a_zone_of_ours_that_runs_has_no_fault() -> None:
+def test_deployed_zone_passes() -> None:
     ours: dict[str, Any] = {
         "database__names": ["opennebula"],
         "database__ours": True,
@@ -81,7 +81,7 @@ def test_a_zone_of_ours_that_runs_has_no_fault() -> None:
 
 
 @pytest.mark.parametrize("key", ["oneadmin_password_fits", "db_password_fits"])
-def test_a_password_edited_by_hand_on_one_of_several_is_no_fault_but_on_all_it_is(key: str) -> None:
+def test_password_mismatch_is_an_error_only_on_all_front_ends(key: str) -> None:
     def named(*fit: bool) -> list[str]:
         ours = {"database__ours": True, "database__populated": True, "opennebula__ours": True}
         found = {
@@ -110,7 +110,7 @@ BY_HAND: dict[str, Any] = {
 ADOPT = replace(SETTINGS, adopt=True)
 
 
-def test_a_zone_made_by_hand_is_taken_over_on_a_word() -> None:
+def test_manually_installed_zone_requires_one_adopt() -> None:
     assert of_machine(ADOPT, **BY_HAND) == []
     (fault,) = of_machine(**BY_HAND)
     assert "set one_adopt: true to adopt the existing zone" in fault.sentence
@@ -138,24 +138,24 @@ def test_a_zone_made_by_hand_is_taken_over_on_a_word() -> None:
         ),
     ],
 )
-def test_what_an_adopted_zone_uses_the_inventory_has_to_say(changes: dict[str, Any], variable: str, words: str) -> None:
+def test_inventory_must_match_the_adopted_zone(changes: dict[str, Any], variable: str, words: str) -> None:
     (fault,) = of_machine(ADOPT, **{**BY_HAND, **{f"opennebula__{name}": value for name, value in changes.items()}})
     assert fault.variable == variable
     assert words in fault.sentence
 
 
-def test_the_database_of_an_adopted_zone_may_have_another_name() -> None:
+def test_database_name_of_an_adopted_zone_must_be_declared() -> None:
     named = {"database__names": ["one"], "database__populated": False, "opennebula__database": {"DB_NAME": "one"}}
     (fault,) = of_machine(ADOPT, **{**BY_HAND, **named})
     assert (fault.variable, fault.fix) == ("one_db_name", "set it to one")
 
 
-def test_a_new_machine_beside_an_adopted_zone_has_no_fault() -> None:
+def test_new_host_beside_an_adopted_zone_passes() -> None:
     assert of_machine(ADOPT) == []
 
 
-def test_an_interrupted_first_run_has_no_fault() -> None:
-    """Packages are there, with the password that they made up, and no zone yet."""
+def test_interrupted_first_run_passes() -> None:
+    """The packages are installed, with their generated password, but there is no zone yet."""
     half: dict[str, Any] = {
         "database__names": ["opennebula"],
         "database__ours": True,
@@ -209,13 +209,13 @@ def test_an_interrupted_first_run_has_no_fault() -> None:
         ),
     ],
 )
-def test_a_machine_that_cannot_be_a_front_end(changes: dict[str, Any], variable: str, words: str) -> None:
+def test_unsuitable_front_end_is_rejected(changes: dict[str, Any], variable: str, words: str) -> None:
     found = of_machine(**changes)
     assert [(fault.host, fault.variable) for fault in found] == [("fe1", variable)], [f.sentence for f in found]
     assert words in found[0].sentence
 
 
-def test_a_machine_that_carries_the_cloud_is_not_refused_for_its_system() -> None:
+def test_untested_system_is_only_a_warning_on_a_deployed_host() -> None:
     found = {
         name: machine(1, system="ubuntu", release="24.04", deployed=True) if name != "fe2" else machine(2)
         for name in ("fe1", "fe2", "lb1")
@@ -226,36 +226,36 @@ def test_a_machine_that_carries_the_cloud_is_not_refused_for_its_system() -> Non
     assert advice.startswith("fe1, lb1: the system is ubuntu 24.04, and this collection has not been tested on it")
 
 
-def test_a_lab_may_have_the_stand_in() -> None:
+def test_allow_standin_accepts_the_test_double() -> None:
     lab = replace(SETTINGS, allow_standin=True, source="/srv/one-repo")
     assert of_machine(lab, opennebula__version="6.10.5-1+standin1", source_is_standin=True) == []
 
 
-def test_a_series_takes_any_of_its_releases() -> None:
+def test_series_accepts_any_of_its_releases() -> None:
     assert of_machine(replace(SETTINGS, version="6.10"), opennebula__version="6.10.4-1") == []
     assert of_machine(replace(SETTINGS, version="6.1"), opennebula__version="6.10.4-1")[-1].variable == "OpenNebula"
 
 
-def test_a_later_release_of_the_series_may_come() -> None:
+def test_upgrade_within_the_series_passes() -> None:
     assert of_machine(opennebula__version="6.10.4-1") == []
     assert of_machine(replace(SETTINGS, version="6.10.10"), opennebula__version="6.10.9-1") == []
 
 
-def test_a_database_beside_ours_is_the_owners_business() -> None:
+def test_other_database_on_a_deployed_host_is_ignored() -> None:
     assert of_machine(database__names=["opennebula", "notes"], database__ours=True) == []
 
 
-def test_unknown_facts_are_no_fault() -> None:
+def test_unknown_facts_are_not_errors() -> None:
     assert of_machine(memory_mb=None, addresses=None, free_mb={}) == []
 
 
-def test_a_machine_that_carries_its_parts_already_needs_less_room() -> None:
+def test_deployed_host_needs_less_free_space() -> None:
     room = {"free_mb": {"/var/lib": 1200}}
     assert [fault.variable for fault in of_machine(**room)] == ["free space in /var/lib"]
     assert of_machine(deployed=True, **room) == []
 
 
-def test_limits_are_parameters() -> None:
+def test_memory_and_disk_limits_are_configurable() -> None:
     found = {"fe1": machine(1)}
     assert [fault.variable for fault in check_hosts(found, SETTINGS, Limits(memory_mb={"system": 5000}))] == ["memory"]
     assert check_hosts(found, SETTINGS, Limits(disk_mb={"frontends": 30000}))[0].value == "20000 MiB"
@@ -271,11 +271,11 @@ def clocks(**offsets: float) -> list[Finding]:
     return judged
 
 
-def test_clocks_that_agree() -> None:
+def test_clock_skew_within_tolerance_passes() -> None:
     assert clocks(fe1=0, fe2=0.9, fe3=-0.9) == []
 
 
-def test_a_clock_that_is_off_is_the_one_named() -> None:
+def test_host_with_the_skewed_clock_is_named() -> None:
     (ahead,) = clocks(fe1=60, fe2=0, fe3=0.1)
     assert ahead.host == "fe1"
     assert "58.9 s or more ahead of fe3" in ahead.problem
@@ -283,18 +283,18 @@ def test_a_clock_that_is_off_is_the_one_named() -> None:
     assert behind.host == "fe2" and "behind" in behind.problem
 
 
-def test_a_slow_answer_proves_nothing() -> None:
+def test_slow_response_is_not_clock_skew() -> None:
     slow = machine(1)
     slow["controller"] = {"before": 900.0, "after": 1100.0}
     slow["epoch"] = 1050.0
     assert check_clocks({"fe1": slow, "fe2": machine(2)}, 2.0) == []
 
 
-def test_a_controller_with_a_wrong_clock_accuses_nobody() -> None:
+def test_wrong_controller_clock_is_not_clock_skew() -> None:
     assert clocks(fe1=5000, fe2=5000.3, fe3=5000.1) == []
 
 
-# -- machines of every kind ------------------------------------------------------------------------------------------
+# -- hosts of all roles ------------------------------------------------------------------------------------------------
 
 CLOUD = Settings(
     version="6.10.5",
@@ -310,11 +310,11 @@ def cloud(settings: Settings = CLOUD, **changed: dict[str, Any]) -> list[Finding
     return judged
 
 
-def test_a_whole_cloud_of_fresh_machines() -> None:
+def test_fresh_hosts_of_all_roles_pass() -> None:
     assert cloud() == []
 
 
-def test_machines_that_do_not_answer_are_named_with_all_other_faults() -> None:
+def test_unreachable_hosts_are_reported_with_all_other_errors() -> None:
     silent = {"unreachable": "No route to host"}
     found = {"fe1": silent, "lb1": machine(1), "node1": silent, "lb2": machine(2, init="")}
     judged = check_hosts(found, CLOUD)
@@ -335,13 +335,13 @@ def test_machines_that_do_not_answer_are_named_with_all_other_faults() -> None:
         (["frontends", "sunstones", "balancers", "caches"], 1350, True),
     ],
 )
-def test_a_machine_needs_what_its_parts_need_together(parts: list[str], memory: int, fits: bool) -> None:
+def test_memory_requirement_is_the_sum_over_roles(parts: list[str], memory: int, fits: bool) -> None:
     settings = replace(SETTINGS, parts={"fe1": parts})
     found = check_hosts({"fe1": machine(1, memory_mb=memory)}, settings)
     assert [fault.variable for fault in found] == ([] if fits else ["memory"])
 
 
-def test_the_system_matters_as_far_as_the_packages_that_come_onto_it() -> None:
+def test_unsupported_system_message_depends_on_the_role() -> None:
     assert [fault.problem for fault in cloud(cache1={"release": "13"})] == ["this collection has not been tested on it"]
     assert [fault.problem for fault in cloud(node1={"release": "13"})] == ["OpenNebula 6.10 is not packaged for it"]
 
@@ -352,7 +352,7 @@ def test_a_foreign_database_matters_on_front_ends_only() -> None:
     assert [fault.host for fault in cloud(fe1=shop)] == ["fe1"]
 
 
-def test_a_node_of_another_release() -> None:
+def test_node_with_another_series_is_rejected() -> None:
     (fault,) = cloud(node1={"opennebula__version": "6.8.0-1"})
     assert (fault.host, fault.variable) == ("node1", "OpenNebula")
 
@@ -360,24 +360,24 @@ def test_a_node_of_another_release() -> None:
 MAC = "52:54:00:aa:bb:cc"
 
 
-def test_a_floating_address_that_a_stranger_has() -> None:
+def test_vip_held_by_an_outside_host_is_rejected() -> None:
     (fault,) = cloud(lb1={"floating_answers": [MAC]}, lb2={"floating_answers": [MAC]})
     assert fault.variable == "one_floating_address" and fault.host is None
     assert MAC in fault.problem and "192.0.2.100" in fault.value
 
 
-def test_a_floating_address_where_it_belongs() -> None:
+def test_vip_held_by_a_balancer_or_unused_passes() -> None:
     held = {"addresses": ["192.0.2.100"], "hardware": [MAC]}
     assert cloud(lb1=held, lb2={"floating_answers": [MAC]}) == []
     assert cloud(lb1={"floating_answers": []}, lb2={"floating_answers": None}) == []
 
 
-def test_a_floating_address_on_another_machine_of_ours() -> None:
+def test_vip_on_a_non_balancer_is_rejected() -> None:
     (fault,) = cloud(cache1={"addresses": ["192.0.2.100"], "hardware": [MAC]}, lb1={"floating_answers": [MAC]})
     assert fault.host == "cache1" and "not a load balancer" in fault.problem
 
 
-def test_a_balancer_that_was_not_looked_at_may_be_the_one_that_answers() -> None:
+def test_vip_in_use_passes_if_a_balancer_was_not_probed() -> None:
     looked = {"lb1": machine(1, floating_answers=[MAC])}
     assert check_hosts(looked, CLOUD) == []
     assert [f.variable for f in check_hosts({**looked, "lb2": {"unreachable": "x"}}, CLOUD)] == ["ssh"]
@@ -393,7 +393,7 @@ def test_a_balancer_that_was_not_looked_at_may_be_the_one_that_answers() -> None
         (None, ""),
     ],
 )
-def test_a_share_that_is_mounted(share: Any, words: str) -> None:
+def test_mounted_shared_storage_must_be_writable(share: Any, words: str) -> None:
     found = cloud(node1={"share": share})
     assert [(fault.host, fault.variable) for fault in found] == ([("node1", "one_datastore_source")] if words else [])
     assert not words or words in found[0].problem
@@ -411,13 +411,13 @@ def test_unresponsive_cephfs_does_not_block_the_repair_of_ceph(writable, errors,
 @pytest.mark.parametrize(
     ("options", "refused"), [("vers=3", True), ("rw,nfsvers=3,hard", True), ("vers=4.2", False), ("vers=3.0x", False)]
 )
-def test_a_new_cloud_has_no_share_by_nfs_3(options: str, refused: bool) -> None:
+def test_new_cloud_rejects_nfs_3(options: str, refused: bool) -> None:
     assert ["one_datastore_options"] * refused == [
         fault.variable for fault in cloud(replace(CLOUD, share="s:/one", share_options=options))
     ]
 
 
-def test_a_new_cloud_without_a_share_needs_the_word_for_its_images() -> None:
+def test_new_cloud_without_shared_storage_requires_opt_in() -> None:
     alone = replace(CLOUD, share="")
     (fault,) = cloud(alone)
     assert fault.variable == "one_datastore_source"
@@ -427,12 +427,12 @@ def test_a_new_cloud_without_a_share_needs_the_word_for_its_images() -> None:
     assert cloud(replace(alone, parts=without_nodes)) == [], "no virtual machine is made from an image"
 
 
-def test_a_cloud_that_runs_without_a_share_goes_on() -> None:
+def test_deployed_cloud_without_shared_storage_passes() -> None:
     deployed = {"database": {"populated": True, "ours": True}, "opennebula": {"ours": True}}
     assert cloud(replace(CLOUD, share=""), fe1=deployed) == []
 
 
-def test_another_firewall_refuses_a_new_machine_and_is_advice_for_one_that_serves() -> None:
+def test_other_firewall_is_an_error_on_new_hosts_and_a_warning_on_deployed_ones() -> None:
     closed = [
         {"name": "ufw", "family": "ip", "table": "filter", "entry": "INPUT", "policy": "drop", "chains": {"INPUT": []}}
     ]
@@ -450,7 +450,7 @@ def test_front_ends_with_different_systems_are_named() -> None:
     assert collect_host_warnings({**found, "fe2": machine(2)}, SETTINGS) == []
 
 
-def test_front_ends_that_moved_are_named_with_the_run_that_helps() -> None:
+def test_changed_front_end_addresses_get_a_warning_to_run_site() -> None:
     def advice(*old: str) -> list[str]:
         servers = [
             {"name": f"fe{number}", "endpoint": f"http://{address}:2633/RPC2"} for number, address in enumerate(old, 1)

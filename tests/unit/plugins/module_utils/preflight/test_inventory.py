@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Inventories that cannot work, and what must be said about each."""
+"""Preflight's errors for invalid inventories."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from ..test_variables import ODD
 from .inventories import CA, NOW, SECRET, faults, hosts, one, whole
 
 
-def test_a_good_inventory_has_no_fault() -> None:
+def test_valid_inventory_passes() -> None:
     assert faults(hosts()) == []
     assert faults(hosts(tuple(f"fe{n}" for n in range(9)))) == []
 
 
-def test_several_faults_are_all_named_at_once() -> None:
+def test_all_errors_are_reported_at_once() -> None:
     of = hosts(("fe1", "fe_2"), one_subnet="nonsense", one_oneadmin_password="changeme", one_rpc_port=0)
     found = faults(of)
     assert {fault.variable for fault in found} == {
@@ -41,7 +41,7 @@ def test_several_faults_are_all_named_at_once() -> None:
     assert all(f"{n}. {fault.sentence}" in text for n, fault in enumerate(found, 1))
 
 
-def test_an_interrupted_change_of_passwords_is_ended_first() -> None:
+def test_interrupted_password_change_must_be_finished_first() -> None:
     (fault,) = faults(hosts(one_db_password_before="kNo8zq2LmVx0"))
     assert fault.variable == "one_db_password_before"
     assert "run nebula.ha.passwords again" in fault.sentence
@@ -49,7 +49,7 @@ def test_an_interrupted_change_of_passwords_is_ended_first() -> None:
 
 
 @pytest.mark.parametrize("groups", [{}, {"frontends": []}])
-def test_without_front_ends(groups: dict[str, list[str]]) -> None:
+def test_inventory_without_front_ends_is_rejected(groups: dict[str, list[str]]) -> None:
     (fault,) = check_inventory(groups, {})
     assert fault.variable == "group frontends"
 
@@ -57,12 +57,12 @@ def test_without_front_ends(groups: dict[str, list[str]]) -> None:
 @pytest.mark.parametrize(
     ("count", "words"), [(1, "loses quorum"), (2, "loses quorum"), (4, "no more failures than 3"), (6, "than 5")]
 )
-def test_a_number_that_is_no_majority(count: int, words: str) -> None:
+def test_single_front_end_or_even_count_is_rejected(count: int, words: str) -> None:
     fault = one(hosts(tuple(f"fe{n}" for n in range(count))))
     assert words in fault.problem and f"({count})" in fault.value
 
 
-# variable, value, what the problem says
+# The variable, its value, and words expected in the error.
 VALUES = [
     ("one_version", "7.2.0", "does not support that series"),
     ("one_version", "6.1", "does not support that series"),
@@ -112,7 +112,7 @@ VALUES = [
 
 
 @pytest.mark.parametrize(("variable", "value", "words"), VALUES)
-def test_a_value_that_cannot_work(variable: str, value: Any, words: str) -> None:
+def test_invalid_value_is_rejected(variable: str, value: Any, words: str) -> None:
     found = [fault for fault in faults(hosts(**{variable: value})) if words in fault.problem]
     assert len(found) == 1, [fault.sentence for fault in faults(hosts(**{variable: value}))]
     assert found[0].fix
@@ -138,11 +138,11 @@ def test_a_value_that_cannot_work(variable: str, value: Any, words: str) -> None
         ("one_subnet", "192.0.0.0/16"),
     ],
 )
-def test_a_value_that_works(variable: str, value: Any) -> None:
+def test_valid_value_passes(variable: str, value: Any) -> None:
     assert faults(hosts(**{variable: value})) == []
 
 
-def test_a_difference_is_one_of_meaning() -> None:
+def test_values_are_compared_across_hosts_after_parsing() -> None:
     of = hosts(one_rpc_connections="400")
     of["fe2"]["one_rpc_connections"] = read("one_rpc_connections", 400)
     assert faults(of) == []
@@ -152,7 +152,7 @@ def test_a_difference_is_one_of_meaning() -> None:
 
 @settings(max_examples=150)
 @given(st.dictionaries(st.sampled_from(sorted(SETTINGS)), ODD, min_size=1, max_size=6))
-def test_whatever_is_typed_is_judged(typed: dict[str, Any]) -> None:
+def test_any_input_is_validated_without_a_crash(typed: dict[str, Any]) -> None:
     groups = whole()
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
     of = hosts(names, **{**CA, "one_floating_address": "192.0.2.100", **typed})
@@ -161,7 +161,7 @@ def test_whatever_is_typed_is_judged(typed: dict[str, Any]) -> None:
     collect_inventory_warnings(groups, of)
 
 
-def test_a_missing_secret_says_what_a_second_controller_needs() -> None:
+def test_missing_secret_error_mentions_a_second_controller() -> None:
     of = hosts()
     for values in of.values():
         del values["one_db_password"]
@@ -169,7 +169,7 @@ def test_a_missing_secret_says_what_a_second_controller_needs() -> None:
     assert fault.variable == "one_db_password" and "nebula.ha.secrets" in fault.fix and "second controller" in fault.fix
 
 
-def test_a_variable_that_differs_between_hosts() -> None:
+def test_variable_that_differs_between_hosts_is_rejected() -> None:
     of = hosts()
     of["fe2"]["one_db_name"] = "other"
     assert one(of).sentence == (
@@ -182,14 +182,14 @@ def test_a_variable_that_differs_between_hosts() -> None:
     assert "Another9" not in sentence and SECRET not in sentence
 
 
-def test_a_variable_that_cannot_be_rendered() -> None:
+def test_unrenderable_variable_is_reported() -> None:
     of = hosts()
     of["fe2"]["one_address"] = Unrenderable("'x' is undefined")
     of["fe1"]["one_zone_name"] = of["fe2"]["one_zone_name"] = Unrenderable("'y' is undefined")
     assert [(fault.host, fault.variable) for fault in faults(of)] == [("fe1", "one_zone_name"), ("fe2", "one_address")]
 
 
-def test_why_a_secret_cannot_be_rendered_would_quote_it() -> None:
+def test_template_error_of_a_secret_is_not_quoted() -> None:
     of = hosts()
     of["fe1"]["one_db_password"] = of["fe2"]["one_db_password"] = Unrenderable("'x9Qw' is undefined")
     fault = one(of)
@@ -214,22 +214,22 @@ def test_why_a_secret_cannot_be_rendered_would_quote_it() -> None:
         ("2001:db8::12", "outside one_subnet"),
     ],
 )
-def test_an_address_that_cannot_work(address: Any, words: str) -> None:
+def test_invalid_host_address_is_rejected(address: Any, words: str) -> None:
     of = hosts()
     of["fe2"]["one_address"] = address
     fault = one(of)
     assert (fault.variable, fault.host) == ("one_address", "fe2") and words in fault.problem
 
 
-def test_machines_find_each_other_by_ipv4() -> None:
-    """Oned listens there, and the zone's endpoints are written so."""
+def test_ipv6_subnet_is_rejected() -> None:
+    """Oned listens on IPv4, and the zone's endpoints are IPv4 addresses."""
     of = hosts(one_subnet="2001:db8::/64")
     for n, values in enumerate(of.values()):
         values["one_address"] = f"2001:db8::{n}"
     assert (one(of).variable, one(of).problem) == ("one_subnet", "traffic between the hosts supports only IPv4")
 
 
-def test_two_spellings_of_one_address() -> None:
+def test_duplicate_address_is_detected_in_any_notation() -> None:
     of = hosts(one_subnet="2001:db8::/64")
     for values, address in zip(of.values(), ("2001:db8::1", "2001:DB8:0::1", "2001:db8::3"), strict=True):
         values["one_address"] = address
@@ -256,21 +256,21 @@ def test_two_spellings_of_one_address() -> None:
         ("é1", "not a valid host name label"),
     ],
 )
-def test_a_name_that_is_none(name: str, words: str) -> None:
+def test_invalid_host_name_is_rejected(name: str, words: str) -> None:
     assert words in validate_host_name(name)
 
 
 @pytest.mark.parametrize("name", ["fe1", "FE1", "fe-1", "1fe", "fe1.example.com", "a" * 63])
-def test_a_name_that_is_one(name: str) -> None:
+def test_valid_host_name_passes(name: str) -> None:
     assert validate_host_name(name) == ""
 
 
-def test_two_names_that_differ_in_case_only() -> None:
+def test_host_names_that_differ_only_in_case_are_rejected() -> None:
     found = faults(hosts(("fe1", "FE1", "fe3")))
     assert [fault.problem for fault in found] == ["it differs from fe1 only in case"]
 
 
-def test_long_random_secrets_are_no_placeholders() -> None:
+def test_long_random_secret_is_not_a_placeholder() -> None:
     assert validate_secret("p4ssAdminx" + SECRET) == ""
     assert validate_secret(SECRET) == ""
 
@@ -289,12 +289,12 @@ def test_long_random_secrets_are_no_placeholders() -> None:
         ("192.0.2.7/24", "host bits set"),
     ],
 )
-def test_a_trusted_source_that_is_refused(source: Any, words: str) -> None:
+def test_invalid_trusted_source_is_rejected(source: Any, words: str) -> None:
     fault = one(hosts(one_trusted_sources=["198.51.100.9", source]))
     assert fault.variable == "one_trusted_sources" and words in fault.problem and fault.fix
 
 
-def test_trusted_sources() -> None:
+def test_trusted_sources_are_validated_individually() -> None:
     good = ["192.0.2.200", "198.51.100.0/24", "10.0.0.0/8", "2001:db8::7", "2001:db8::/32", "fd00::/16"]
     assert faults(hosts(one_trusted_sources=good)) == []
     assert [fault.value for fault in faults(hosts(one_trusted_sources=["x", "192.0.2.1", "y"]))] == ["'x'", "'y'"]

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Other firewalls, as iptables-save and nft tell them: what they close, and that the advice opens it.
+"""Other firewalls, read from iptables-save and nft: which ports they block, and whether the advice opens them.
 
-The recordings are of Debian 12: `ufw allow 22/tcp; ufw enable`, and firewalld as it is installed; chains of other hooks
-are left out.
+The recordings are from Debian 12: `ufw allow 22/tcp; ufw enable`, and a default firewalld. Chains of other hooks are
+omitted.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def told(name: str, saved: str = "", ruleset: str = "") -> list[str]:
 
 
 def chain(policy: str, *rules: list[Any], table: str = "filter") -> str:
-    """A chain `input` as nft lists it."""
+    """Return nft's JSON listing of a chain named `input`."""
     place = {"family": "inet", "table": table}
     base = {"chain": {**place, "name": "input", "type": "filter", "hook": "input", "policy": policy}}
     return json.dumps({"nftables": [base, *({"rule": {**place, "chain": "input", "expr": rule}} for rule in rules)]})
@@ -46,7 +46,7 @@ STATE = {"ct": {"key": "state"}}
 STANDING = {"vmap": {"key": STATE, "data": {"set": [["invalid", {"drop": None}], ["established", {"accept": None}]]}}}
 
 
-def test_ufw_is_named_with_commands_that_open_what_it_closes() -> None:
+def test_ufw_is_reported_with_commands_that_open_the_ports() -> None:
     (sentence,) = told("fe1", UFW)
     assert sentence.startswith("fe1: firewall is ufw: it blocks other hosts on 2633/tcp, 4124/tcp,")
     assert "and users on 443/tcp, 80/tcp" in sentence
@@ -58,12 +58,12 @@ def test_ufw_is_named_with_commands_that_open_what_it_closes() -> None:
     assert told("fe1", UFW.replace("COMMIT", peers + users + "COMMIT")) == []
 
 
-def test_a_firewall_that_lets_only_the_administrator_use_ssh_closes_it_to_oneadmin() -> None:
+def test_ssh_restricted_to_an_admin_address_is_reported() -> None:
     only = UFW.replace("-A ufw-user-input -p tcp", "-A ufw-user-input -s 198.51.100.7/32 -p tcp")
     assert "other hosts on 22/tcp" in told("node1", only)[0]
 
 
-def test_firewalld_is_named_until_its_zones_let_the_cloud_in() -> None:
+def test_firewalld_is_reported_until_the_subnet_is_trusted() -> None:
     (sentence,) = told("node1", ruleset=FIREWALLD)
     assert "node1: firewall is firewalld: it blocks other hosts on" in sentence
     assert (
@@ -81,7 +81,7 @@ def test_firewalld_is_named_until_its_zones_let_the_cloud_in() -> None:
     assert told("node1", ruleset=json.dumps(ruleset)) == []
 
 
-def test_rules_written_by_hand() -> None:
+def test_manual_nft_and_iptables_rules_are_reported_with_a_command() -> None:
     (sentence,) = told("node1", ruleset=chain("drop", [STANDING]))
     assert "`sudo nft insert rule inet filter input ip saddr 192.0.2.0/24 accept`" in sentence
     assert told("node1", ruleset=chain("drop", [STANDING], [match(SOURCE, "@cloud"), {"accept": None}])) == []
@@ -95,14 +95,14 @@ def test_rules_written_by_hand() -> None:
         ("", ""),
         ("", "no JSON"),
         ("*filter\n:INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\nCOMMIT\n", ""),
-        # fail2ban: some addresses, not all
+        # Like fail2ban, this blocks only some addresses.
         ("*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -s 203.0.113.9/32 -j DROP\nCOMMIT\n", ""),
-        # What is not understood may let everybody in
+        # A rule that cannot be evaluated may accept everything.
         ("*filter\n:INPUT DROP [0:0]\n-A INPUT -m set --match-set friends src -j ACCEPT\nCOMMIT\n", ""),
         ("", chain("drop", table="nebula_ha_firewall")),
     ],
 )
-def test_what_closes_nothing_beyond_doubt_is_not_named(saved: str, ruleset: str) -> None:
+def test_firewall_is_reported_only_if_it_certainly_blocks(saved: str, ruleset: str) -> None:
     assert told("fe1", saved, ruleset) == []
 
 
@@ -119,8 +119,8 @@ RULES = some.lists(
 
 @settings(max_examples=200)
 @given(RULES, some.sampled_from(["accept", "drop"]), some.sampled_from(["192.0.2.12", "192.0.2.13", "198.51.100.1"]))
-def test_the_first_rule_that_fits_decides_however_it_is_told(rules: list[Any], policy: str, source: str) -> None:
-    """Networks, negated or not, and ranges of ports: both programs' words mean the same."""
+def test_first_matching_rule_decides_in_iptables_and_nft(rules: list[Any], policy: str, source: str) -> None:
+    """Networks, negated or not, and port ranges are evaluated alike in both formats."""
     holds = {
         "": True,
         "192.0.2.0/24": source.startswith("192.0.2."),

@@ -30,7 +30,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils.role_options import chec
         ("balancer_certificate_days", 61, 60, "less than balancer_certificate_days (60)"),
     ],
 )
-def test_limits(name, good, bad, fix):
+def test_out_of_range_value_is_rejected(name, good, bad, fix):
     assert check_role_variables("fe1", {name: good}) == []
     (fault,) = check_role_variables("fe1", {name: bad})
     assert name in fault.sentence and fix in fault.fix

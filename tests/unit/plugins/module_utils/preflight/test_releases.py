@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What preflight says of a release that cannot be had."""
+"""Preflight's choice of a release, and its errors when the release is unavailable."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ RUNS = PackageHost({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
 
 
 def sentences(wanted: PackageSettings, **offers: Offer) -> list[str]:
-    """What is said to a new cloud."""
+    """Return the error messages for a new cloud."""
     return [fault.sentence for fault in select_release(wanted, dict.fromkeys(offers, BARE), offers).faults]
 
 
-def test_a_new_cloud_gets_what_the_public_has() -> None:
+def test_new_cloud_gets_the_public_release() -> None:
     for version, release in (("", "7.4.0"), ("6.10", "6.10.0.1")):
         choice = select_release(
             PackageSettings(version, "upstream"),
@@ -36,7 +36,7 @@ def test_a_new_cloud_gets_what_the_public_has() -> None:
         assert (str(choice.release), choice.faults, choice.advice, choice.outdated) == (release, [], [], {})
 
 
-def test_a_release_that_is_not_there_is_told_once_for_all_machines() -> None:
+def test_missing_release_is_reported_once_for_all_hosts() -> None:
     nothing = Offer(UPSTREAM.replace("6.10", "6.10.5"), [], ["6.10.0.1-1"], problem="404 Not Found")
     (told,) = sentences(PackageSettings("6.10.5", "upstream"), fe1=nothing, fe2=nothing)
     assert told == (
@@ -74,12 +74,12 @@ def test_a_release_that_is_not_there_is_told_once_for_all_machines() -> None:
         (Offer(UPSTREAM, ["6.10.5-1+standin1"]), False, "one_source", "test double"),
     ],
 )
-def test_each_reason_has_its_own_sentence(offer: Offer, token: bool, variable: str, words: str) -> None:
+def test_each_repository_failure_has_its_own_message(offer: Offer, token: bool, variable: str, words: str) -> None:
     (told,) = sentences(PackageSettings(source="upstream", token=token), fe1=offer)
     assert told.startswith(f"fe1: {variable}") and words in told
 
 
-def test_a_running_cloud_goes_on_when_nobody_can_tell_of_later_patches() -> None:
+def test_running_cloud_keeps_its_release_if_the_patch_check_fails() -> None:
     silent = Offer(UPSTREAM, problem="Connection timed out")
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
     follows = PackageSettings("6.10", "upstream")
@@ -90,8 +90,8 @@ def test_a_running_cloud_goes_on_when_nobody_can_tell_of_later_patches() -> None
     assert (str(choice.release), choice.outdated) == ("6.10.0.2", {"fe1": ["opennebula"], "fe2": ["opennebula"]})
 
 
-def test_a_package_on_hold_is_named_before_an_upgrade_stops_anything() -> None:
-    """Apt refuses it under -y, when the front-end's oned stands still for the upgrade."""
+def test_held_package_is_reported_before_the_upgrade() -> None:
+    """With -y, apt would refuse the package only after oned has been stopped for the upgrade."""
     facts = {"opennebula": {"packages": {"opennebula": "6.10.0.1-1"}, "held": ["opennebula"]}}
     machines = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
@@ -103,7 +103,7 @@ def test_a_package_on_hold_is_named_before_an_upgrade_stops_anything() -> None:
     assert select_release(PackageSettings("6.10.0.1"), machines, {}).faults == []
 
 
-def test_a_node_that_joins_gets_the_clouds_release_or_says_why_not() -> None:
+def test_new_node_requires_the_clouds_release() -> None:
     machines = {"fe1": RUNS, "node1": BARE}
     both = {"node1": Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])}
     assert (
@@ -117,8 +117,8 @@ def test_a_node_that_joins_gets_the_clouds_release_or_says_why_not() -> None:
     assert "offers 6.10.0.2, but not 6.10.0.1, which the cloud runs; set it to one of these" in fault.sentence
 
 
-def test_nobody_is_sent_back_to_an_older_release() -> None:
-    """One front-end was upgraded by hand, and a node's mirror is behind: preflight would refuse the older one, too."""
+def test_downgrade_is_never_advised() -> None:
+    """One front-end was upgraded manually, and a node's mirror lags. Preflight would refuse the older release too."""
     machines = {"fe1": PackageHost({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": BARE}
     for version in ("", "6.10"):
         (fault,) = select_release(PackageSettings(version, "https://mirror/one"), machines, {"node1": COMMUNITY}).faults
@@ -136,7 +136,7 @@ def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> 
     assert "docs/series.md" in fault.fix and choice.release is None and choice.outdated == {}
 
 
-def test_a_release_in_the_other_folder_only() -> None:
+def test_release_in_another_repository_directory_is_pointed_out() -> None:
     runs = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": BARE}
     older = Offer(UPSTREAM, ["6.10.5-1"], ["6.10.4-1"])
     (fault,) = select_release(PackageSettings(source="upstream"), runs, {"node1": older}).faults
@@ -146,7 +146,7 @@ def test_a_release_in_the_other_folder_only() -> None:
     assert fault.fix == f"set it to {UPSTREAM}"
 
 
-def test_machines_whose_repositories_differ() -> None:
+def test_repositories_without_a_common_release_are_reported() -> None:
     told = sentences(
         PackageSettings(source="/srv/one"),
         fe1=Offer("file:/srv/one", ["7.4.0-1"]),
@@ -155,7 +155,7 @@ def test_machines_whose_repositories_differ() -> None:
     assert len(told) == 2 and "have no release in common" in told[0]
 
 
-def test_only_those_ask_that_need_to() -> None:
+def test_only_hosts_that_need_packages_query_the_repository() -> None:
     facts = {"system": "debian", "release": "12", "opennebula": {"packages": {}}}
     found = {"fe1": facts, "lb1": facts, "node1": {**facts, "release": "10"}, "web1": facts}
     parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["sunstones"]}
@@ -168,7 +168,7 @@ def test_only_those_ask_that_need_to() -> None:
     )
 
 
-def test_a_web_machine_never_gets_ahead_of_front_ends_that_do_not_answer() -> None:
+def test_web_host_is_not_upgraded_ahead_of_unreachable_front_ends() -> None:
     web, offer = {"web1": PackageHost({"opennebula-sunstone": "6.10.4-1"})}, {"web1": Offer(UPSTREAM, ["6.10.5-1"])}
     for version in ("", "6.10"):
         choice = select_release(PackageSettings(version), web, offer, ["fe1", "fe2"])
@@ -180,14 +180,14 @@ def test_a_web_machine_never_gets_ahead_of_front_ends_that_do_not_answer() -> No
 
 
 @pytest.mark.parametrize("variable", ["one_source", "one_source_key"])
-def test_a_password_in_an_address_works_and_is_advised_against(variable: str) -> None:
+def test_password_in_a_source_url_gets_a_warning(variable: str) -> None:
     values = {variable: "https://user:kX3vR8mQ2pLw@enterprise.opennebula.io/repo/6.10/Debian/12"}
     assert check_release_settings(values) == []
     (sentence,) = warn_about_source(values)
     assert "one_enterprise_token" in sentence and "kX3vR8mQ2pLw" not in sentence
 
 
-def test_a_token_needs_a_way_that_nobody_reads() -> None:
+def test_enterprise_token_is_rejected_over_http() -> None:
     values = {"one_enterprise_token": "user:kX3vR8mQ2pLw", "one_source": "http://repo.example.com/one"}
     (fault,) = check_release_settings(values)
     assert "the token would be sent unencrypted" in fault.sentence and "kX3vR8mQ2pLw" not in fault.sentence

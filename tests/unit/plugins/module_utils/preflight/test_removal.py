@@ -18,7 +18,7 @@ FIVE = {**GROUPS, "frontends": ["fe1", "fe2", "fe3", "fe4", "fe5"]}
 
 
 @pytest.mark.parametrize("hosts", [["web1"], ["cache2"], ["n1"], ["web1", "cache1", "n1"]])
-def test_what_can_go(hosts: list[str]) -> None:
+def test_removable_hosts_pass(hosts: list[str]) -> None:
     assert removal_faults(GROUPS, hosts) == []
 
 
@@ -34,7 +34,7 @@ def test_what_can_go(hosts: list[str]) -> None:
         (["cache1", "cache2"], "is 'cache1, cache2': the group caches would be empty"),
     ],
 )
-def test_what_cannot(hosts: list[str], said: str) -> None:
+def test_invalid_removal_is_rejected(hosts: list[str], said: str) -> None:
     (sentence,) = removal_faults(GROUPS, hosts)
     assert said in sentence
 
@@ -46,7 +46,7 @@ def test_front_ends_leave_two_at_a_time() -> None:
     assert "2 front-ends would remain" in removal_faults(FIVE, ["fe5", "fe4", "fe3"])[0]
 
 
-def test_a_machine_can_be_the_last_of_several_kinds() -> None:
+def test_removing_the_last_host_of_several_groups_gives_an_error_for_each() -> None:
     alone = {**GROUPS, "balancers": ["x"], "caches": ["x"]}
     assert len(removal_faults(alone, ["x"])) == 2
     assert removal_faults(alone, ["x"], True) == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Profiles and own timers that cannot work, and what must be said about each."""
+"""Preflight's errors for invalid timing profiles and timer overrides."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def given(profile: str = "default", election: Any = "", step: Any = "", broadcas
         {"profile": "upstream", "step": 1000, "call": 700},
     ],
 )
-def test_timers_that_work(values: dict[str, Any]) -> None:
+def test_valid_timers_pass(values: dict[str, Any]) -> None:
     assert faults(given(**values)) == []
 
 
@@ -66,7 +66,7 @@ def test_timers_that_work(values: dict[str, Any]) -> None:
             "(4004) causes spurious elections, and the profile's timeout is 4000",
             "lower it to 1000",
         ),
-        # Good beside the default, not beside what the profile has.
+        # Valid with the default profile, but not with the chosen one.
         ({"profile": "fast", "broadcast": 501}, "one_broadcast_timeout_ms", "timeout is 2000", "lower it to 500"),
         ({"profile": "upstream", "step": 1000}, "one_election_timeout_step_ms", "(1300)", "raise it to 2000"),
         (
@@ -86,14 +86,14 @@ def test_timers_that_work(values: dict[str, Any]) -> None:
         ({"call": -1}, "one_xmlrpc_timeout_ms", "not a positive integer", "greater than 0"),
     ],
 )
-def test_timers_that_cannot_work(values: dict[str, Any], variable: str, problem: str, fix: str) -> None:
+def test_invalid_timers_are_rejected(values: dict[str, Any], variable: str, problem: str, fix: str) -> None:
     fault = one(given(**values))
     assert fault.variable == variable
     assert problem in fault.problem
     assert fix in fault.fix
 
 
-def test_all_faults_at_once() -> None:
+def test_all_timer_errors_are_reported_at_once() -> None:
     found = faults(given(election=1500, step=500, broadcast=1000, call=600))
     assert [(fault.variable, fault.fix) for fault in found] == [
         ("one_election_timeout_ms", "write 2000"),
@@ -110,7 +110,7 @@ def test_all_faults_at_once() -> None:
     ]
 
 
-def test_what_is_unknown_is_compared_with_nothing() -> None:
+def test_unrenderable_or_inconsistent_timers_cause_no_further_errors() -> None:
     of = given(election=1000)
     for values in of.values():
         values["one_timing"] = Unrenderable("'x' is undefined")
@@ -120,12 +120,12 @@ def test_what_is_unknown_is_compared_with_nothing() -> None:
     assert [fault.variable for fault in faults(of)] == ["one_election_timeout_step_ms"]
 
 
-def test_a_fault_shows_a_profile_that_is_no_text() -> None:
+def test_error_shows_a_non_string_profile() -> None:
     of = hosts(one_timing=["fast"])
     assert "one_timing is ['fast']" in one(of).sentence
 
 
-def test_upstreams_timers_are_warned_of() -> None:
+def test_upstream_profile_gets_a_warning() -> None:
     def told(of: Any) -> list[str]:
         return [line for line in collect_inventory_warnings({"frontends": list(of)}, of) if "election timeout" in line]
 

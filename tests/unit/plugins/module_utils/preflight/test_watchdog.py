@@ -22,5 +22,5 @@ def test_shared_storage_is_required() -> None:
     assert "set one_datastore_source" in finding.sentence
 
 
-def test_another_mode_gets_advice() -> None:
+def test_watchdog_in_report_mode_gets_a_warning() -> None:
     assert "no effect" in warn({"fe1": Settings(True, True, "report")})[0]

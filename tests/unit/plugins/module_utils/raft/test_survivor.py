@@ -27,23 +27,23 @@ def test_the_zone_keeps_everything_but_the_lost_servers() -> None:
 
 
 @pytest.mark.parametrize(("last_term", "term"), [(5, 7 + LEAP), (9, 9 + LEAP)], ids=["voted since", "old state"])
-def test_no_log_of_the_lost_can_end_later(last_term: int, term: int) -> None:
+def test_new_term_exceeds_any_term_of_the_lost_servers(last_term: int, term: int) -> None:
     founding = reduce_zone(ZONE, RAFT, SURVIVOR, last_term)
     assert founding.term == term
     assert f"<TERM>{term}</TERM><VOTEDFOR>-1</VOTEDFOR>" in founding.raft
     assert "bootstrap state" in founding.raft
 
 
-def test_a_zone_that_goes_on_alone_already_loses_nobody() -> None:
+def test_reducing_a_single_server_zone_removes_no_server() -> None:
     founding = reduce_zone(ZONE, RAFT, SURVIVOR, 5)
     assert reduce_zone(founding.zone, founding.raft, SURVIVOR, founding.term).lost == ()
 
 
-def test_a_server_that_the_zone_does_not_list_cannot_go_on() -> None:
+def test_survivor_must_be_in_the_zone() -> None:
     with pytest.raises(SurvivorError, match=r"lists http://10.98.0.9:2633/RPC2 0 times; it lists ob1 \(http"):
         reduce_zone(ZONE, RAFT, "http://10.98.0.9:2633/RPC2", 5)
 
 
-def test_a_server_that_is_listed_twice_cannot_go_on() -> None:
+def test_survivor_listed_twice_is_rejected() -> None:
     with pytest.raises(SurvivorError, match="2 times"):
         reduce_zone(ZONE.replace("10.98.0.3", "10.98.0.2"), RAFT, SURVIVOR, 5)

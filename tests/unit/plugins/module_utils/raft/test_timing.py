@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a profile gives to which server."""
+"""The timers that each profile gives a server of each rank."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ EMPTY = dict.fromkeys(OWN, "")
         ("upstream", [5000] * 5, 500, 1000),
     ],
 )
-def test_the_profiles(profile: str, elections: list[int], broadcast: int, call: int) -> None:
+def test_profile_timers_by_rank(profile: str, elections: list[int], broadcast: int, call: int) -> None:
     of = [timers(profile, rank, EMPTY) for rank in range(5)]
     assert [each["election_timeout_ms"] for each in of] == elections
     assert {(each["broadcast_timeout_ms"], each["xmlrpc_timeout_ms"]) for each in of} == {(broadcast, call)}
 
 
 @pytest.mark.parametrize("profile", [name for name in PROFILES if name != UPSTREAM])
-def test_no_two_servers_ask_for_votes_at_once(profile: str) -> None:
+def test_election_timeouts_are_staggered(profile: str) -> None:
     of = [timers(profile, rank) for rank in range(9)]
     for one, other in itertools.pairwise(of):
         assert other["election_timeout_ms"] - one["election_timeout_ms"] >= one["xmlrpc_timeout_ms"] + 300
@@ -43,21 +43,21 @@ def test_no_two_servers_ask_for_votes_at_once(profile: str) -> None:
     assert all(each["election_timeout_ms"] >= 4 * each["broadcast_timeout_ms"] for each in of)
 
 
-def test_the_looks_of_fast_fit_into_its_bar() -> None:
-    """The leader of rank 0 is killed: its successor waits 3 s; its agent sees it then, and tells the balancers."""
+def test_fast_profile_detects_a_new_leader_within_3500_ms() -> None:
+    """After the leader of rank 0 dies, its successor waits 3 s. Its agent's next probe then informs the balancers."""
     fast = timers("fast", 1)
     assert fast["election_timeout_ms"] + fast["probe_interval_ms"] <= 3500
-    assert all(timers(name)["probe_interval_ms"] >= 200 for name in PROFILES)  # each look of a probe costs oned a call
+    assert all(timers(name)["probe_interval_ms"] >= 200 for name in PROFILES)  # each probe is a call to oned
 
 
-def test_own_values_stand_in_place_of_the_profiles() -> None:
+def test_explicit_timers_override_the_profile() -> None:
     own = {**EMPTY, "election_timeout_ms": "3000", "election_timeout_step_ms": 2000, "xmlrpc_timeout_ms": 700}
     found = timers("fast", 2, own)
     assert (found["election_timeout_ms"], found["broadcast_timeout_ms"], found["xmlrpc_timeout_ms"]) == (7000, 500, 700)
     assert timers("fast", 2, {"broadcast_timeout_ms": None}) == timers("fast", 2)
 
 
-def test_the_filter() -> None:
+def test_raft_timers_filter_parses_and_validates_input() -> None:
     assert raft_timers("fast") == timers("fast")
     assert raft_timers("default", "2", EMPTY)["election_timeout_ms"] == 6000
     for profile, own, words in (("quick", {}, "no timing profile 'quick'"), ("fast", {OWN[0]: "x"}, "not an integer")):
@@ -67,7 +67,7 @@ def test_the_filter() -> None:
         raft_timers("fast", "first")
 
 
-def test_what_says_something() -> None:
+def test_is_set_and_parse_integer() -> None:
     assert [is_set(value) for value in (None, "", " ", 0, "0", False)] == [False, False, False, True, True, True]
     assert [parse_integer(value) for value in (5, "5", " 5 ", -5, "-5", "5.0", 5.0, True, "", None)] == [
         *(5, 5, 5, -5, -5),

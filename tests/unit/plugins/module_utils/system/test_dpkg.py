@@ -11,5 +11,5 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import insta
     ("state", "there"),
     [("ii", True), ("hi", True), ("rc", False), ("un", False), ("iU", False), ("iF", False), ("", False)],
 )
-def test_a_package_on_hold_is_installed_and_half_of_one_is_not(state: str, there: bool) -> None:
+def test_held_package_counts_as_installed_and_half_installed_does_not(state: str, there: bool) -> None:
     assert installed(state) is there

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What roles read of a machine is found where Ansible's own facts would have it."""
+"""The facts that roles use have the same names as Ansible's own."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from plugins.module_utils.system.facts import host_keys, ssh_port, virtualization
 
 
-def test_public_keys_have_the_names_of_ansible(tmp_path: Path) -> None:
+def test_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
     folder = tmp_path / "etc/ssh"
     folder.mkdir(parents=True)
     (folder / "ssh_host_ed25519_key.pub").write_text("ssh-ed25519 AAAAC3Nz root@fe1\n")
@@ -31,15 +31,15 @@ def test_public_keys_have_the_names_of_ansible(tmp_path: Path) -> None:
         ("systemd-nspawn", "guest", "systemd-nspawn"),
     ],
 )
-def test_containers_are_told_apart(tmp_path: Path, said: str, role: str, kind: str) -> None:
+def test_container_types_are_detected(tmp_path: Path, said: str, role: str, kind: str) -> None:
     program = tmp_path / "detect"
     program.write_text(f"#!/bin/sh\necho {said}\n")
     program.chmod(0o755)
     assert virtualization(str(program)) == {"virtualization_role": role, "virtualization_type": kind}
 
 
-def test_the_port_of_ssh_is_that_of_a_process_above(tmp_path: Path) -> None:
-    """Sudo gives its child none of it."""
+def test_ssh_port_is_read_from_an_ancestor_process(tmp_path: Path) -> None:
+    """Sudo does not pass SSH_CONNECTION to its child."""
     for pid, parent, environment in (
         (str(os.getpid()), "7", "HOME=/root\0"),
         ("7", "1", "SSH_CONNECTION=::1 5 ::2 2222\0"),

@@ -13,7 +13,7 @@ from ..asking import HERE
 
 @pytest.fixture
 def serve() -> Iterator[Callable[[Callable[[socket.socket], None]], int]]:
-    """serve(talk) gives the port at which each connection is handed to talk."""
+    """Provide serve(talk), which listens on a free port, passes each connection to talk, and returns the port."""
     servers = []
 
     def start(talk: Callable[[socket.socket], None]) -> int:
@@ -34,7 +34,7 @@ def serve() -> Iterator[Callable[[Callable[[socket.socket], None]], int]]:
 
     yield start
     for server in servers:
-        # close() alone leaves the thread in accept(), where it can steal from the next user of the descriptor.
+        # close() alone leaves the thread in accept(), where it can take connections from the descriptor's next user.
         server.shutdown(socket.SHUT_RDWR)
         server.close()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of balancers."""
+"""Health checks of the load balancers."""
 
 from __future__ import annotations
 
@@ -160,15 +160,15 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/balancer.txt", FAULTS, balancer.KINDS)
 
 
-def test_what_both_balancers_say_of_a_server_is_said_once() -> None:
+def test_server_down_on_both_balancers_is_reported_once() -> None:
     scene = Scene()
     for name in ("lb1", "lb2"):
         servers(name, server("web", "fe2", "down", "L4CON Connection refused"))(scene)
@@ -177,8 +177,8 @@ def test_what_both_balancers_say_of_a_server_is_said_once() -> None:
     ]
 
 
-def test_of_the_leaders_servers_only_one_is_expected() -> None:
-    """Two of three are down, and the cloud is healthy; the sentences name all that is about one server at once."""
+def test_leader_backends_expect_one_server_up() -> None:
+    """Two of three servers down is healthy. One message covers all affected backends."""
     scene = Scene()
     assert sum(item["state"] == "down" for item in scene.looks("lb1")["haproxy"]["servers"]) == 6
     assert scene.verdict().codes() == ()
@@ -194,7 +194,7 @@ def test_of_the_leaders_servers_only_one_is_expected() -> None:
     assert scene.said("api_misled") == [("lb1", "lb1 routes api, flow and gate to fe3, but the leader is fe1.")]
 
 
-def test_a_zone_without_a_leader_has_no_server_up_and_that_is_no_news() -> None:
+def test_empty_leader_backends_are_not_reported_without_a_leader() -> None:
     scene = Scene()
     scene.answers = [zones.up(n, ServerState.CANDIDATE, zones.zone(3)) for n in range(3)]
     for name in ("lb1", "lb2"):
@@ -206,7 +206,7 @@ def test_a_zone_without_a_leader_has_no_server_up_and_that_is_no_news() -> None:
     assert "api_double" in scene.verdict().codes()
 
 
-def test_where_nobody_knows_the_zone_a_way_without_a_server_is_seen() -> None:
+def test_empty_backend_is_reported_when_the_zone_is_unknown() -> None:
     scene = Scene()
     scene.only(["lb1", "lb2"])
     scene.zone_known = False
@@ -227,11 +227,11 @@ def test_where_nobody_knows_the_zone_a_way_without_a_server_is_seen() -> None:
         (leads("fe1", "fe2"), "active, 6 of 7 up"),
         (leads(ways=("gate",)), "active, 6 of 7 up"),
         (servers("lb1", server("api_read", "fe3", "down")), "active, 6 of 7 up"),
-        # HAProxy itself is no machine
+        # Servers that point to HAProxy itself are not counted.
         (servers("lb1", server("api_users", "api_waits"), server("changes", "itself")), "active, 7 of 7 up"),
     ],
 )
-def test_those_are_counted_that_should_be_up(fault: Break, does: str) -> None:
+def test_up_count_covers_only_servers_that_should_be_up(fault: Break, does: str) -> None:
     scene = Scene()
     fault(scene)
     view = scene.view()
@@ -241,15 +241,15 @@ def test_those_are_counted_that_should_be_up(fault: Break, does: str) -> None:
 @pytest.mark.parametrize(
     ("backend", "states"), [("web", ["degraded", "healthy"]), ("api_read", ["healthy", "degraded"])]
 )
-def test_a_check_is_about_the_part_behind_it(backend: str, states: list[str]) -> None:
+def test_down_server_degrades_the_role_behind_its_backend(backend: str, states: list[str]) -> None:
     scene = Scene()
     servers("lb1", server(backend, "fe2", "down"))(scene)
     (about,) = [machine for machine in scene.verdict().machines if machine.name == "fe2"]
     assert [part.state for part in about.parts] == states
 
 
-def test_who_may_hold_the_address_is_not_accused() -> None:
-    """The one that does not answer may be the holder: the login through the address tells."""
+def test_missing_vip_is_not_reported_while_a_balancer_is_unreachable() -> None:
+    """The unreachable balancer may hold the VIP; the login through the VIP shows whether it does."""
     scene = Scene()
     scene.unreachable("lb1")
     verdict = scene.verdict()
@@ -262,7 +262,7 @@ def test_who_may_hold_the_address_is_not_accused() -> None:
     assert "no_holder" not in scene.verdict().codes()
 
 
-def test_a_single_balancer_stands_at_its_own_address() -> None:
+def test_single_balancer_serves_on_its_own_address() -> None:
     scene = Scene({"fe1": ("frontends", "sunstones"), "lb1": ("balancers",)}, floating="")
     scene.zone_known = False
     scene.only(["lb1"])
@@ -272,7 +272,7 @@ def test_a_single_balancer_stands_at_its_own_address() -> None:
     assert scene.verdict().codes() == ("holder_down",)
 
 
-def test_haproxy(tmp_path: Path, fixtures: Path) -> None:
+def test_haproxy_probe_reads_the_stats_socket(tmp_path: Path, fixtures: Path) -> None:
     path = tmp_path / "sock"
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(path))
@@ -290,7 +290,7 @@ def test_haproxy(tmp_path: Path, fixtures: Path) -> None:
     assert ask(balancer.probe_haproxy, socket=gone)["failure"] == f"the socket {gone} does not exist"
 
 
-def test_servers_behind_haproxy(fixtures: Path) -> None:
+def test_haproxy_stats_are_parsed(fixtures: Path) -> None:
     text = (fixtures / "cloud/haproxy.show-stat.csv").read_text()
     found = balancer.haproxy_servers(text)
     assert [(item["backend"], item["server"], item["state"]) for item in found] == [
@@ -316,20 +316,20 @@ def test_servers_behind_haproxy(fixtures: Path) -> None:
         ("something new", "down"),
     ],
 )
-def test_states_of_a_server(status: str, state: str) -> None:
+def test_haproxy_status_maps_to_a_server_state(status: str, state: str) -> None:
     text = f"# pxname,svname,status,last_chk,check_desc,type\nweb,one1,{status},refused,Connection problem,2\n"
     assert balancer.haproxy_servers(text) == [
         {"backend": "web", "server": "one1", "state": state, "check": "Connection problem: refused"}
     ]
 
 
-def test_what_haproxy_refuses() -> None:
+def test_haproxy_error_response_raises() -> None:
     with pytest.raises(ValueError, match="Permission denied"):
         balancer.haproxy_servers("Permission denied\n")
 
 
-def test_servers_that_follow_others_behind_a_balancer(fixtures: Path) -> None:
-    """fe1 leads, fe2's agent is gone, fe3 is taken out of api; of OneGate fe1 is drained by itself."""
+def test_state_of_tracking_servers_is_parsed(fixtures: Path) -> None:
+    """In the recording fe1 leads and is drained in gate only, fe2's agent is down, and fe3 is disabled in api."""
     found = balancer.haproxy_servers((fixtures / "cloud/haproxy.balancer.show-stat.csv").read_text())
     states = {way: [item["state"] for item in found if item["backend"] == way] for way in ("api", "flow", "gate")}
     assert states == {

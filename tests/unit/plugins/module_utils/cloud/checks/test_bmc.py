@@ -30,11 +30,11 @@ def test_a_fault_is_reported_and_leaves_the_cloud_healthy(fault):
     check(FAULTS[fault])
 
 
-def test_every_message(fixtures):
+def test_messages_match_the_recorded_text(fixtures):
     check_texts(fixtures / "cloud/verdicts/bmc.txt", FAULTS, bmc.KINDS)
 
 
-def test_a_node_that_is_down_may_be_off():
+def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():
     scene = Scene()
     OFF(scene)
     scene.unreachable("node2")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of caches, against servers that answer as memcached does, and as broken ones do."""
+"""Health checks of the caches, against working and broken memcached test doubles."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/cache.txt", FAULTS, cache.KINDS)
 
 
@@ -71,7 +71,7 @@ def memcached(connection: socket.socket, stored: bytes = b"STORED", keeps: bool 
             stream.flush()
 
 
-def test_a_cache(serve: Callable[..., int]) -> None:
+def test_cache_probe_returns_the_version(serve: Callable[..., int]) -> None:
     assert ask(cache.probe_cache, address=HERE, port=serve(memcached)) == {"version": "1.6.18", "failure": None}
 
 
@@ -87,15 +87,15 @@ def test_a_cache(serve: Callable[..., int]) -> None:
         (partial(memcached, keeps=False), "cannot read the test key back"),
     ],
 )
-def test_a_broken_cache(serve: Callable[..., int], talk: Any, said: str) -> None:
+def test_cache_probe_reports_bad_responses(serve: Callable[..., int], talk: Any, said: str) -> None:
     failure = ask(cache.probe_cache, address=HERE, port=serve(talk))["failure"]
     assert said in failure or failure.startswith("connection reset"), failure
 
 
-def test_no_cache() -> None:
+def test_cache_probe_reports_a_refused_connection() -> None:
     assert ask(cache.probe_cache, address=HERE, port=free_port())["failure"] == "connection refused"
 
 
-def test_a_cache_that_is_frozen() -> None:
+def test_cache_probe_times_out_on_a_frozen_server() -> None:
     with socket.create_server((HERE, 0)) as server:
         assert ask(cache.probe_cache, address=HERE, port=server.getsockname()[1], timeout=0.3)["failure"] == "timed out"

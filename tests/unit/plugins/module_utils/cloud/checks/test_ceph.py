@@ -46,17 +46,17 @@ FAULTS: dict[str, Fault] = {
         ("node2", "healthy", ""),
     ),
 }
-# What 16.2.15 says, but for other pools.
+# Output of `ceph df` in 16.2.15, without the other pools.
 DF = """echo '{"stats": {}, "pools": [{"name": "one", "id": 1, "stats":
 {"stored": 19, "objects": 1, "bytes_used": 4096, "percent_used": 5e-07, "max_avail": 7838315520}}]}'"""
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/ceph.txt", FAULTS, ceph.KINDS)
 
 
@@ -68,7 +68,9 @@ def test_every_sentence(fixtures: Path) -> None:
         ("echo 'it is broken' >&2; exit 1", "one", "ceph: it is broken"),
     ],
 )
-def test_ceph_is_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, program: str, pool: str, failure: str) -> None:
+def test_ceph_probe_returns_free_space_or_the_error(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, program: str, pool: str, failure: str
+) -> None:
     (tmp_path / "ceph").write_text(f"#!/bin/sh\n{program}\n")
     (tmp_path / "ceph").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")

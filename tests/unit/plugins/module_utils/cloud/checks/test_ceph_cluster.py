@@ -93,11 +93,11 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_message(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/ceph_cluster.txt", FAULTS, ceph_cluster.KINDS)
 
 

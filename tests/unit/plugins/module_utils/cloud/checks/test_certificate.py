@@ -58,11 +58,11 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/certificate.txt", FAULTS, certificate.KINDS)
 
 
@@ -76,7 +76,7 @@ def test_every_sentence(fixtures: Path) -> None:
         ([], False),
     ],
 )
-def test_names_of_a_certificate(names: list[str], covered: bool) -> None:
+def test_certificate_must_cover_the_service_name(names: list[str], covered: bool) -> None:
     scene = Scene()
     scene.cloud = replace(scene.cloud, service_name="cloud.example.org")
     for name in ("lb1", "lb2"):
@@ -84,7 +84,7 @@ def test_names_of_a_certificate(names: list[str], covered: bool) -> None:
     assert (scene.verdict().codes() == ()) is covered
 
 
-def test_what_openssl_prints(fixtures: Path) -> None:
+def test_openssl_output_is_parsed(fixtures: Path) -> None:
     assert certificate.read_certificate((fixtures / "cloud/openssl.x509.txt").read_text()) == {
         "not_after": 1797884957,
         "names": ["cloud.example.org", "10.213.99.10", "fd00::1"],

@@ -58,16 +58,16 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/frontend.txt", FAULTS, frontend.KINDS)
 
 
-def test_services(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
-    """A package's files say what is expected, systemd what runs, and an answer over HTTP that it serves."""
+def test_services_probe_reports_running_and_serving(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
+    """A service is expected if its package is installed, runs if systemd reports so, and serves if HTTP responds."""
     there = {"address": HERE, "port": serve(http("401 Unauthorized", ""))}
     gone = {"address": HERE, "port": free_port()}
     plain = {"address": HERE, "port": 0, "package": ""}
@@ -96,8 +96,8 @@ def test_services(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) ->
     }
 
 
-def test_no_service_is_expected(monkeypatch: pytest.MonkeyPatch) -> None:
-    """And systemd, which would tell of all units, is not asked."""
+def test_systemd_is_not_queried_without_expected_services(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without unit names, systemd would list all units."""
 
     def asked(_names: object) -> dict[str, str]:
         raise probes.ProbeError("systemd was asked")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of every machine."""
+"""Health checks that apply to every host."""
 
 from __future__ import annotations
 
@@ -44,15 +44,15 @@ FAULTS |= {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/host.txt", FAULTS, host.KINDS)
 
 
-def test_this_machine(fixtures: Path) -> None:
+def test_address_probe_lists_interface_addresses(fixtures: Path) -> None:
     assert HERE in ask(host.probe_addresses)["addresses"]
     found = host.interface_addresses((fixtures / "cloud/ip.address.json").read_text())
     assert found[:2] == ["127.0.0.1", "::1"]

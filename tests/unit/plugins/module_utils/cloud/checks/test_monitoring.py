@@ -31,11 +31,11 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_fault(fault):
+def test_fault_is_reported(fault):
     check(FAULTS[fault])
 
 
-def test_texts(fixtures):
+def test_messages_match_the_recorded_text(fixtures):
     check_texts(fixtures / "cloud/verdicts/monitoring.txt", FAULTS, monitoring.KINDS)
 
 

@@ -91,15 +91,15 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/node.txt", FAULTS, node.KINDS)
 
 
-def test_what_the_leader_says_of_the_hosts_counts() -> None:
+def test_leaders_host_pool_takes_precedence() -> None:
     scene = Scene()
     of = zones.zone(3)
     scene.answers = [
@@ -115,7 +115,7 @@ def test_what_the_leader_says_of_the_hosts_counts() -> None:
     assert scene.verdict().codes() == ("node_missing",)
 
 
-def test_hosts_need_credentials_and_an_oned(auth: str, tmp_path: Path) -> None:
+def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path) -> None:
     oned = {"address": HERE, "port": 1}
     assert "does not exist" in ask(node.probe_hosts, **oned, auth_file=str(tmp_path / "no"))["failure"]
     assert "connection refused" in ask(node.probe_hosts, **oned, auth_file=auth)["failure"]

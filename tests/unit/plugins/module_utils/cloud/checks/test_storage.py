@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of the share."""
+"""Health checks of the shared storage."""
 
 from __future__ import annotations
 
@@ -76,11 +76,11 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_a_missing_share_is_mounted_by_a_run_that_preflight_lets_pass() -> None:
+def test_run_advised_for_a_missing_mount_passes_the_limit_check() -> None:
     scene = Scene()
     has(path="/x", mounted=False)(scene)
     (problem,) = scene.verdict().problems
@@ -90,11 +90,11 @@ def test_a_missing_share_is_mounted_by_a_run_that_preflight_lets_pass() -> None:
     assert limit_faults(scene.groups, run) == []
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/storage.txt", FAULTS, storage.KINDS)
 
 
-def test_what_is_mounted(fixtures: Path) -> None:
+def test_mount_is_found_in_mountinfo(fixtures: Path) -> None:
     text = (fixtures / "cloud/mountinfo.txt").read_text()
     assert storage.mounted_at(text, "/var/lib/one/datastores") == ("fuse.glusterfs", "10.213.92.51:/one")
     assert storage.mounted_at(text, "/var/lib/one") is None
@@ -102,7 +102,7 @@ def test_what_is_mounted(fixtures: Path) -> None:
     assert storage.mounted_at(twice, "/var/lib/one/datastores") == ("fuse.glusterfs", "elsewhere:/two")
 
 
-def test_a_folder_is_no_share(tmp_path: Path) -> None:
+def test_plain_directory_is_reported_as_not_mounted(tmp_path: Path) -> None:
     answer = ask(storage.probe_share, path=str(tmp_path), sentinel=".sentinel", belongs_to="ours", owner=os.getuid())
     assert (answer["mounted"], answer["failure"]) == (False, None)
 
@@ -112,7 +112,7 @@ def on_a_mount(monkeypatch: pytest.MonkeyPatch, folder: Path, owner: int, fstype
     return ask(storage.probe_share, path=str(folder), sentinel=".sentinel", belongs_to="ours", owner=owner)
 
 
-def test_a_share(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_storage_probe_reports_a_writable_mount_and_cleans_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / ".sentinel").write_text("ours\n")
     os.chown(tmp_path, os.getuid(), os.getgid())
     answer = on_a_mount(monkeypatch, tmp_path, os.getuid())
@@ -122,7 +122,7 @@ def test_a_share(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert [item.name for item in tmp_path.iterdir()] == [".sentinel"]
 
 
-def test_a_share_that_its_owner_cannot_write(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_storage_probe_reports_an_unwritable_mount(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for folder in (tmp_path, *tmp_path.parents[:2]):
         folder.chmod(0o755)
     answer = on_a_mount(monkeypatch, tmp_path, 9869)

@@ -75,7 +75,7 @@ def test_the_status_is_evaluated_inside_a_template():
     assert templar.template(trust_as_template("{{ evaluate(result) }}")) == [asdict(WEB)]
 
 
-def test_an_empty_cloud_is_quiet():
+def test_cloud_without_vms_adds_nothing_to_the_report():
     assert cloud_lines(report(status(mode="report"))) == cloud_lines(Scene().verdict().as_dict())
 
 

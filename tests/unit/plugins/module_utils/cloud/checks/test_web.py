@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of web machines and of a login, against servers that answer as recorded, and as broken ones do."""
+"""Health checks of the web hosts and the login, against test doubles with recorded or broken responses."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from ...zone.servers import self_signed
 from ..asking import HERE, ask, http
 from ..clouds import Fault, Scene, all_of, check, check_texts, fails, login, says, server, servers
 
-# What fe3 has in a cloud of 7.4
+# Makes fe3 report FireEdge, as on 7.4.
 FIREEDGE = says("fe3", "web_interface", name="fireedge")
 
 FAULTS: dict[str, Fault] = {
@@ -98,24 +98,24 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_health_and_fireedge_know_the_same_releases() -> None:
+def test_health_and_fireedge_list_the_same_tested_releases() -> None:
     role = Path(__file__).resolve().parents[6] / "roles/fireedge/files/shared_logins.js"
     assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/web.txt", FAULTS, web.KINDS)
 
 
 class Sunstone(BaseHTTPRequestHandler):
-    """Sunstone's answers as recorded: a login page, a cookie, a page with a token, a logout."""
+    """A Sunstone test double with recorded responses: login page, cookie, page with a CSRF token, and logout."""
 
-    lives = True  # its sessions
-    breaks = False  # off in the middle of its answer to a login
+    lives = True  # whether sessions stay valid
+    breaks = False  # whether the login response is truncated
     said: list[tuple[str, str, str]] = []
 
     def do_GET(self) -> None:
@@ -153,7 +153,7 @@ def certificate(tmp_path: Path) -> Path:
 
 
 class FireEdge(Sunstone):
-    """FireEdge's answers as recorded: it leads to its page, and gives a cookie that its calls want."""
+    """A FireEdge test double with recorded responses: a redirect to its page, and a cookie that API calls require."""
 
     TOKEN = "FireedgeToken=%7B%22token%22%3A%22ab.c-d%22%7D"
 
@@ -172,7 +172,7 @@ class FireEdge(Sunstone):
             good = json.loads(body) == {"user": "oneadmin", "token": "secret"}
             self.send_response(200 if good else 401)
             self.send_header("Set-Cookie", f"{self.TOKEN}; Max-Age=10752; Path=/; HttpOnly; SameSite=Lax")
-            # By this one a balancer knows the machine that has the login
+            # The balancer's cookie, which pins a session to the host that has the login.
             self.send_header("Set-Cookie", "nebula-web=fe1; path=/; HttpOnly; Secure; SameSite=Lax")
             self.send_header("Content-Length", "0")
             return self.end_headers()
@@ -207,13 +207,15 @@ def log_in(port: int, ca: str, auth: str, name: str = HERE) -> ProbeValues:
     return ask(web.probe_login, login={"address": HERE, "port": port, "name": name, "ca": ca}, auth_file=auth)
 
 
-def test_a_login(sunstone: Callable[..., int], certificate: Path, auth: str) -> None:
+def test_login_probe_succeeds_and_hides_the_password(
+    sunstone: Callable[..., int], certificate: Path, auth: str
+) -> None:
     answer = log_in(sunstone(), certificate.read_text(), auth)
     assert (answer["step"], answer["failure"]) == ("done", None)
     assert "secret" not in json.dumps(answer)
 
 
-def test_a_login_from_the_command_line_of_a_machine_says_where_it_ends(
+def test_sunstone_login_probe_reports_the_failed_step(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
     ca = certificate.read_text()
@@ -227,7 +229,7 @@ def test_a_login_from_the_command_line_of_a_machine_says_where_it_ends(
     assert log_in(free_port(), ca, auth) == {"step": "connect", "failure": "connection refused"}
 
 
-def test_a_login_to_fireedge_says_where_it_ends(
+def test_fireedge_login_probe_reports_the_failed_step(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
     ca = certificate.read_text()
@@ -273,18 +275,18 @@ def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, cer
     assert log_in(port, certificate.read_text(), auth)["step"] == "page"
 
 
-def test_an_answer_that_breaks_off_is_no_dead_address(
+def test_truncated_response_is_not_a_connection_failure(
     sunstone: Callable[..., int], certificate: Path, auth: str
 ) -> None:
-    """Who looks for the holder of the address then looks in the wrong place."""
+    """A connection failure would send the operator to look for the VIP's holder instead."""
     answer = log_in(sunstone(breaks=True), certificate.read_text(), auth)
     assert (answer["step"], answer["failure"]) == ("login", "the response is not HTTP (IncompleteRead)")
 
 
-def test_a_companys_certificate_is_trusted_as_it_was_given(
+def test_supplied_certificate_is_trusted_without_its_root(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
-    """Its file need not hold the root, which no front-end knows, and a person may have written into it."""
+    """The file may lack the root CA, which no front-end has, and may contain free text."""
     given, key = tmp_path / "given", tmp_path / "given.key"
     command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=leaf"
     files = ["-CA", str(certificate), "-CAkey", str(certificate), "-keyout", str(key), "-out", str(given)]
@@ -294,13 +296,13 @@ def test_a_companys_certificate_is_trusted_as_it_was_given(
     assert log_in(sunstone(shown=given), ca, auth) == {"step": "done", "failure": None}
 
 
-def test_a_login_page(sunstone: Callable[..., int]) -> None:
+def test_web_probe_accepts_the_sunstone_login_page(sunstone: Callable[..., int]) -> None:
     assert ask(web.probe_web, address=HERE, port=sunstone(secure=False)) == {"failure": None}
 
 
 @pytest.fixture
 def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
-    """This machine has the packages of 7.4."""
+    """Simulate a host with the packages of 7.4."""
     monkeypatch.setattr(probes, "package", {"opennebula-fireedge": "7.4.0-1"}.get)
 
 
@@ -309,41 +311,43 @@ def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
     [
         ({}, "sunstone"),
         ({"opennebula-fireedge": "7.4.0-1"}, "fireedge"),
-        # 6.10 has both
+        # 6.10 has both packages.
         ({"opennebula-fireedge": "6.10.5-1", "opennebula-sunstone": "6.10.5-1"}, "sunstone"),
     ],
 )
-def test_a_machine_knows_its_interface(monkeypatch: pytest.MonkeyPatch, packages: dict[str, str], name: str) -> None:
+def test_web_interface_is_detected_from_packages(
+    monkeypatch: pytest.MonkeyPatch, packages: dict[str, str], name: str
+) -> None:
     monkeypatch.setattr(probes, "package", packages.get)
     version = packages.get(f"opennebula-{name}", "")
     assert ask(web.probe_interface) == {"name": name, "version": version, "failure": None}
 
 
 @pytest.mark.usefixtures("fireedge")
-def test_fireedges_page(sunstone: Callable[..., int]) -> None:
+def test_web_probe_requires_the_fireedge_page_on_7_4(sunstone: Callable[..., int]) -> None:
     assert ask(web.probe_web, address=HERE, port=sunstone(secure=False, like=FireEdge)) == {"failure": None}
     failure = ask(web.probe_web, address=HERE, port=sunstone(secure=False))["failure"]
     assert failure == "no login page in the response (HTTP status 200)"
 
 
 @pytest.mark.usefixtures("fireedge")
-def test_fireedges_consoles_go_through_guacd(monkeypatch: pytest.MonkeyPatch, serve: Callable[..., int]) -> None:
-    """It says nothing before it is told something; Sunstone's port does not matter."""
+def test_fireedge_console_probe_connects_to_guacd(monkeypatch: pytest.MonkeyPatch, serve: Callable[..., int]) -> None:
+    """Guacd sends nothing until it gets a request. Sunstone's console port is ignored."""
     monkeypatch.setattr(web, "GUACD_PORT", serve(lambda connection: None))
     assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": None}
     monkeypatch.setattr(web, "GUACD_PORT", free_port())
     assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": "connection refused"}
 
 
-def test_a_proxy_for_consoles(serve: Callable[..., int]) -> None:
-    """It has no pages, and says so."""
+def test_console_probe_accepts_any_http_response(serve: Callable[..., int]) -> None:
+    """The console proxy serves no pages and returns an HTTP error."""
     assert ask(web.probe_consoles, address=HERE, console_port=serve(http("405 Method Not Allowed", ""))) == {
         "failure": None
     }
     assert ask(web.probe_consoles, address=HERE, console_port=serve(lambda connection: None))["failure"]
 
 
-def test_something_else_than_a_login_page(serve: Callable[..., int]) -> None:
+def test_web_probe_rejects_other_pages(serve: Callable[..., int]) -> None:
     failure = ask(web.probe_web, address=HERE, port=serve(http("200 OK", "It works!")))["failure"]
     assert failure == "no login page in the response (HTTP status 200)"
     failure = ask(web.probe_web, address=HERE, port=serve(http("502 Bad", "login")))["failure"]
@@ -352,7 +356,7 @@ def test_something_else_than_a_login_page(serve: Callable[..., int]) -> None:
     assert failure
 
 
-def test_an_oned_behind_a_proxy(serve: Callable[..., int]) -> None:
+def test_zone_probe_reaches_oned_through_the_proxy(serve: Callable[..., int]) -> None:
     assert ask(web.probe_zone, oned_port=serve(http("200 OK", "<methodResponse>"))) == {"failure": None}
     answer = ask(web.probe_zone, oned_port=serve(http("503 Service Unavailable", "none")))
     assert answer == {"failure": "HTTP status 503"}

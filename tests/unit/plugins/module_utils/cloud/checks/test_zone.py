@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the front-ends say of their zone, in the verdict on the cloud."""
+"""How the zone's status, as the front-ends report it, enters the cloud's status."""
 
 from __future__ import annotations
 
@@ -31,15 +31,15 @@ FAULTS: dict[str, Fault] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault(fault: str) -> None:
+def test_fault_is_reported(fault: str) -> None:
     check(FAULTS[fault])
 
 
-def test_every_sentence(fixtures: Path) -> None:
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
     check_texts(fixtures / "cloud/verdicts/zone.txt", FAULTS, set(zone.KINDS) - set(problems.KINDS))
 
 
-def test_a_fault_of_the_zone_weighs_as_it_does_there() -> None:
+def test_zone_problem_keeps_its_severity_in_the_cloud_status() -> None:
     scene = Scene()
     scene.answers = [zones.up(0, ServerState.LEADER, zones.zone(3)), zones.down(1), zones.down(2)]
     verdict = scene.verdict()
@@ -50,7 +50,7 @@ def test_a_fault_of_the_zone_weighs_as_it_does_there() -> None:
     assert third.state == "degraded"
 
 
-def test_why_the_zone_is_unknown_is_said() -> None:
+def test_unknown_zone_is_reported_with_its_cause() -> None:
     scene = Scene()
     verdict = evaluate_cloud(scene.cloud, scene.machines(), None, NOW, "one_auth does not exist.")
     assert verdict.problems[0].sentence == (
