@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a module in this process, as Ansible would."""
+"""Fixtures that run a module in this process, as Ansible would."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ Run = Callable[..., "dict[str, Any]"]
 def run(
     capsys: pytest.CaptureFixture[str], tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
 ) -> Run:
-    """run("zone_info", port=1, check=True) gives what the module returned; `failed` is always in it."""
+    """Provide run("zone_info", port=1, check=True), which returns the module's result. It always has `failed`."""
 
     def runner(name: str, /, *, check: bool = False, **arguments: Any) -> dict[str, Any]:
         module = importlib.import_module(f"ansible_collections.nebula.ha.plugins.modules.{name}")
         capsys.readouterr()
-        # Where they end otherwise depends on what else this process imported of Ansible.
+        # Capture warnings here: where Ansible sends them depends on which of its modules this process has imported.
         warnings: list[str] = []
         monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text, **_more: warnings.append(text))
         given = {

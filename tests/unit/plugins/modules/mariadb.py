@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two real MariaDB servers for the tests of the modules; ssh between them is a script that keeps what it saw."""
+"""Two real MariaDB servers for the module tests. SSH between them is a script that records its arguments."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def reject_tls(directory: Path) -> None:
 
 
 class Server:
-    """A MariaDB of its own in a folder."""
+    """A private MariaDB server in a directory."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -38,7 +38,7 @@ class Server:
         self.port = free_port()
         folder.mkdir(mode=0o755)
         data = folder / "data"
-        # A server that starts removes the temporary tables of all who share the folder with it.
+        # Use a private tmpdir: a starting server deletes the temporary tables of other servers in the same directory.
         common = ["--no-defaults", f"--datadir={data}", f"--tmpdir={folder}"]
         subprocess.run(
             ["mariadb-install-db", *common, "--user=root", "--auth-root-authentication-method=socket"],
@@ -80,7 +80,7 @@ CREATE TABLE zone_pool (oid INT PRIMARY KEY, body MEDIUMTEXT) ENGINE=InnoDB;
 """
 
 
-# What else a zone's database has, as far as modules look at it.
+# The other tables of a zone's database that modules read.
 ZONE_SCHEMA = (
     SCHEMA
     + """
@@ -94,7 +94,7 @@ INSERT INTO db_versioning VALUES (0, '6.10.0', 1765000000);
 
 
 class Machine:
-    """A machine as the module sees it: programs on the path, oned.conf, a folder for the dump."""
+    """A host as the module sees it: programs on PATH, oned.conf, and a directory for the dump."""
 
     def __init__(self, folder: Path, port: int, monkeypatch: pytest.MonkeyPatch) -> None:
         self.bin = folder / "bin"
@@ -110,7 +110,7 @@ class Machine:
         reject_tls(self.bin)
         self.program("systemctl", "echo inactive")
         self.program("runuser", 'shift 3; exec "$@"')
-        # The last argument is the command; its input goes through a socket, as sshd hands it over.
+        # The last argument is the remote command, which runs locally.
         self.program(
             "ssh",
             f'echo "$@" > {self.seen}; ls -l {self.scratch} >> {self.seen}; for last; do :; done; exec sh -c "$last"',

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An oned for the tests of the modules: a zone in memory that answers as the recordings do."""
+"""An oned test double for the module tests: an in-memory zone whose responses follow the recordings."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ SESSION = "oneadmin:secret-of-the-test"
 
 
 class Refused(Exception):
-    """What a method raises to say no."""
+    """Raised by a method to return an API error."""
 
 
 @dataclass
 class Answering:
-    """What answers the calls that its methods are named after: `_host_allocate` is one.host.allocate."""
+    """Base class that dispatches API calls to methods by name: `_host_allocate` serves one.host.allocate."""
 
-    # What goes wrong, by method: "drop" (applied, no answer), "lose" (not applied, no answer), or an error's text.
+    # Injected faults by method: "drop" (applied, no response), "lose" (not applied, no response), or an error message.
     trouble: dict[str, str] = field(default_factory=dict)
     calls: list[str] = field(default_factory=list)
-    # Who is let in.
+    # The accepted credentials.
     sessions: set[str] = field(default_factory=lambda: {SESSION})
 
     def __post_init__(self) -> None:
@@ -75,7 +75,7 @@ def digest(session: str) -> str:
 
 @dataclass
 class Oned(Answering):
-    """One server; `servers` is the zone's list and may be shared with others."""
+    """One server. `servers` is the zone's server list, which several servers may share."""
 
     state: int = 0
     server_id: int = -1
@@ -85,9 +85,9 @@ class Oned(Answering):
     endpoint: str = "http://localhost:2633/RPC2"
     term: int = 3
     index: int = 50
-    # Who gets what this one writes.
+    # The servers to which this one replicates its writes.
     followers: list[Oned] = field(default_factory=list)
-    # Seconds until a change shows in the document.
+    # Seconds until a change becomes visible.
     delay: float = 0.0
     password: str = digest(SESSION)
 

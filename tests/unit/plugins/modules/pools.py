@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An oned for the tests of the modules `host` and `datastore`: pools in memory that answer as the recordings do."""
+"""An oned test double for the modules `host` and `datastore`: in-memory pools that follow the recordings."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MESSAGE = "Sat Nov 21 16:05:45 2026 : Error monitoring Host kvm1 (0): "
 
 @dataclass
 class Node:
-    """A host: `probes` are the states that looking at it shows, one after the other, the last one for good."""
+    """A host. Successive queries return the states in `probes`, and the last one repeats."""
 
     id: int
     name: str
@@ -39,7 +39,7 @@ class Node:
 
 @dataclass
 class Pools(Answering):
-    """One oned."""
+    """An oned with hosts, datastores and clusters."""
 
     nodes: list[Node] = field(default_factory=list)
     datastores: dict[int, dict[str, str]] = field(default_factory=dict)
@@ -47,12 +47,12 @@ class Pools(Answering):
     # The states of a host that is added, or enabled after it was offline.
     probes: list[int] = field(default_factory=lambda: [INIT, MONITORED])
     probes_of: dict[str, list[int]] = field(default_factory=dict)
-    # Attributes that an update is accepted for and does not change.
+    # Attributes that an update accepts but does not change.
     deaf: tuple[str, ...] = ()
 
     @property
     def writes(self) -> list[str]:
-        """The calls that are no question."""
+        """Return all calls except pool queries."""
         return [call for call in self.calls if not call.endswith("pool.info")]
 
     def _node(self, number: int) -> Node:
@@ -111,5 +111,5 @@ class Pools(Answering):
 
 
 def attributes(template: str) -> dict[str, str]:
-    """A template of plain attributes, read back."""
+    """Parse a template of single-valued attributes."""
     return dict(re.findall(r'^(\w+) = "([^"]*)"$', template, re.MULTILINE))

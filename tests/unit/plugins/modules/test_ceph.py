@@ -153,7 +153,7 @@ def test_a_lost_osd_is_retired_once_its_replicas_are_restored(run: Run, ceph: Fa
 
 @pytest.fixture
 def mon(ceph: FakeCeph, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[socket.socket]:
-    """Double the monitor's programs. Yield the socket of another monitor, which does not listen yet."""
+    """Replace the monitor's programs with test doubles. Yield another monitor's socket, which does not listen yet."""
     monkeypatch.setattr(monitor, "DATA", tmp_path / "mon")
     monkeypatch.setattr(monitor, "CONFIGURATION", tmp_path / "ceph.conf")
     ceph.install("monmaptool", '#!/bin/sh\necho "$*" >"${0%/*}/map"\n')
@@ -176,7 +176,7 @@ def test_the_first_monitor_is_created_once(run: Run, ceph: FakeCeph, mon: socket
     assert derive_key(SECRET, "client.admin") in (monitor.directory_of("one1") / "keyring").read_text()
 
 
-def test_an_empty_monitor_joins_only_one_that_runs(run: Run, ceph: FakeCeph, mon: socket.socket) -> None:
+def test_new_monitor_joins_only_if_a_peer_responds(run: Run, ceph: FakeCeph, mon: socket.socket) -> None:
     arguments = {"name": "one2", "secret": SECRET, "members": {"one1": "127.0.0.1", "one2": "10.213.88.12"}, "wait": 0}
     assert "none responds at 127.0.0.1" in run("ceph_monitor", **arguments)["msg"]
     assert (monitor.read_address("one2"), running(ceph)) == ("", [])

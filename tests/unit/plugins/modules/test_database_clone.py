@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A copy between two real MariaDB servers; ssh is a script that runs the command here and keeps what it saw."""
+"""Database copies between two real MariaDB servers. SSH is a script that runs the command locally and logs it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
 
 
 @needs_mariadb
-def test_the_copy_equals_the_peer_and_replaces_what_was_there(
+def test_copy_replaces_the_local_database_with_the_peers(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
     peer, local = servers
@@ -35,7 +35,7 @@ def test_the_copy_equals_the_peer_and_replaces_what_was_there(
 def test_the_password_reaches_the_peer_through_a_socket(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
-    """sshd may hand a socket over as standard input, which cannot be opened by name."""
+    """Sshd may pass a socket as standard input, which cannot be opened by name."""
     machine.program(
         "ssh",
         "for last; do :; done\n"
@@ -66,7 +66,7 @@ def test_the_password_reaches_the_peer_through_a_socket(
         ("mariadb-dump", "echo '-- Dump completed on'", "The copied database contains no zone"),
     ],
 )
-def test_what_goes_wrong_is_said_and_nothing_is_left(
+def test_failure_is_reported_and_leaves_no_dump(
     run: Run, servers: tuple[Server, Server], machine: Machine, program: str, body: str, words: str
 ) -> None:
     machine.program(program, body)
@@ -82,11 +82,11 @@ def test_what_goes_wrong_is_said_and_nothing_is_left(
     [("(42,2,1,'')", False), ("(12,1,1,''),(13,1,0,'')", False), ("(42,3,1,'')", True), ("(43,2,1,'')", True)],
     ids=["the same record", "older than the peer's log", "of another term", "newer than the peer's log"],
 )
-def test_a_copy_never_takes_back_what_was_applied(
+def test_copy_refuses_to_discard_applied_records_unless_forced(
     run: Run, servers: tuple[Server, Server], machine: Machine, applied: str, ahead: bool
 ) -> None:
     peer, local = servers
-    # Every start of oned puts it back, however much was purged behind it.
+    # Oned recreates record 0 at every start, even after the records that follow it were purged.
     peer.sql("REPLACE INTO opennebula.logdb VALUES (0,0,1,'')")
     local.sql(f"{SCHEMA} INSERT INTO logdb VALUES {applied}; INSERT INTO zone_pool VALUES (0, 'mine')")
     result = run("database_clone", **machine.arguments(local))
@@ -99,7 +99,7 @@ def test_a_copy_never_takes_back_what_was_applied(
 
 
 @needs_mariadb
-def test_one_copy_at_a_time_and_a_killed_one_leaves_nothing(
+def test_copies_are_serialized_and_stale_dumps_removed(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
     (machine.scratch / "nebula-ha-clone-killed.sql").write_text("half a dump")
@@ -115,7 +115,7 @@ def test_one_copy_at_a_time_and_a_killed_one_leaves_nothing(
 
 
 @needs_mariadb
-def test_a_living_oned_keeps_its_database(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
+def test_database_of_a_running_oned_is_not_replaced(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
     local = servers[1]
     local.sql(SCHEMA)
     machine.program("systemctl", "echo active")
@@ -125,13 +125,13 @@ def test_a_living_oned_keeps_its_database(run: Run, servers: tuple[Server, Serve
 
 
 @needs_mariadb
-def test_check_mode_asks_nobody(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
+def test_check_mode_does_not_contact_the_peer(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
     result = run("database_clone", check=True, **machine.arguments(servers[1]))
     assert (result["failed"], result["changed"]) == (False, True)
     assert not machine.seen.exists()
 
 
-def test_the_defaults_file() -> None:
+def test_defaults_file_quotes_values_and_omits_port_0() -> None:
     values = {"USER": "u", "PASSWD": "p #1", "SERVER": "localhost", "PORT": "0"}
     assert defaults_file(values) == '[client]\nuser="u"\npassword="p #1"\nhost="localhost"\n'
     assert defaults_file({**values, "PORT": "3307"}).endswith("\nport=3307\n")
@@ -145,7 +145,7 @@ def test_the_defaults_file() -> None:
         ("DB = [", "line 1"),
     ],
 )
-def test_an_oned_conf_without_a_database(tmp_path: Path, text: str, words: str) -> None:
+def test_oned_conf_without_database_settings_is_rejected(tmp_path: Path, text: str, words: str) -> None:
     path = tmp_path / "oned.conf"
     path.write_text(text)
     with pytest.raises(PeerError, match=words):
@@ -153,7 +153,7 @@ def test_an_oned_conf_without_a_database(tmp_path: Path, text: str, words: str) 
 
 
 @pytest.mark.parametrize("source", ["-oProxyCommand=x", "fe1;id", ""])
-def test_a_source_that_is_no_host(run: Run, tmp_path: Path, source: str) -> None:
+def test_invalid_source_host_is_rejected(run: Run, tmp_path: Path, source: str) -> None:
     config = tmp_path / "oned.conf"
     config.write_text('DB = [ USER = "a", PASSWD = "b", DB_NAME = "c" ]\n')
     result = run("database_clone", source=source, config=str(config))

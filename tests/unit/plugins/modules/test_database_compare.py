@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A copy of a zone's database against the zone's, in two real MariaDB servers."""
+"""Comparison of a local database with the zone's, on two real MariaDB servers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ pytestmark = needs_mariadb
 
 
 def write(index: int, oid: int, body: str, packed: bool = True) -> str:
-    """A document as the zone's log writes it: the record, and what it does."""
+    """Return the SQL that adds a Raft log record for a document and applies it."""
     quoted = body.replace("\\", "\\\\").replace("'", "\\'")
     sql = f"REPLACE INTO document_pool (oid, name, body) VALUES ({oid}, 'd{oid}', '{quoted}')"
     command = base64.b64encode(zlib.compress(sql.encode())).decode() if packed else sql
@@ -24,7 +24,7 @@ def write(index: int, oid: int, body: str, packed: bool = True) -> str:
     return f"INSERT INTO logdb VALUES ({index}, 2, 1, x'{literal}'); {sql};"
 
 
-# What both have: one document from before the log began, others through it.
+# The data on both servers: one document older than the log, and others written through it.
 SHARED = (
     ZONE_SCHEMA
     + "INSERT INTO document_pool VALUES (0, 'd0', 'older than the log');"
@@ -37,7 +37,7 @@ SHARED = (
 
 @pytest.fixture
 def zone(servers: tuple[Server, Server]) -> Iterator[Server]:
-    """The server whose zone went on."""
+    """Yield the peer, whose zone has further changes."""
     peer = servers[0]
     peer.sql(
         f"DROP DATABASE opennebula; {SHARED}"
@@ -50,7 +50,7 @@ def zone(servers: tuple[Server, Server]) -> Iterator[Server]:
     peer.sql(f"DROP DATABASE opennebula; {SCHEMA}")
 
 
-def test_a_copy_that_is_merely_behind_has_nothing_of_its_own(
+def test_lagging_copy_has_no_local_changes(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
     servers[1].sql(SHARED)
@@ -59,10 +59,10 @@ def test_a_copy_that_is_merely_behind_has_nothing_of_its_own(
     assert PASSWORD not in machine.seen.read_text()
 
 
-def test_what_was_written_past_the_log_is_its_own(
+def test_rows_written_outside_the_log_are_local_changes(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
-    """A document that the zone gave its number to another, one that it never had, a node, a user."""
+    """Covers a document whose ID the zone reused, a new and a changed document, a node and a user."""
     servers[1].sql(
         f"{SHARED} INSERT INTO document_pool VALUES (3, 'd3', 'solo'), (4, 'd4', 'solo, too');"
         "UPDATE document_pool SET body = 'changed alone' WHERE oid = 1;"
@@ -77,10 +77,10 @@ def test_what_was_written_past_the_log_is_its_own(
     assert not result["apart"]
 
 
-def test_records_that_the_zone_lost_are_told(
+def test_records_missing_from_the_zone_are_reported(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
-    """It was a member when it wrote them, and the zone went on without it."""
+    """The server wrote the records as a member, and the zone then continued without it."""
     servers[1].sql(SHARED + write(3, 9, "acknowledged").replace("(3, 2, 1", "(3, 1, 1"))
     result = run("database_compare", **machine.places(servers[1]))
     assert result.get("own") == [{"table": "document_pool", "count": 1, "keys": ["9"]}], result
@@ -96,7 +96,7 @@ def test_records_that_the_zone_lost_are_told(
         ("TRUNCATE acl", True),
     ],
 )
-def test_what_a_zone_notes_by_itself_is_told_from_what_somebody_did(
+def test_monitoring_writes_are_distinguished_from_user_actions(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server, sql: str, acted: bool
 ) -> None:
     servers[1].sql(f"{SHARED} INSERT INTO logdb VALUES (3, 1, 1, x'{sql.encode().hex()}')")
@@ -104,9 +104,7 @@ def test_what_a_zone_notes_by_itself_is_told_from_what_somebody_did(
     assert (result["own"], result["apart"], result["acted"]) == ([], True, acted), result
 
 
-def test_a_peer_that_cannot_be_read_is_named(
-    run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
-) -> None:
+def test_unreadable_peer_is_reported(run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server) -> None:
     servers[1].sql(SHARED)
     machine.program("ssh", "echo Permission denied >&2; exit 255")
     result = run("database_compare", **machine.places(servers[1]))

@@ -28,7 +28,7 @@ def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("datastore", **{**given, **arguments})
 
 
-def test_only_what_differs_is_written(run: Run, auth: str) -> None:
+def test_only_changed_attributes_are_written(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH), 1: dict(SSH)}) as oned:
         result = go(run, oned.port, auth, id=1, template={"TM_MAD": "shared", "DS_MAD": "fs"})
         assert (result["failed"], result["changed"]) == (False, True), result
@@ -41,21 +41,21 @@ def test_only_what_differs_is_written(run: Run, auth: str) -> None:
         assert oned.writes == ["datastore.update"]
 
 
-def test_check_mode_shows_it_and_writes_nothing(run: Run, auth: str) -> None:
+def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
         result = go(run, oned.port, auth, id=0, check=True)
         assert result["changed"] and 'TM_MAD = "shared"' in result["diff"]["after"]
         assert oned.writes == []
 
 
-def test_a_value_that_oned_accepts_and_ignores_is_seen(run: Run, auth: str) -> None:
+def test_update_that_oned_ignores_fails(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}, deaf=("TM_MAD",)) as oned:
         result = go(run, oned.port, auth, id=0, wait=0.6)
         assert result["failed"] and "Datastore ds0 still does not have TM_MAD shared after 0.6 s" in result["msg"]
 
 
 @pytest.mark.parametrize(("trouble", "failed", "wait"), [("drop", False, 60), ("lose", True, 0.6)])
-def test_a_call_without_an_answer_is_looked_for_and_never_repeated(
+def test_write_without_a_response_is_verified_and_not_repeated(
     run: Run, auth: str, trouble: str, failed: bool, wait: float
 ) -> None:
     with Pools(datastores={0: dict(SSH)}, trouble={"datastore.update": trouble}) as oned:
@@ -64,19 +64,19 @@ def test_a_call_without_an_answer_is_looked_for_and_never_repeated(
         assert oned.writes == ["datastore.update"]
 
 
-def test_a_refusal_is_told(run: Run, auth: str) -> None:
+def test_api_error_is_reported(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}, trouble={"datastore.update": 'TM_MAD named "x" is not defined'}) as oned:
         result = go(run, oned.port, auth, id=0)
         assert 'refused setting TM_MAD shared on datastore ds0: TM_MAD named "x" is not defined.' in result["msg"]
 
 
-def test_a_datastore_that_is_not_there(run: Run, auth: str) -> None:
+def test_unknown_datastore_is_reported_with_the_available_ones(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
         assert "no datastore with ID 9 (available: 0 ds0)" in go(run, oned.port, auth, id=9)["msg"]
         assert "no datastore named fast (available: 0 ds0)" in go(run, oned.port, auth, name="fast")["msg"]
 
 
-def test_before_the_first_deploy_only_check_mode_has_an_answer(run: Run, auth: str) -> None:
+def test_only_check_mode_succeeds_before_the_first_deployment(run: Run, auth: str) -> None:
     result = go(run, free_port(), auth, id=0, check=True)
     assert (result["failed"], result["changed"], result["datastore"]) == (False, True, None)
     result = go(run, free_port(), auth, id=0, wait=0)
@@ -91,6 +91,6 @@ def test_before_the_first_deploy_only_check_mode_has_an_answer(run: Run, auth: s
         ({"id": 0, "template": {"X": {"Y": "Z"}}}, "X in template is a list or dictionary"),
     ],
 )
-def test_parameters_that_mean_nothing(run: Run, auth: str, arguments: dict[str, Any], words: str) -> None:
+def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], words: str) -> None:
     result = go(run, free_port(), auth, **arguments)
     assert result["failed"] and words in result["msg"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node is emptied, or left alone."""
+"""A node is either evacuated or left unchanged."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ MIGRATE, RUNNING = 4, 3
 
 @dataclass
 class Guest:
-    """A virtual machine: its states and nodes as looks at it show them, the last one for good."""
+    """A VM. Successive queries return the states and nodes in `looks`, and the last one repeats."""
 
     id: int
     looks: list[tuple[int, int]]
     template: str = ""
-    # Where it came from, which its own document says, and whether it has left there
+    # The previous node. Only one.vm.info shows it, and whether the VM has left it.
     past: str = ""
     user_template: str = ""
     vm_state: int = 3
@@ -43,7 +43,7 @@ class Guest:
 
 @dataclass
 class Cloud(Pools):
-    """A zone whose virtual machines move, or fail to."""
+    """A zone whose live migrations succeed or fail."""
 
     nodes: list[Node] = field(default_factory=lambda: [Node(number, f"kvm{number}") for number in (1, 2)])
     guests: list[Guest] = field(default_factory=list)
@@ -82,7 +82,7 @@ class Cloud(Pools):
         guest = next(guest for guest in self.guests if guest.id == number)
         ((_state, node),) = guest.looks
         guest.past = str(node)
-        # As in a real zone: it is listed at its target before it begins to move.
+        # As in a real zone, the VM is listed on its target before the migration starts.
         guest.looks = [
             (RUNNING, target),
             (MIGRATE, target),
@@ -105,7 +105,7 @@ def go(run: Run, cloud: Cloud, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("evacuation", **{**given, **arguments})
 
 
-def test_all_leave_and_no_other_comes(run: Run, auth: str) -> None:
+def test_node_is_disabled_and_all_its_vms_migrate(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)]), Guest(7, [(RUNNING, 2)])]) as cloud:
         predicted = go(run, cloud, auth, check=True)
         assert (predicted["changed"], predicted["moved"]) == (True, {"vm5 (5)": "kvm2", "vm6 (6)": "kvm2"})
@@ -115,12 +115,12 @@ def test_all_leave_and_no_other_comes(run: Run, auth: str) -> None:
         assert go(run, cloud, auth)["changed"] is False
 
 
-def test_one_that_still_starts_is_waited_for(run: Run, auth: str) -> None:
+def test_booting_vm_is_awaited(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(2, 1), (2, 1), (2, 1), (RUNNING, 1)])]) as cloud:
         assert go(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm2"}
 
 
-def test_nothing_is_touched_when_one_cannot_leave(run: Run, auth: str) -> None:
+def test_nothing_changes_if_a_vm_cannot_migrate(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)], "<PCI></PCI>")]) as cloud:
         result = go(run, cloud, auth)
         assert result["failed"] and "vm6 (6) uses a PCI device of the node" in result["msg"]
@@ -128,14 +128,14 @@ def test_nothing_is_touched_when_one_cannot_leave(run: Run, auth: str) -> None:
         assert go(run, cloud, auth, check=True)["stays"] == {"vm6 (6)": "uses a PCI device of the node"}
 
 
-def test_a_move_that_failed_ends_it(run: Run, auth: str) -> None:
+def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])], arrives=False) as cloud:
         result = go(run, cloud, auth)
         assert result["failed"] and "vm5 (5) still runs on kvm1" in result["msg"]
         assert cloud.calls.count("vm.migrate") == 1
 
 
-def test_a_node_that_the_zone_does_not_have_is_named(run: Run, auth: str) -> None:
+def test_unknown_node_is_reported(run: Run, auth: str) -> None:
     with Cloud() as cloud:
         assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in go(run, cloud, auth, name="kvm9")["msg"]
 

@@ -92,7 +92,7 @@ def test_the_pair_is_installed_once_and_for_root_only(run, installed):
 
 @settings(max_examples=40)
 @given(st.integers(28, len(OTHER) - 2))
-def test_a_chain_that_is_cut_anywhere_is_diagnosed(length):
+def test_truncated_chain_is_diagnosed(length):
     """HAProxy 2.6 would load it, and silently leave out the issuer."""
     assert "no END marker" in preflight(OWN + OTHER[:length], KEY)
 

@@ -27,7 +27,7 @@ def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("host", **{**given, **arguments})
 
 
-def test_a_node_joins_once_it_is_monitored(run: Run, auth: str) -> None:
+def test_new_host_is_added_and_awaited_until_monitored(run: Run, auth: str) -> None:
     with Pools(probes=[INIT, INIT, MONITORED]) as oned:
         result = go(run, oned.port, auth, vm_mad="qemu")
         assert (result["failed"], result["changed"]) == (False, True), result
@@ -38,7 +38,7 @@ def test_a_node_joins_once_it_is_monitored(run: Run, auth: str) -> None:
         assert oned.writes == ["host.allocate"]
 
 
-def test_listed_is_not_joined(run: Run, auth: str) -> None:
+def test_host_that_stays_in_init_times_out(run: Run, auth: str) -> None:
     with Pools(probes=[INIT]) as oned:
         result = go(run, oned.port, auth, wait=0.7)
         assert result["failed"]
@@ -55,7 +55,7 @@ def test_a_host_that_is_not_monitored_is_probed_at_once(run: Run, auth: str, sta
         assert go(run, oned.port, auth)["changed"] is False
 
 
-def test_a_host_that_stays_in_error_says_why_and_what_to_do(run: Run, auth: str) -> None:
+def test_host_that_stays_in_error_is_reported_with_cause_and_fix(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", probes=[ERROR])], probes=[INIT, ERROR]) as oned:
         result = go(run, oned.port, auth, wait=30)
         assert result["failed"]
@@ -66,7 +66,7 @@ def test_a_host_that_stays_in_error_says_why_and_what_to_do(run: Run, auth: str)
         assert oned.writes == ["host.allocate"] + ["host.status"] * 2, "a new one has a second chance"
 
 
-def test_check_mode_says_it_all_and_does_nothing(run: Run, auth: str) -> None:
+def test_check_mode_predicts_changes_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(3, "kvm2", vms=[5]), Node(4, "kvm3", probes=[ERROR])]) as oned:
         added = go(run, oned.port, auth, check=True, cluster="other")
         assert added["changed"] and added["host"]["cluster"] == "other"
@@ -88,7 +88,7 @@ def test_drivers_and_cluster_of_a_host_can_change(run: Run, auth: str) -> None:
         assert result["failed"] and "has no cluster third for kvm1 (available: default, other)" in result["msg"]
 
 
-def test_enabled_and_disabled(run: Run, auth: str) -> None:
+def test_host_is_disabled_and_enabled_only_on_request(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1")]) as oned:
         result = go(run, oned.port, auth, state="disabled")
         assert (result["changed"], result["host"]["state"]) == (True, "DISABLED")
@@ -101,7 +101,7 @@ def test_enabled_and_disabled(run: Run, auth: str) -> None:
         assert oned.writes == ["host.status"] * 3
 
 
-def test_a_host_leaves(run: Run, auth: str) -> None:
+def test_host_is_removed_only_without_vms(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1"), Node(1, "kvm2", vms=[3, 4])]) as oned:
         result = go(run, oned.port, auth, name="kvm2", state="absent")
         assert result["failed"] and "kvm2 still has VMs (3, 4)" in result["msg"]
@@ -111,7 +111,7 @@ def test_a_host_leaves(run: Run, auth: str) -> None:
         assert oned.writes == ["host.delete"]
 
 
-def test_nobody_is_told_to_move_running_machines_off_a_dead_node(run: Run, auth: str) -> None:
+def test_removal_of_a_dead_node_does_not_advise_live_migration(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", vms=[3], probes=[ERROR])]) as oned:
         said = go(run, oned.port, auth, state="absent")["msg"]
     assert "--live" not in said and "kvm1 is powered off" in said and "onevm migrate 3 HOST" in said
@@ -127,7 +127,7 @@ def test_nobody_is_told_to_move_running_machines_off_a_dead_node(run: Run, auth:
         ("host.delete", {"name": "kvm2", "state": "absent"}),
     ],
 )
-def test_a_call_without_an_answer_is_looked_for_and_never_repeated(
+def test_write_without_a_response_is_verified_and_not_repeated(
     run: Run, auth: str, method: str, arguments: dict[str, Any]
 ) -> None:
     with Pools(nodes=[Node(0, "kvm2")], trouble={method: "drop"}) as oned:
@@ -140,13 +140,13 @@ def test_a_call_without_an_answer_is_looked_for_and_never_repeated(
         assert oned.writes == [method]
 
 
-def test_a_refusal_is_told(run: Run, auth: str) -> None:
+def test_api_error_is_reported(run: Run, auth: str) -> None:
     with Pools(trouble={"host.allocate": "NAME is already taken by HOST 1."}) as oned:
         result = go(run, oned.port, auth)
         assert result["msg"] == "The zone refused adding kvm1: NAME is already taken by HOST 1.."
 
 
-def test_before_the_first_deploy_only_check_mode_has_an_answer(run: Run, auth: str) -> None:
+def test_only_check_mode_succeeds_before_the_first_deployment(run: Run, auth: str) -> None:
     result = go(run, free_port(), auth, check=True)
     assert (result["failed"], result["changed"], result["host"]["id"]) == (False, True, -1)
     assert any("oned does not respond yet" in text for text in result["warnings"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The key to Ceph, with a libvirt that is played."""
+"""The libvirt secret that holds the Ceph key, with a test double for virsh."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from .conftest import Run
 
 UUID, KEY = "5f36c10a-374e-57d7-9daa-37cae3a45d60", "AQBnDbFkAAAAABAA0000000000000000000000=="
-# Keeps what it is given in files beside it, and each call in a log.
+# A virsh that stores secrets in files in its own directory, and logs each call.
 VIRSH = """#!/bin/sh
 cd "$(dirname "$0")" && shift 3 && echo "$*" >>log
 case $1 in
@@ -30,8 +30,7 @@ def libvirt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_a_key_is_given_once(run: Run, libvirt: Path) -> None:
-    """And never on a command line."""
+def test_secret_is_set_once_and_never_on_a_command_line(run: Run, libvirt: Path) -> None:
     given = {"uuid": UUID, "usage": "client.one & others", "value": KEY}
     assert run("libvirt_secret", check=True, **given)["changed"] is True
     assert not (libvirt / UUID).exists()
@@ -41,7 +40,7 @@ def test_a_key_is_given_once(run: Run, libvirt: Path) -> None:
     assert KEY not in (libvirt / "log").read_text()
 
 
-def test_what_libvirt_refuses_is_said(run: Run, libvirt: Path) -> None:
+def test_virsh_error_is_reported(run: Run, libvirt: Path) -> None:
     (libvirt / "broken").touch()
     result = run("libvirt_secret", uuid=UUID, usage="one", value=KEY)
     assert result["failed"] and result["msg"].endswith("(virsh secret-set-value): error: it is broken")

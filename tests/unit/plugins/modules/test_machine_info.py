@@ -16,13 +16,13 @@ from tests.ports import free_port
 from .conftest import Run
 
 
-def test_a_machine_that_carries_nothing_knows_its_addresses(run: Run) -> None:
+def test_host_without_roles_probes_only_its_addresses(run: Run) -> None:
     result = run("machine_info")
     assert (result["changed"], list(result["looks"])) == (False, ["addresses"])
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_each_part_has_its_questions(run: Run, monkeypatch: pytest.MonkeyPatch, check: bool) -> None:
+def test_each_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, check: bool) -> None:
     monkeypatch.setattr(probes, "units", lambda names: {"opennebula-flow": "active", "keepalived": "active"})
     closed = free_port()
     here = {"address": "127.0.0.1", "port": closed}
@@ -56,19 +56,19 @@ def test_each_part_has_its_questions(run: Run, monkeypatch: pytest.MonkeyPatch, 
     assert result["looks"]["login"]["step"] == "login"
 
 
-def test_what_a_web_machine_has_not_on_its_loopback_is_not_asked(run: Run) -> None:
+def test_web_host_skips_probes_without_a_port(run: Run) -> None:
     result = run("machine_info", timeout=1, sunstone={"address": "127.0.0.1", "port": 1})
     assert set(result["looks"]) == {"addresses", "web_interface", "web"}
 
 
-def test_a_question_reads_settings_and_the_options_of_its_part(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_probe_gets_the_settings_and_its_roles_options(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     question = probes.Probe("it", dict, of="cache")
     monkeypatch.setattr(checks, "CHECKS", [Checks({}, (), (question,))])
     result = run("machine_info", timeout=9, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5})
     assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 9, "failure": None}}
 
 
-def test_no_time_is_refused(run: Run) -> None:
+def test_zero_timeout_is_rejected(run: Run) -> None:
     assert run("machine_info", timeout=0)["msg"] == "timeout is 0: use a number of seconds above 0."
 
 

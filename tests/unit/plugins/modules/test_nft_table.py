@@ -12,7 +12,7 @@ import pytest
 
 from .conftest import Run
 
-# This machine has one for each test run
+# A separate table for each test run on this host.
 TABLE = f"nebula_ha_unit_test_{os.getpid()}"
 RULES = """
 table inet {table} {{
@@ -26,7 +26,7 @@ table inet {table} {{
 
 @pytest.fixture
 def kernel(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A program that stands for nft: it lists what was loaded into a folder, which is a network namespace's own."""
+    """Install test doubles for nft, unshare and systemctl. Each network namespace's tables are a directory."""
     program = tmp_path / "nft"
     program.write_text(
         "#!/bin/sh\n"
@@ -84,7 +84,7 @@ def test_files_are_written_once(run: Run, kernel: Path) -> None:
     assert not made(run, kernel, unit_files=files)["changed"]
 
 
-def test_check_mode_says_it_and_writes_nothing(run: Run, kernel: Path) -> None:
+def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, kernel: Path) -> None:
     (kernel / "here" / "one").write_text("RULES\n")
     result = made(run, kernel, check=True)
     assert (result["changed"], result["current"]) == (True, True)
@@ -92,11 +92,11 @@ def test_check_mode_says_it_and_writes_nothing(run: Run, kernel: Path) -> None:
     assert not (kernel / "etc").exists()
 
 
-def test_the_kernel_has_what_the_rules_say(run: Run, kernel: Path) -> None:
+def test_current_reports_whether_the_loaded_table_matches(run: Run, kernel: Path) -> None:
     assert made(run, kernel)["current"] is False  # no table
     (kernel / "here" / "one").write_text("RULES\n")
     assert made(run, kernel)["current"] is True
-    # The file is as it was, and the kernel not.
+    # The file is unchanged, but the loaded table differs.
     for edited in ("RULE\n", "RULES\nMORE\n", ""):
         (kernel / "here" / "one").write_text(edited)
         found = made(run, kernel)
@@ -104,7 +104,7 @@ def test_the_kernel_has_what_the_rules_say(run: Run, kernel: Path) -> None:
 
 
 @pytest.mark.parametrize("lacks", ["ActiveState=inactive", "UnitFileState=disabled", "NeedDaemonReload=yes"])
-def test_a_unit_that_would_not_load_them_at_the_next_boot(run: Run, kernel: Path, lacks: str) -> None:
+def test_unit_is_not_ready_if_inactive_disabled_or_outdated(run: Run, kernel: Path, lacks: str) -> None:
     assert made(run, kernel)["ready"] is True
     name = lacks.partition("=")[0]
     told = (kernel / "unit").read_text().splitlines()
@@ -113,8 +113,8 @@ def test_a_unit_that_would_not_load_them_at_the_next_boot(run: Run, kernel: Path
 
 
 @pytest.mark.parametrize(("kernel_has", "verb"), [("RULES\n", "start"), ("", "reload-or-restart")])
-def test_the_unit_loads_them_where_that_is_wanted(run: Run, kernel: Path, kernel_has: str, verb: str) -> None:
-    """Not in check mode, and not where all is as it should be."""
+def test_load_enables_and_starts_the_unit(run: Run, kernel: Path, kernel_has: str, verb: str) -> None:
+    """Nothing is loaded in check mode, or if the rules are current."""
     (kernel / "here" / "one").write_text(kernel_has)
     (kernel / "unit").write_text("ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n")
     made(run, kernel)
@@ -128,13 +128,13 @@ def test_the_unit_loads_them_where_that_is_wanted(run: Run, kernel: Path, kernel
 
 
 def test_rules_that_were_flushed_are_loaded_again(run: Run, kernel: Path) -> None:
-    """Their unit still runs, as far as systemd knows."""
+    """Systemd still considers their unit active."""
     made(run, kernel)
     assert made(run, kernel, load=True)["changed"]
     assert (kernel / "orders").read_text().splitlines() == ["daemon-reload", "reload-or-restart one"]
 
 
-def test_a_file_for_another_unit_that_systemd_has_not_read(run: Run, kernel: Path) -> None:
+def test_unread_drop_in_of_another_unit_means_not_ready(run: Run, kernel: Path) -> None:
     files = {str(kernel / "nftables.service.d" / "one.conf"): "[Service]\n"}
     assert made(run, kernel, unit_files=files)["ready"] is True
     (kernel / "nftables").write_text("NeedDaemonReload=yes\n")
@@ -147,15 +147,15 @@ def test_rules_that_nft_refuses_are_not_written(run: Run, kernel: Path) -> None:
     assert not (kernel / "etc").exists()
 
 
-def test_a_machine_without_namespaces(run: Run, kernel: Path) -> None:
+def test_missing_namespace_support_is_reported(run: Run, kernel: Path) -> None:
     (kernel / "here" / "one").write_text("RULES\n")
     result = made(run, kernel, "forbidden\n")
     assert result["failed"] and "not permitted. Try 'unshare" in result["msg"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="wants root and nftables")
-def test_the_real_kernel(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The table stands in this machine's own namespace for a moment; no hook leads to its chain."""
+def test_table_is_compared_with_the_real_kernel(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The table briefly exists in this host's own namespace, but its chain has no hook."""
 
     monkeypatch.setattr(
         "ansible_collections.nebula.ha.plugins.modules.nft_table.is_unit_ready", lambda *_arguments: True

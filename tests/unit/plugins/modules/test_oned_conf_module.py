@@ -34,7 +34,7 @@ def conf(tmp_path: Path) -> Path:
     return path
 
 
-def test_edit_twice_is_edit_once_and_mode_stays(run: Run, conf: Path) -> None:
+def test_edit_is_idempotent_and_keeps_the_mode(run: Run, conf: Path) -> None:
     if os.geteuid() == 0:
         os.chown(conf, 0, 12345)
     result = run("oned_conf", path=str(conf), settings=WANTED)
@@ -51,7 +51,7 @@ def test_edit_twice_is_edit_once_and_mode_stays(run: Run, conf: Path) -> None:
     assert conf.read_bytes() == content
 
 
-def test_the_secret_is_in_the_file_only(run: Run, conf: Path) -> None:
+def test_secret_is_masked_in_the_result(run: Run, conf: Path) -> None:
     result = run("oned_conf", path=str(conf), settings=WANTED)
     assert SECRET not in str(result)
     assert "********" in result["diff"]["after"] and "(changed)" in result["diff"]["after"]
@@ -62,7 +62,7 @@ def test_the_secret_is_in_the_file_only(run: Run, conf: Path) -> None:
     assert result["diff"]["before"] != result["diff"]["after"]
 
 
-def test_check_mode_says_the_same_and_writes_nothing(run: Run, conf: Path) -> None:
+def test_check_mode_predicts_the_diff_and_writes_nothing(run: Run, conf: Path) -> None:
     before = conf.read_bytes()
     predicted = run("oned_conf", path=str(conf), settings=WANTED, check=True)
     assert conf.read_bytes() == before
@@ -87,7 +87,7 @@ def test_several_files_are_written_together_or_not_at_all(run: Run, conf: Path) 
     assert (again["changed"], again["diff"]) == (False, [])
 
 
-def test_backup(run: Run, conf: Path) -> None:
+def test_backup_is_made_only_on_a_change(run: Run, conf: Path) -> None:
     before = conf.read_bytes()
     result = run("oned_conf", path=str(conf), settings=WANTED, backup=True)
     backup = Path(result["backup_file"])
@@ -95,7 +95,7 @@ def test_backup(run: Run, conf: Path) -> None:
     assert "backup_file" not in run("oned_conf", path=str(conf), settings=WANTED, backup=True)
 
 
-def test_sections(run: Run, conf: Path) -> None:
+def test_sections_are_edited_once(run: Run, conf: Path) -> None:
     sections = [
         {"name": "VM_MAD", "key": {"NAME": "kvm"}, "values": {"ARGUMENTS": "-t 30"}},
         {"name": "VM_RESTRICTED_ATTR", "value": "NIC/MAC"},
@@ -115,20 +115,20 @@ def test_sections(run: Run, conf: Path) -> None:
         ({"sections": [{"name": "VM_MAD"}]}, "needs either 'key'"),
     ],
 )
-def test_what_is_refused_leaves_the_file(run: Run, conf: Path, arguments: dict[str, Any], words: str) -> None:
+def test_rejected_edit_leaves_the_file_unchanged(run: Run, conf: Path, arguments: dict[str, Any], words: str) -> None:
     before = conf.read_bytes()
     result = run("oned_conf", path=str(conf), **arguments)
     assert result["failed"] and words in result["msg"] and SECRET not in str(result)
     assert conf.read_bytes() == before
 
 
-def test_a_file_that_is_no_oned_conf(run: Run, conf: Path) -> None:
+def test_syntax_error_names_the_line_and_hides_secrets(run: Run, conf: Path) -> None:
     conf.write_text('PORT = 1\nDB = [ PASSWD = "quite-a-secret-1"\n')
     result = run("oned_conf", path=str(conf), settings={"PORT": 2})
     assert result["failed"] and "line 2" in result["msg"] and SECRET not in result["msg"]
 
 
-def test_before_the_first_deploy(run: Run, tmp_path: Path) -> None:
+def test_missing_file_is_accepted_only_in_check_mode(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "none"
     predicted = run("oned_conf", path=str(path), settings=WANTED, check=True)
     assert (predicted["failed"], predicted["changed"]) == (False, True) and "does not exist yet" in str(
@@ -139,7 +139,7 @@ def test_before_the_first_deploy(run: Run, tmp_path: Path) -> None:
 
 
 def test_no_secret_in_a_verbose_run_or_the_log(conf: Path, tmp_path: Path) -> None:
-    """Through ansible itself, at the highest verbosity that shows arguments; syslog goes through a stand-in for it."""
+    """Run through Ansible at the verbosity that shows arguments, with syslog redirected to a file."""
     log = tmp_path / "log"
     site = tmp_path / "site"
     site.mkdir()

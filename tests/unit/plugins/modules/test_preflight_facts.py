@@ -38,7 +38,7 @@ def go(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
     return dict(result["facts"])
 
 
-def test_a_bare_machine(run: Run, root: Path) -> None:
+def test_facts_of_a_fresh_host(run: Run, root: Path) -> None:
     facts = go(run, root)
     assert (facts["system"], facts["release"], facts["init"]) == ("debian", "12", "")
     assert facts["database"] == {"names": [], "ours": False, "populated": False}
@@ -47,7 +47,7 @@ def test_a_bare_machine(run: Run, root: Path) -> None:
     assert facts["addresses"] is None or "127.0.0.1" in facts["addresses"]
 
 
-def test_a_zone_of_ours(run: Run, root: Path) -> None:
+def test_facts_of_a_deployed_front_end(run: Run, root: Path) -> None:
     for name in (preflight_facts.DATABASE_MARK, preflight_facts.NEBULA_MARK, "var/lib/mysql/opennebula/zone_pool.ibd"):
         put(root, name)
     for name in ("mysql", "sys", "notes", "performance_schema", "#innodb_redo"):
@@ -64,7 +64,7 @@ def test_a_zone_of_ours(run: Run, root: Path) -> None:
     assert go(run, root, oneadmin_password=None)["opennebula"]["oneadmin_password_fits"] is None
 
 
-def test_a_zone_that_somebody_else_made(run: Run, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_facts_of_a_manually_installed_zone(run: Run, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     put(root, "var/lib/mysql/opennebula/zone_pool.ibd")
     put(
         root,
@@ -85,14 +85,14 @@ def test_a_zone_that_somebody_else_made(run: Run, root: Path, monkeypatch: pytes
     assert go(run, root)["opennebula"]["servers"] is None
 
 
-def test_a_zone_on_sqlite(run: Run, root: Path) -> None:
+def test_sqlite_zone_is_detected(run: Run, root: Path) -> None:
     put(root, "var/lib/one/one.db", "x")
     put(root, "etc/one/oned.conf", "this is = [ no oned.conf")
     facts = go(run, root)
     assert facts["opennebula"]["sqlite"] is True and facts["opennebula"]["db_password_fits"] is None
 
 
-def test_a_folder_of_packages(run: Run, root: Path) -> None:
+def test_test_double_is_detected_in_a_local_repository(run: Run, root: Path) -> None:
     put(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1+standin1\n")
     assert go(run, root, source=str(root / "repo"))["source_is_standin"] is True
     put(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1\nDescription: no standin\n")
@@ -100,7 +100,7 @@ def test_a_folder_of_packages(run: Run, root: Path) -> None:
     assert go(run, root, source="upstream")["source_is_standin"] is False
 
 
-def test_installed_packages_are_facts_held_ones_too_and_others_are_not(
+def test_package_facts_include_held_but_not_removed_packages(
     run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program = tmp_path / "dpkg-query"
@@ -130,7 +130,7 @@ def test_installed_packages_are_facts_held_ones_too_and_others_are_not(
         ("ii  tzdata 2024a", "tmp.i", False),
     ],
 )
-def test_a_killed_installation_is_seen(
+def test_interrupted_installation_is_detected(
     run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str, journal: str, half: bool
 ) -> None:
     monkeypatch.setenv("PATH", f"{programs(tmp_path, **{'dpkg-query': line})}:/usr/bin:/bin")
@@ -147,7 +147,7 @@ def test_a_killed_installation_is_seen(
         (None, None, {"own_name": "", "own_timezone": ""}),
     ],
 )
-def test_a_name_and_a_time_zone_count_if_they_stay(
+def test_host_name_and_time_zone_are_reported_only_if_persistent(
     run: Run, root: Path, hostname: str | None, timezone: str | None, expected: dict[str, str]
 ) -> None:
     if hostname and timezone:
@@ -158,7 +158,7 @@ def test_a_name_and_a_time_zone_count_if_they_stay(
     assert {name: facts[name] for name in expected} == expected
 
 
-def test_the_template_from_which_cloud_init_writes_the_hosts(run: Run, root: Path) -> None:
+def test_cloud_init_hosts_template_is_found(run: Run, root: Path) -> None:
     def template() -> str:
         return str(run("preflight_facts", root=str(root))["ansible_facts"]["hosts_template"])
 
@@ -168,7 +168,7 @@ def test_the_template_from_which_cloud_init_writes_the_hosts(run: Run, root: Pat
 
 
 def programs(folder: Path, **texts: str) -> Path:
-    """Programs that print."""
+    """Create programs that print the given strings."""
     for name, text in texts.items():
         program = folder / name
         program.write_text(f"#!/bin/sh\ncat <<'END'\n{text}\nEND\n")
@@ -176,7 +176,7 @@ def programs(folder: Path, **texts: str) -> Path:
     return folder
 
 
-def test_other_firewalls_are_looked_for(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_firewalls_are_detected(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     saved = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp --dport 22 -j ACCEPT\nCOMMIT"
     told = {"iptables-save": saved, "ip6tables-save": "", "nft": '{"nftables": []}'}
     monkeypatch.setenv("PATH", f"{programs(tmp_path, **told)}:/usr/bin:/bin")
@@ -195,7 +195,7 @@ LINKS = [
 ]
 
 
-def test_the_interface_that_has_the_address(
+def test_interfaces_are_listed_and_the_vip_is_probed_on_the_hosts_own(
     run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PATH", f"{programs(tmp_path, ip=json.dumps(LINKS))}:/usr/bin:/bin")
@@ -218,7 +218,7 @@ def test_the_interface_that_has_the_address(
 
 
 class Wire:
-    """A network on which some machines say that they have an address."""
+    """A packet socket test double that receives the given ARP frames."""
 
     def __init__(self, *frames: bytes) -> None:
         self.frames = list(frames)
@@ -264,7 +264,9 @@ def reply(sender: bytes, address: str, operation: int = 2) -> bytes:
     ],
     ids=["silence", "one", "two at once", "another address", "ourselves", "one that announces itself"],
 )
-def test_who_answers_to_an_address(frames: list[bytes], answers: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_arp_probe_returns_the_macs_that_claim_an_address(
+    frames: list[bytes], answers: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     wire = Wire(*frames)
     monkeypatch.setattr(preflight_facts.socket, "socket", lambda *_kind: wire)
     monkeypatch.setattr(preflight_facts.select, "select", lambda *_wait: (wire.frames, [], []))
@@ -275,7 +277,7 @@ def test_who_answers_to_an_address(frames: list[bytes], answers: list[str], monk
     assert question[38:42] == socket.inet_aton("192.0.2.100")
 
 
-def test_an_address_that_cannot_be_asked_for() -> None:
+def test_arp_probe_returns_none_for_ipv6_or_an_unknown_interface() -> None:
     assert preflight_facts.arp_answers("lo", "2001:db8::1") is None
     assert preflight_facts.arp_answers("no-such-if", "192.0.2.100") is None
 
@@ -283,7 +285,7 @@ def test_an_address_that_cannot_be_asked_for() -> None:
 MOUNTS = "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n30 22 0:40 / {} rw shared:1 - nfs4 storage:/one rw,hard\n"
 
 
-def test_a_mount_is_seen_without_touching_it() -> None:
+def test_mount_is_detected_from_mountinfo() -> None:
     assert preflight_facts.is_mounted("/var/lib/one/datastores", MOUNTS.format("/var/lib/one/datastores"))
     assert not preflight_facts.is_mounted("/var/lib/one/datastores", MOUNTS.format("/var/lib/one/datastores/0"))
     assert not preflight_facts.is_mounted("/var/lib/one/datastores", "")
@@ -308,7 +310,7 @@ def checks(monkeypatch):
         process.wait()
 
 
-def test_a_share(run, root, tmp_path, monkeypatch, checks):
+def test_shared_storage_is_checked_for_writes_as_oneadmin(run, root, tmp_path, monkeypatch, checks):
     assert go(run, root)["share"] is None
     assert go(run, root, share=str(tmp_path))["share"] == {"mounted": False, "writable": None}
     monkeypatch.setattr(preflight_facts, "is_mounted", lambda path, _mounts: path == str(tmp_path))

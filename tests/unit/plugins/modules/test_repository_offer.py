@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real apt asks a repository that is laid out like upstream's."""
+"""The module queries a repository with upstream's layout, using the real apt."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .upstream import TOKEN, served, signer, upstream
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    # Apt reads the files of a folder as a user of its own, who cannot enter pytest's
+    # Use HTTP: apt reads local repositories as its own user, who cannot enter pytest's directory.
     root = tmp_path_factory.mktemp("upstream")
     upstream(root)
     with served(root) as address:
@@ -25,7 +25,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture
 def ask(run: Run, site: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Ask, and see that nothing is left of it."""
+    """Provide a function that queries the repository and checks that no temporary files remain."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
 
     def asked(base: str = "", **given: Any) -> dict[str, Any]:
@@ -44,14 +44,14 @@ def ask(run: Run, site: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     return asked
 
 
-def test_a_series_has_all_its_releases(ask: Any, site: str) -> None:
+def test_series_directory_offers_all_its_releases(ask: Any, site: str) -> None:
     offer = ask()
     assert offer["address"] == f"{site}/repo/6.10/Debian/12"
     assert sorted(offer["versions"]) == ["6.10.0.1-1", "6.10.4-1", "6.10.5-1"]
     assert (offer["others"], offer["problem"], offer["key_problem"]) == ([], "", "")
 
 
-def test_a_release_has_a_folder_of_its_own_and_the_series_tells_what_else_there_is(ask: Any) -> None:
+def test_release_directory_is_offered_with_the_series_as_alternatives(ask: Any) -> None:
     offer = ask(folders=["6.10.4", "6.10"])
     assert (offer["versions"], len(offer["others"]), offer["problem"]) == (["6.10.4-1"], 3, "")
     offer = ask(folders=["6.10.9", "6.10"])
@@ -59,7 +59,7 @@ def test_a_release_has_a_folder_of_its_own_and_the_series_tells_what_else_there_
     assert offer["problem"].startswith("404")
 
 
-def test_the_token_is_for_the_repository_alone(ask: Any, site: str) -> None:
+def test_token_is_sent_only_to_its_repository(ask: Any, site: str) -> None:
     enterprise = f"{site}/enterprise"
     assert ask(enterprise, token=TOKEN, token_for=enterprise)["versions"]
     # A private mirror may keep its key behind the same login.
@@ -69,7 +69,7 @@ def test_the_token_is_for_the_repository_alone(ask: Any, site: str) -> None:
         assert (offer["versions"], offer["problem"][:3]) == ([], "401")
 
 
-def test_a_key_that_does_not_fit(ask: Any, site: str, tmp_path: Path) -> None:
+def test_wrong_missing_or_binary_key_is_reported(ask: Any, site: str, tmp_path: Path) -> None:
     with signer(tmp_path):
         pass
     assert "NO_PUBKEY" in ask(key=str(tmp_path / "repo2.key"))["problem"]
@@ -79,7 +79,7 @@ def test_a_key_that_does_not_fit(ask: Any, site: str, tmp_path: Path) -> None:
     assert "binary" in ask(key=str(tmp_path / "binary.gpg"))["key_problem"]
 
 
-def test_a_repository_that_cannot_be_reached(ask: Any) -> None:
+def test_unreachable_repository_is_reported(ask: Any) -> None:
     offer = ask("http://127.0.0.1:1/repo")
     assert offer["versions"] == [] and "refused" in offer["problem"]
 

@@ -20,7 +20,7 @@ KEY = "-----BEGIN PGP PUBLIC KEY BLOCK-----\n"
 
 
 def texts(base: str, version: str, chosen: str, **variables: Any) -> dict[str, str]:
-    """The files as the role writes them for a declared version and the release that preflight chose."""
+    """Render the role's files for a declared version and the release that preflight chose."""
     release = release_source(version, chosen)
     values = {
         "repository_uri": f"{base}/{release['folder']}/Debian/12",
@@ -39,7 +39,7 @@ def texts(base: str, version: str, chosen: str, **variables: Any) -> dict[str, s
 def candidate(etc: Path, state: Path) -> str:
     """The version of OpenNebula that apt installs with these files."""
     source = etc / "sources.list.d/opennebula.sources"
-    # On a machine the keyring has the path that the file says
+    # Point the source at the keyring in the test directory instead of /etc/apt.
     source.write_text(source.read_text().replace("/etc/apt/", f"{etc}/"))
     options = [
         f"--option={name}={value}"
@@ -57,7 +57,7 @@ def candidate(etc: Path, state: Path) -> str:
     return asked.stdout.partition("Candidate: ")[2].split()[0]
 
 
-def test_apt_is_held_to_the_release_between_an_older_and_a_newer_one(run: Run, tmp_path: Path) -> None:
+def test_apt_is_pinned_to_the_chosen_release(run: Run, tmp_path: Path) -> None:
     upstream(tmp_path)
     with served(tmp_path) as site:
         base = f"{site}/enterprise"
@@ -67,7 +67,7 @@ def test_apt_is_held_to_the_release_between_an_older_and_a_newer_one(run: Run, t
         assert candidate(tmp_path / "apt", tmp_path / "state") == "6.10.4-1"
 
 
-def test_the_login_is_for_root_alone_and_goes_with_the_token(run: Run, tmp_path: Path) -> None:
+def test_auth_file_is_root_only_and_removed_with_the_token(run: Run, tmp_path: Path) -> None:
     given = {**texts("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path), token_for="https://repo.example.com")
     login = tmp_path / "auth.conf.d/nebula-ha.conf"
@@ -105,7 +105,7 @@ def test_a_key_is_fetched_when_the_source_changes(run: Run, tmp_path: Path, monk
     assert failed["failed"] and "Correct one_source_key" in failed["msg"]
 
 
-def test_a_policy_that_a_killed_run_may_have_left_is_reported_and_stays(run: Run, tmp_path: Path) -> None:
+def test_possible_leftover_policy_rc_d_is_reported_and_kept(run: Run, tmp_path: Path) -> None:
     policy = tmp_path / "policy-rc.d"
     given = {**texts("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path / "apt"), policy_rc_d=str(policy))

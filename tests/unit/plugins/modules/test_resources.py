@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Datastores, networks, images and templates, at an oned that keeps them in memory."""
+"""Datastores, networks, images and templates, against an in-memory oned."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Kept:
 
 
 def read(template: str) -> list[tuple[str, str]]:
-    """The attributes of a template, each as the XML that oned makes of it."""
+    """Return a template's attributes, each as the XML that oned stores."""
     return [(name, element(name, value)) for name, value in parse(template)]
 
 
@@ -130,7 +130,7 @@ class Zone(Answering):
         return number
 
     def _datastorepool_info(self) -> str:
-        """This one pool is asked without saying whose and which."""
+        """Unlike the other pools, this call takes no filter arguments."""
         first = "<DATASTORE><ID>1</ID><UID>0</UID><NAME>default</NAME><TEMPLATE/></DATASTORE>"
         return self._pool("datastore").replace("<DATASTORE_POOL>", f"<DATASTORE_POOL>{first}")
 
@@ -154,7 +154,7 @@ def go(run: Run, zone: Zone, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("resources", host="127.0.0.1", port=zone.port, auth_file=auth, timeout=10, **arguments)
 
 
-def test_what_is_missing_is_made_in_order_and_once(run: Run, auth: str) -> None:
+def test_missing_resources_are_created_once_in_dependency_order(run: Run, auth: str) -> None:
     wanted = {"networks": {"lan": LAN}, "images": {"debian": {"PATH": "/d.qcow2"}}, "templates": {"small": SMALL}}
     with Zone() as zone:
         predicted = go(run, zone, auth, check=True, **wanted)
@@ -168,7 +168,7 @@ def test_what_is_missing_is_made_in_order_and_once(run: Run, auth: str) -> None:
         assert len(zone.writes) == 3
 
 
-def test_a_datastore_is_made_once(run: Run, auth: str) -> None:
+def test_datastore_is_created_once(run: Run, auth: str) -> None:
     with Zone() as zone:
         wanted = {"ceph": {"TYPE": "IMAGE_DS", "TM_MAD": "ceph"}}
         assert go(run, zone, auth, datastores=wanted)["made"] == ["datastore ceph"]
@@ -176,7 +176,7 @@ def test_a_datastore_is_made_once(run: Run, auth: str) -> None:
         assert zone.writes == ["datastore.allocate"]
 
 
-def test_only_what_differs_is_changed(run: Run, auth: str) -> None:
+def test_only_changed_attributes_are_updated(run: Run, auth: str) -> None:
     with Zone() as zone:
         go(run, zone, auth, networks={"lan": LAN}, templates={"small": SMALL})
         zone.kept["template"][0].attributes.append(("LOGO", "<LOGO>x</LOGO>"))
@@ -192,8 +192,8 @@ def test_only_what_differs_is_changed(run: Run, auth: str) -> None:
         assert (names.count("NIC"), names.count("LOGO")) == (1, 1)
 
 
-def test_one_value_of_a_network_card_differs(run: Run, auth: str) -> None:
-    """What OpenNebula added beside those that are declared is no difference."""
+def test_nic_is_compared_by_its_declared_keys(run: Run, auth: str) -> None:
+    """Keys that OpenNebula has added are not a difference."""
     with Zone() as zone:
         small = {"NIC": {"NETWORK": "lan"}}
         go(run, zone, auth, templates={"small": {"NIC": {"NETWORK": "lan", "NETWORK_ID": 0}}})
@@ -202,14 +202,14 @@ def test_one_value_of_a_network_card_differs(run: Run, auth: str) -> None:
         assert "dmz" in dict(zone.kept["template"][0].attributes)["NIC"]
 
 
-def test_what_another_user_owns_is_left_alone(run: Run, auth: str) -> None:
+def test_resource_of_another_user_is_left_alone(run: Run, auth: str) -> None:
     with Zone() as zone:
         zone.kept["template"].append(Kept("small", [], owner=2))
         assert go(run, zone, auth, templates={"small": SMALL})["made"] == ["template small"]
         assert zone.kept["template"][0].attributes == []
 
 
-def test_an_image_is_waited_for(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_image_is_awaited_until_ready(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ansible_collections.nebula.ha.plugins.modules.resources.PAUSE", 0.01)
     with Zone(states=(LOCKED, LOCKED, LOCKED, READY)) as zone:
         assert not go(run, zone, auth, images={"debian": {"PATH": "/d"}})["failed"]
@@ -260,7 +260,7 @@ def test_secrets_in_an_error_of_oned_are_masked(run: Run, auth: str) -> None:
         ({"images": {"debian": {"DATASTORE": "fast"}}}, "no datastore fast (it has: default)"),
     ],
 )
-def test_what_opennebula_cannot_have(run: Run, auth: str, wanted: dict[str, Any], words: str) -> None:
+def test_invalid_declaration_fails_before_any_write(run: Run, auth: str, wanted: dict[str, Any], words: str) -> None:
     with Zone() as zone:
         result = go(run, zone, auth, **wanted)
         assert result["failed"] and words in result["msg"], result
@@ -272,7 +272,7 @@ def test_an_image_is_created_before_the_first_probe_of_its_datastore(run: Run, a
         assert go(run, zone, auth, images={"debian": {"PATH": "/d.qcow2"}})["made"] == ["image debian"]
 
 
-def test_the_default_datastore_can_be_another(run: Run, auth: str) -> None:
+def test_default_datastore_is_configurable(run: Run, auth: str) -> None:
     with Zone() as zone:
         result = go(run, zone, auth, images={"debian": {"PATH": "/d.qcow2"}}, default_datastore="ceph")
         assert ("no datastore ceph" in result["msg"], zone.writes) == (True, [])

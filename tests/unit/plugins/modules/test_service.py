@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Files, packages and units of a service, with a systemd and a dpkg that only remember."""
+"""Files, packages and units of a service, with in-memory test doubles for systemd and dpkg."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NOW = "ExecMainStartTimestampMonotonic"
 
 
 class Machine:
-    """What is installed and what runs, and the orders that change it."""
+    """A host's packages and units, and the commands that it receives."""
 
     def __init__(self) -> None:
         self.packages = {"memcached"}
@@ -60,7 +60,7 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Machine:
     return found
 
 
-def test_one_that_is_as_it_should_be_changes_nothing(run: Run, machine: Machine, tmp_path: Path) -> None:
+def test_configured_and_running_service_is_unchanged(run: Run, machine: Machine, tmp_path: Path) -> None:
     conf = tmp_path / "memcached.conf"
     conf.write_text("-m 64\n")
     os.utime(conf, (0, 0))
@@ -74,8 +74,8 @@ def test_one_that_is_as_it_should_be_changes_nothing(run: Run, machine: Machine,
     assert (result["changed"], result["restart"], result["started"], machine.orders) == (False, [], [], [])
 
 
-def test_files_come_before_the_packages_that_start_it(run: Run, machine: Machine, tmp_path: Path) -> None:
-    """But for those that a program of the packages has to accept."""
+def test_files_are_written_before_packages_are_installed(run: Run, machine: Machine, tmp_path: Path) -> None:
+    """The exception is files that a program from those packages must validate."""
     early, late = tmp_path / "early", tmp_path / "late"
     wanted = {
         "packages": ["haproxy", "memcached"],
@@ -92,21 +92,21 @@ def test_files_come_before_the_packages_that_start_it(run: Run, machine: Machine
     assert machine.orders[1:] == ["enable haproxy", "start --no-block haproxy"]
 
 
-def test_a_package_on_hold_is_installed(run: Run, machine: Machine) -> None:
-    """apt-mark hold keeps its release, and its service is configured and started all the same."""
+def test_held_package_counts_as_installed(run: Run, machine: Machine) -> None:
+    """The service of a package under `apt-mark hold` is still configured and started."""
     machine.selected = "h"
     result = run("service", packages=["memcached"], units={"memcached": {}})
     assert (result["missing"], result["started"]) == ([], ["memcached"])
 
 
-def test_only_apt_knows_whether_a_version_is_right(run: Run, machine: Machine) -> None:
-    """Check mode does not ask it: there the package counts."""
+def test_package_with_version_or_architecture_is_left_to_apt(run: Run, machine: Machine) -> None:
+    """Check mode does not run apt, so there the installed package is accepted."""
     pinned = {"packages": ["memcached=1.6.*", "memcached:amd64"]}
     assert run("service", **pinned)["missing"] == pinned["packages"]
     assert run("service", check=True, **pinned)["missing"] == []
 
 
-def test_a_text_that_its_program_refuses_is_not_written(run: Run, machine: Machine, tmp_path: Path) -> None:
+def test_file_that_fails_validation_is_not_written(run: Run, machine: Machine, tmp_path: Path) -> None:
     machine.refused.add("haproxy")
     path = tmp_path / "haproxy.cfg"
     result = run("service", files={str(path): "nonsense\n"}, validate={str(path): "haproxy -c %s"})
@@ -114,8 +114,8 @@ def test_a_text_that_its_program_refuses_is_not_written(run: Run, machine: Machi
     assert not path.exists()
 
 
-def test_it_names_what_has_not_read_its_files(run: Run, machine: Machine, tmp_path: Path) -> None:
-    """An interrupted run wrote them: this one finds no difference, and says it all the same."""
+def test_units_older_than_their_files_need_a_restart_or_reload(run: Run, machine: Machine, tmp_path: Path) -> None:
+    """An interrupted run wrote the files, so this run changes nothing but must still report the units."""
     conf = tmp_path / "conf"
     conf.write_text("x\n")
     os.utime(conf, (time.time() + 60, time.time() + 60))
@@ -127,7 +127,9 @@ def test_it_names_what_has_not_read_its_files(run: Run, machine: Machine, tmp_pa
 
 
 @pytest.mark.parametrize("verb", ["restart", "reload"])
-def test_one_that_nothing_waits_for_is_restarted_at_once(verb: str, run: Run, machine: Machine, tmp_path: Path) -> None:
+def test_at_once_restarts_or_reloads_the_unit_immediately(
+    verb: str, run: Run, machine: Machine, tmp_path: Path
+) -> None:
     conf = tmp_path / "conf"
     machine.runs("one")
     machine.runs("two")
@@ -141,7 +143,7 @@ def test_one_that_nothing_waits_for_is_restarted_at_once(verb: str, run: Run, ma
     assert (result["changed"], result[verb], machine.orders) == (True, ["two"], [f"{verb} one"])
 
 
-def test_check_mode_predicts(run: Run, machine: Machine, tmp_path: Path) -> None:
+def test_check_mode_predicts_starts_and_restarts(run: Run, machine: Machine, tmp_path: Path) -> None:
     machine.runs("one")
     conf = tmp_path / "conf"
     wanted = {"files": {str(conf): "x\n"}, "units": {"one": {"restart": [str(conf)]}, "two": {}}}
@@ -150,7 +152,7 @@ def test_check_mode_predicts(run: Run, machine: Machine, tmp_path: Path) -> None
     assert (machine.orders, conf.exists()) == ([], False)
 
 
-def test_what_another_starts_only_leaves_the_boot(run: Run, machine: Machine) -> None:
+def test_externally_started_unit_is_disabled_but_not_stopped(run: Run, machine: Machine) -> None:
     machine.runs("flow")
     machine.units["gate"] = {"LoadState": "loaded", "ActiveState": "inactive", "UnitFileState": "disabled"}
     other = {"enabled": False, "started": False}
@@ -158,8 +160,8 @@ def test_what_another_starts_only_leaves_the_boot(run: Run, machine: Machine) ->
     assert (result["started"], machine.orders) == (["flow"], ["disable flow"])
 
 
-def test_what_systemd_tries_again_is_not_waited_for(run: Run, machine: Machine) -> None:
-    """A mount from a machine that is off: the run goes on, and the next one finds nothing to change."""
+def test_activating_unit_is_not_awaited_without_wait(run: Run, machine: Machine) -> None:
+    """For a mount whose server is off, the run continues, and the next run changes nothing."""
     wanted = {"units": {"mount@a.service": {"wait": False}}}
     machine.runs("mount@a.service", ActiveState="inactive")
     machine.starts = "activating"
@@ -168,17 +170,17 @@ def test_what_systemd_tries_again_is_not_waited_for(run: Run, machine: Machine) 
     assert machine.orders == ["start --no-block mount@a.service"]
 
 
-def test_units_of_a_pattern_stop_but_for_the_wanted(run: Run, machine: Machine) -> None:
+def test_stop_pattern_spares_declared_units(run: Run, machine: Machine) -> None:
     machine.runs("mount@a.service")
     machine.runs("mount@b.service")
     result = run("service", units={"mount@b.service": {}}, stopped=["mount@*.service", "haproxy"])
     assert (result["changed"], machine.orders) == (True, ["disable mount@a.service", "stop mount@a.service"])
 
 
-def test_units_are_read_anew_that_its_files_add_to(
+def test_changed_unit_files_trigger_daemon_reload(
     run: Run, machine: Machine, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Also those that another role runs, and those of files that an interrupted run wrote."""
+    """This includes units that another role manages, and files that an interrupted run wrote."""
     monkeypatch.setattr(service, "UNITS", f"{tmp_path}/")
     files = {f"{tmp_path}/{name}": "x\n" for name in ("oned.service.d/guard.conf", "own.path", "mount@.service")}
     machine.runs("oned.service")
@@ -191,7 +193,7 @@ def test_units_are_read_anew_that_its_files_add_to(
     assert service.find_affected_units(files, ["oned", "own.path"]) == [], "each is asked for once"
 
 
-def test_files_that_are_read_at_boot_take_effect(
+def test_boot_time_configuration_is_applied_at_once(
     run: Run, machine: Machine, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     folder = f"{tmp_path}/"
@@ -203,7 +205,7 @@ def test_files_that_are_read_at_boot_take_effect(
     assert (result["changed"], machine.orders) == (True, [f"test {path}", f"test {path}", f"apply {path}"])
 
 
-def test_settings_of_a_ruby_service(run: Run, machine: Machine, tmp_path: Path) -> None:
+def test_ruby_service_settings_are_edited_once(run: Run, machine: Machine, tmp_path: Path) -> None:
     conf = tmp_path / "flow.conf"
     conf.write_text(":host: 127.0.0.1\n:port: 2474\n")
     wanted = {str(conf): {"settings": {"host": "192.0.2.1"}}}
@@ -242,7 +244,7 @@ def test_loaded_drop_in_needs_no_reload(run, machine, drop_in):
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_obsolete_directories_go_once_files_replace_them(run, machine, tmp_path, check):
+def test_obsolete_directories_are_removed_once_replaced(run, machine, tmp_path, check):
     old, new, other = (tmp_path / name for name in ("lib-1", "lib-12", "data"))
     for directory in (old, new, other):
         directory.mkdir()

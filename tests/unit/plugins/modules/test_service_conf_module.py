@@ -19,7 +19,7 @@ def test_the_file_is_edited_once_and_keeps_its_mode(run: Run, tmp_path: Path) ->
     assert not run("service_conf", path=str(path), settings={"sessions": "memcache"})["changed"]
 
 
-def test_a_list_is_added_to_once(run: Run, tmp_path: Path) -> None:
+def test_list_item_is_added_once(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "sunstone-server.conf"
     path.write_text(":routes:\n    - oneflow\n")
     result = run("service_conf", path=str(path), settings={}, items={"routes": ["mine"]})
@@ -39,7 +39,7 @@ def test_check_mode_predicts_and_writes_nothing(run: Run, tmp_path: Path) -> Non
     assert path.read_text() == ":port: 2\n"
 
 
-def test_without_the_file_it_says_what_to_do(run: Run, tmp_path: Path) -> None:
+def test_missing_file_is_reported_with_a_fix(run: Run, tmp_path: Path) -> None:
     result = run("service_conf", path=str(tmp_path / "x.conf"), settings={"port": 1})
     assert result["failed"]
     assert "install OpenNebula first" in result["msg"]

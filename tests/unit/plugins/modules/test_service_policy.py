@@ -32,7 +32,7 @@ def test_other_processes_get_debians_default(run, policy):
 
 
 @pytest.mark.parametrize("link", [False, True], ids=["file", "link of update-alternatives"])
-def test_the_administrators_policy_applies_to_other_processes_and_returns(run, policy, tmp_path, link):
+def test_administrators_policy_applies_to_other_processes_and_is_restored(run, policy, tmp_path, link):
     own = tmp_path / "own" if link else policy
     own.write_text(OWN)
     own.chmod(0o755)

@@ -38,7 +38,7 @@ def test_blocks_are_replaced_added_and_removed_and_the_rest_stays(run: Run, tmp_
     assert run("text_blocks", **arguments)["changed"] is False
 
 
-def test_a_file_that_is_not_there_is_made(run: Run, tmp_path: Path) -> None:
+def test_missing_file_is_created(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
     arguments = {"path": str(path), "author": AUTHOR, "mode": "0600", "blocks": {"a": "one"}}
     assert run("text_blocks", **arguments, check=True)["changed"] is True
@@ -48,7 +48,7 @@ def test_a_file_that_is_not_there_is_made(run: Run, tmp_path: Path) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_a_wrong_mode_alone_is_mended(run: Run, tmp_path: Path) -> None:
+def test_wrong_mode_is_corrected(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
     path.write_text(marked("a", "one"))
     path.chmod(0o666)
@@ -58,7 +58,7 @@ def test_a_wrong_mode_alone_is_mended(run: Run, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("half", ["BEGIN", "END"])
-def test_half_a_pair_of_comments_is_no_block(run: Run, tmp_path: Path, half: str) -> None:
+def test_unpaired_marker_is_not_a_block(run: Run, tmp_path: Path, half: str) -> None:
     path = tmp_path / "keys"
     path.write_text(f"# {half} a, written by {AUTHOR}\nsomebody's\n")
     for changed in (True, False):

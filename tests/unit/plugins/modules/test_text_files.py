@@ -10,7 +10,7 @@ import pytest
 from .conftest import Run
 
 
-def test_what_differs_is_written_and_nothing_else(run: Run, tmp_path: Path) -> None:
+def test_only_changed_files_are_written(run: Run, tmp_path: Path) -> None:
     kept, edited, new = (tmp_path / name for name in ("kept", "edited", "folder/below/new"))
     kept.write_text("same\n")
     edited.write_text("old\n")
@@ -33,7 +33,7 @@ def test_what_differs_is_written_and_nothing_else(run: Run, tmp_path: Path) -> N
     assert run("text_files", files=files)["changed"] is False
 
 
-def test_a_file_that_not_all_may_read_is_mended(run: Run, tmp_path: Path) -> None:
+def test_file_is_made_world_readable(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "one"
     path.write_text("text")
     path.chmod(0o600)
@@ -42,7 +42,7 @@ def test_a_file_that_not_all_may_read_is_mended(run: Run, tmp_path: Path) -> Non
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
-def test_a_file_of_somebody_else_is_taken_back(run: Run, tmp_path: Path) -> None:
+def test_file_owner_is_reset_to_root(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "one"
     path.write_text("text")
     path.chmod(0o644)

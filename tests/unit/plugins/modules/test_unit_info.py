@@ -14,7 +14,7 @@ from .conftest import Run
 
 @pytest.fixture
 def systemd(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
-    """What systemd answers; started just now."""
+    """Return the properties that systemd reports, of a unit that has just started."""
     told = {
         "LoadState": "loaded",
         "ActiveState": "active",
@@ -32,7 +32,7 @@ def systemd(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
 
 def several(monkeypatch: pytest.MonkeyPatch, told: dict[str, str]) -> None:
-    """Systemd answers for all that are asked for, with an empty line between two."""
+    """Make systemctl report each requested unit, separated by empty lines."""
 
     def answer(_module: Any, command: list[str]) -> tuple[int, str, str]:
         return 0, "\n".join(told[unit] for unit in command[4:]), ""
@@ -48,7 +48,7 @@ def look(run: Run, *files: Path) -> tuple[str, bool, bool]:
 
 
 @pytest.mark.parametrize("seconds", [-60, 60])
-def test_a_file_younger_than_the_process_makes_it_stale(
+def test_unit_is_stale_if_a_file_is_newer_than_its_process(
     run: Run, systemd: dict[str, str], tmp_path: Path, seconds: int
 ) -> None:
     old, other = tmp_path / "old", tmp_path / "other"
@@ -58,7 +58,7 @@ def test_a_file_younger_than_the_process_makes_it_stale(
     assert look(run, old, other, tmp_path / "missing") == ("active", seconds > 0, False)
 
 
-def test_a_reload_is_as_good_as_a_start_for_who_reads_then(run: Run, systemd: dict[str, str], tmp_path: Path) -> None:
+def test_reload_clears_behind_but_not_stale(run: Run, systemd: dict[str, str], tmp_path: Path) -> None:
     path = tmp_path / "conf"
     path.touch()
     now = time.monotonic()
@@ -69,7 +69,7 @@ def test_a_reload_is_as_good_as_a_start_for_who_reads_then(run: Run, systemd: di
         assert (result["stale"], result["behind"]) == (True, behind)
 
 
-def test_what_does_not_run_is_not_stale(run: Run, systemd: dict[str, str], tmp_path: Path) -> None:
+def test_inactive_unit_is_not_stale(run: Run, systemd: dict[str, str], tmp_path: Path) -> None:
     path = tmp_path / "conf"
     path.touch()
     os.utime(path, (time.time() + 60, time.time() + 60))
@@ -79,7 +79,7 @@ def test_what_does_not_run_is_not_stale(run: Run, systemd: dict[str, str], tmp_p
     assert look(run, path)[0] == "absent"
 
 
-def test_a_systemd_that_tells_nothing(run: Run, systemd: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_systemctl_failure_is_reported(run: Run, systemd: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(AnsibleModule, "run_command", lambda *_: (1, "", "not booted with systemd\n"))
     result = run("unit_info", name="one")
     assert (
@@ -88,7 +88,7 @@ def test_a_systemd_that_tells_nothing(run: Run, systemd: dict[str, str], monkeyp
     )
 
 
-def test_units_beside_it_count(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_units_in_beside_are_included(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     told = {
         "one": "ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n",
         "two": "ActiveState=inactive\nUnitFileState=enabled\nNeedDaemonReload=yes\n",
@@ -100,7 +100,7 @@ def test_units_beside_it_count(run: Run, monkeypatch: pytest.MonkeyPatch) -> Non
     assert (both["state"], both["reload"], both["active"], both["enabled"]) == ("active", True, ["one"], ["two"])
 
 
-def test_what_is_masked_is_named(run: Run, systemd: dict[str, str]) -> None:
+def test_masked_units_are_listed(run: Run, systemd: dict[str, str]) -> None:
     assert run("unit_info", name="opennebula-sunstone")["masked"] == []
     systemd["UnitFileState"] = "masked"
     assert run("unit_info", name="opennebula-sunstone")["masked"] == ["opennebula-sunstone"]
@@ -115,7 +115,7 @@ def test_what_is_masked_is_named(run: Run, systemd: dict[str, str]) -> None:
         ("ActiveState=activating\nUnitFileState=enabled\nNeedDaemonReload=no\n", False),
     ],
 )
-def test_they_are_ready_when_nothing_is_left_to_do(
+def test_ready_requires_all_units_active_enabled_and_loaded(
     run: Run, monkeypatch: pytest.MonkeyPatch, other: str, ready: bool
 ) -> None:
     told = {"one": "ActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\n", "two": other}

@@ -73,7 +73,7 @@ def test_crash_of_oned_is_reported_with_its_log(run, systemd, closed_port, monke
     assert "s3cret" not in message
 
 
-def test_earlier_restarts_are_no_crash(run, systemd, closed_port):
+def test_earlier_restarts_do_not_count_as_a_crash(run, systemd, closed_port):
     systemd("active")
     message = run("unit_ready", units=["flow"], port=closed_port, timeout=0)["msg"]
     assert message.startswith("Timed out")

@@ -15,7 +15,7 @@ GUARD = "It holds record 4 not applied yet, and whether they count only a majori
 
 @pytest.fixture
 def systemd(monkeypatch: pytest.MonkeyPatch) -> Systemd:
-    """A unit that goes through these states, one a look; gives the orders that systemd got."""
+    """Provide a function that sets a unit's states, one per poll, and returns the list of systemctl commands."""
 
     def prepare(*states: str, **more: str) -> list[str]:
         orders: list[str] = []
@@ -36,19 +36,19 @@ def systemd(monkeypatch: pytest.MonkeyPatch) -> Systemd:
     return prepare
 
 
-def test_one_that_runs_is_left_alone(run: Run, systemd: Systemd) -> None:
+def test_running_unit_is_left_alone(run: Run, systemd: Systemd) -> None:
     orders = systemd("active")
     assert run("unit_started", name="opennebula")["changed"] is False
     assert orders == []
 
 
-def test_it_is_waited_for_over_a_start_that_fails(run: Run, systemd: Systemd) -> None:
+def test_activating_unit_is_awaited(run: Run, systemd: Systemd) -> None:
     orders = systemd("inactive", "activating", "activating", "active")
     assert run("unit_started", name="opennebula")["changed"] is True
     assert orders == ["start --no-block opennebula"]
 
 
-def test_an_earlier_end_is_forgotten(run: Run, systemd: Systemd) -> None:
+def test_failed_state_is_reset_before_the_start(run: Run, systemd: Systemd) -> None:
     orders = systemd("failed", "inactive", "active")
     assert run("unit_started", name="opennebula")["changed"] is True
     assert orders == ["reset-failed opennebula", "start --no-block opennebula"]
@@ -60,7 +60,7 @@ def test_check_mode_starts_nothing(run: Run, systemd: Systemd) -> None:
     assert orders == []
 
 
-def test_it_starts_at_boot_too(run: Run, systemd: Systemd) -> None:
+def test_unit_is_enabled_on_request(run: Run, systemd: Systemd) -> None:
     orders = systemd("active", UnitFileState="disabled", NeedDaemonReload="yes")
     assert run("unit_started", name="opennebula", enabled=True, check=True)["changed"] is True
     assert orders == []
@@ -71,7 +71,7 @@ def test_it_starts_at_boot_too(run: Run, systemd: Systemd) -> None:
     assert orders == []
 
 
-def test_what_it_waits_for_is_said(run: Run, systemd: Systemd) -> None:
+def test_timeout_message_includes_the_units_status_text(run: Run, systemd: Systemd) -> None:
     systemd("inactive", "activating", StatusText=GUARD)
     result = run("unit_started", name="opennebula", wait=0)
     assert result["msg"] == (
@@ -80,7 +80,7 @@ def test_what_it_waits_for_is_said(run: Run, systemd: Systemd) -> None:
     )
 
 
-def test_one_that_ended_for_good(run: Run, systemd: Systemd) -> None:
+def test_permanent_start_failure_is_reported(run: Run, systemd: Systemd) -> None:
     systemd("inactive", "activating", "failed", Result="start-limit-hit")
     result = run("unit_started", name="opennebula")
     assert result["failed"]

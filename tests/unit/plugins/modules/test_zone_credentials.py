@@ -15,7 +15,7 @@ SECRET = "0123456789abcdef" * 4
 
 @pytest.fixture
 def homes(tmp_path: Path) -> tuple[Path, Path]:
-    """Two homes of oneadmin: one that has been used, one fresh."""
+    """Return two home directories of oneadmin: one with credentials, and a fresh one."""
     source, target = tmp_path / "source", tmp_path / "target"
     for home in (source, target):
         (home / ".ssh").mkdir(parents=True)
@@ -39,7 +39,7 @@ def write(run: Run, home: Path, files: dict[str, Any], **more: Any) -> dict[str,
     return run("zone_credentials", home=str(home), files=files, owner=getpass.getuser(), **more)
 
 
-def test_the_files_arrive_with_their_modes_and_nothing_else_is_touched(run: Run, homes: tuple[Path, Path]) -> None:
+def test_only_credential_files_are_copied_with_their_modes(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
     result = write(run, target, read(run, source))
     assert (result["failed"], result["changed"]) == (False, True), result
@@ -52,7 +52,7 @@ def test_the_files_arrive_with_their_modes_and_nothing_else_is_touched(run: Run,
     assert not write(run, target, read(run, source))["changed"]
 
 
-def test_another_mode_is_mended(run: Run, homes: tuple[Path, Path]) -> None:
+def test_wrong_mode_is_corrected(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
     write(run, target, read(run, source))
     (target / ".one" / "one_key").chmod(0o644)
@@ -68,37 +68,37 @@ def test_check_mode_names_the_files_and_writes_none(run: Run, homes: tuple[Path,
     assert not (target / ".one").exists()
 
 
-def test_no_secret_is_in_what_writing_returns(run: Run, homes: tuple[Path, Path]) -> None:
+def test_write_result_contains_no_secret(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
     assert SECRET not in str(write(run, target, read(run, source)))
 
 
 @pytest.mark.parametrize("name", ["../etc/passwd", ".one/../../etc/passwd", "etc/passwd", ".one/", ".ssh/id_rsa"])
-def test_a_name_outside_the_folder_is_refused(run: Run, homes: tuple[Path, Path], name: str) -> None:
+def test_path_outside_the_credentials_directory_is_refused(run: Run, homes: tuple[Path, Path], name: str) -> None:
     result = write(run, homes[1], {name: {"content": "", "mode": "0600"}})
     assert result["failed"]
     assert "is not a file in" in result["msg"]
     assert [path.name for path in homes[1].iterdir()] == [".ssh"]
 
 
-def test_content_that_is_no_content_is_refused(run: Run, homes: tuple[Path, Path]) -> None:
+def test_invalid_base64_is_refused(run: Run, homes: tuple[Path, Path]) -> None:
     result = write(run, homes[1], {".one/one_key": {"content": "not base64!", "mode": "0600"}})
     assert result["failed"]
     assert "no valid content and mode" in result["msg"]
 
 
-def test_without_the_user_it_says_what_to_do(run: Run, homes: tuple[Path, Path]) -> None:
+def test_missing_user_is_reported_with_a_fix(run: Run, homes: tuple[Path, Path]) -> None:
     result = run("zone_credentials", home=str(homes[1]), files={}, owner="nobody-of-this-name")
     assert result["failed"]
     assert "Install OpenNebula first" in result["msg"]
 
 
-def test_only_the_files_that_are_named_travel(run: Run, homes: tuple[Path, Path]) -> None:
+def test_only_named_files_are_read(run: Run, homes: tuple[Path, Path]) -> None:
     result = run("zone_credentials", home=str(homes[0]), names=[".one/one_key"])
     assert list(result["files"]) == [".one/one_key"]
 
 
-def test_a_named_file_that_is_not_there_is_a_failure(run: Run, homes: tuple[Path, Path]) -> None:
+def test_missing_named_file_fails(run: Run, homes: tuple[Path, Path]) -> None:
     result = run("zone_credentials", home=str(homes[0]), names=[".one/one_key", ".one/oneflow_auth"])
     assert result["failed"]
     assert result["msg"].startswith(f".one/oneflow_auth not found in {homes[0]}. ")

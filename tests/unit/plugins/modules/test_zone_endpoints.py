@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The servers of a zone get other endpoints, in a database that holds one row."""
+"""Changing the endpoints of a zone's servers, in a mock database with one row."""
 
 from __future__ import annotations
 

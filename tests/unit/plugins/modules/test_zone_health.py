@@ -58,7 +58,7 @@ class Three:
 
 @contextlib.contextmanager
 def between_looks(three: Three, *changes: Callable[[], None]) -> Iterator[None]:
-    """Make a change after each look, whenever that is: it has put three questions to each server by then."""
+    """Apply one change after each poll. A poll is complete once each server has received three calls."""
     before = [len(server.calls) for server in three.servers]
 
     def make() -> None:
@@ -77,7 +77,7 @@ def go(run: Run, auth: str, port: int, module: str = "zone_health", **arguments:
     return run(module, host="127.0.0.1", port=port, auth_file=auth, **{"timeout": 2, **arguments})
 
 
-def test_a_healthy_zone(run: Run, auth: str) -> None:
+def test_healthy_zone_is_reported_with_its_leader_and_servers(run: Run, auth: str) -> None:
     with Three() as three:
         result = go(run, auth, three.servers[1].port, servers=three.expected, wait=5)
     assert (result["failed"], result["changed"], result["healthy"], result["state"]) == (False, False, True, "healthy")
@@ -88,13 +88,13 @@ def test_a_healthy_zone(run: Run, auth: str) -> None:
     assert SESSION.split(":")[1] not in str(result)
 
 
-def test_the_local_server_is_down_and_the_others_tell(run: Run, auth: str) -> None:
+def test_other_servers_are_queried_if_the_local_one_is_down(run: Run, auth: str) -> None:
     with Three() as three:
         result = go(run, auth, free_port(), servers=three.expected)
     assert result["healthy"], result["sentence"]
 
 
-def test_without_wait_a_bad_verdict_is_no_failure(run: Run, auth: str) -> None:
+def test_unhealthy_zone_does_not_fail_without_wait(run: Run, auth: str) -> None:
     result = go(run, auth, free_port())
     assert (result["failed"], result["state"], result["codes"]) == (
         False,
@@ -127,7 +127,7 @@ def test_wait_ends_when_the_zone_becomes_healthy(run: Run, auth: str) -> None:
     assert "is out of service" in result["history"][0] and "is healthy" in result["history"][1]
 
 
-def test_until_leader_is_content_with_a_degraded_zone(run: Run, auth: str) -> None:
+def test_until_leader_accepts_a_degraded_zone(run: Run, auth: str) -> None:
     with Three() as three:
         three.servers[2].__exit__()
         three.servers[2].__exit__ = lambda *_arguments: None  # type: ignore[method-assign]
@@ -136,26 +136,26 @@ def test_until_leader_is_content_with_a_degraded_zone(run: Run, auth: str) -> No
         assert result["failed"] and "[server_unreachable]" in result["msg"]
 
 
-def test_who_is_known_to_be_missing_is_not_waited_for(run: Run, auth: str) -> None:
+def test_server_declared_missing_is_not_awaited(run: Run, auth: str) -> None:
     three = Three()
-    # The third is bound, and answers nobody.
+    # The third server's port is bound, but it does not respond.
     with three.servers[0], three.servers[1]:
         port, gone = three.servers[0].port, three.servers[2].url
         assert "[server_unreachable] fe3" in go(run, auth, port, wait=0.5)["msg"]
         assert not go(run, auth, port, wait=0.5, missing=[gone])["failed"]
-        # fe1 and the missing one: no majority is left.
+        # With fe3 missing, stopping fe2 would leave no quorum.
         stopping = three.servers[1].url
         result = go(run, auth, port, wait=0.5, missing=[gone], stopping=stopping)
         assert f"would have no quorum without {stopping}" in result["msg"]
 
 
-def test_a_server_is_stopped_while_the_others_are_enough(run: Run, auth: str) -> None:
+def test_stopping_a_server_is_allowed_while_quorum_remains(run: Run, auth: str) -> None:
     with Three() as three:
         for server in three.servers:
             assert not go(run, auth, three.servers[0].port, wait=0.5, stopping=server.url)["failed"]
 
 
-def test_check_mode_looks_once_and_never_fails(run: Run, auth: str, tmp_path: Path) -> None:
+def test_check_mode_polls_once_and_never_fails(run: Run, auth: str, tmp_path: Path) -> None:
     start = time.monotonic()
     result = go(run, auth, free_port(), wait=60, check=True)
     assert not result["failed"] and result["state"] == "no_service"
@@ -186,7 +186,7 @@ def test_two_of_five_black_holed_cost_one_timeout_and_a_second(run: Run, auth: s
 
 
 def looked_at_five(run: Run, auth: str, agents: bool) -> float:
-    """Seconds for a verdict on five servers, of which two are silent."""
+    """Return the seconds needed to evaluate five servers, two of them unresponsive."""
     with Three() as three, contextlib.ExitStack() as stack:
         counted = [stack.enter_context(counting_hole(f"127.0.0.{n}")) for n in (4, 5)]
         holes = [url for url, _asked in counted]
@@ -201,20 +201,20 @@ def looked_at_five(run: Run, auth: str, agents: bool) -> float:
         start = time.monotonic()
         result = go(run, auth, three.servers[0].port, timeout=1.5, servers=named, agent_port=port)
         took = time.monotonic() - start
-        # Twice three questions to each that answers; the silent are not asked twice.
+        # Responsive servers get two polls of three calls; unresponsive ones are polled only once.
         assert [len(server.calls) for server in three.servers] == [6, 6, 6]
         assert [asked() for _url, asked in counted] == [1, 1]
     assert (result["state"], result["answering"], result["codes"]) == ("degraded", 3, ["server_unreachable"])
     return took
 
 
-def test_a_clean_look_is_the_only_one(run: Run, auth: str) -> None:
+def test_healthy_zone_is_polled_once(run: Run, auth: str) -> None:
     with Three() as three:
         assert go(run, auth, three.servers[0].port)["healthy"]
         assert [len(server.calls) for server in three.servers] == [3, 3, 3]
 
 
-def test_a_second_look_tells_a_passing_election_from_a_lasting_one(run: Run, auth: str) -> None:
+def test_second_poll_distinguishes_transient_from_lasting_elections(run: Run, auth: str) -> None:
     with Three() as three:
         three.servers[2].state = 1
         assert go(run, auth, three.servers[0].port)["codes"] == ["candidate"]
@@ -222,7 +222,7 @@ def test_a_second_look_tells_a_passing_election_from_a_lasting_one(run: Run, aut
             assert go(run, auth, three.servers[0].port)["healthy"]
 
 
-def test_a_second_look_tells_a_log_that_stands_still(run: Run, auth: str) -> None:
+def test_second_poll_detects_stalled_replication(run: Run, auth: str) -> None:
     with Three() as three:
         for server in three.servers[:2]:
             server.index = 60
@@ -237,7 +237,7 @@ def test_a_second_look_tells_a_log_that_stands_still(run: Run, auth: str) -> Non
     assert (result["codes"], result["problems"][0]["server"]) == (["out_of_window"], "fe3")
 
 
-def test_while_it_waits_the_look_before_is_the_first_sample(run: Run, auth: str) -> None:
+def test_wait_compares_each_poll_with_the_previous_one(run: Run, auth: str) -> None:
     with Three() as three:
         three.servers[2].state = 1
         result = go(run, auth, three.servers[0].port, wait=0.3)
@@ -248,18 +248,18 @@ def test_while_it_waits_the_look_before_is_the_first_sample(run: Run, auth: str)
         def elect() -> None:
             three.servers[0].state, three.servers[2].state = 3, 1
 
-        # Healthy but for one that has just begun to ask for votes: that is not what was waited for.
+        # The wait must not end while one server has just become a candidate, even if the rest is healthy.
         before = len(three.servers[0].calls)
         with between_looks(three, elect, lambda: setattr(three.servers[2], "state", 2)):
             result = go(run, auth, three.servers[0].port, wait=60)
     assert result["healthy"] and len(three.servers[0].calls) - before == 3 * 3
 
 
-def test_what_agents_know(run: Run, auth: str) -> None:
+def test_agent_status_reveals_skipped_records(run: Run, auth: str) -> None:
     port = free_port()
     lost = MachineFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with Three() as three:
-        # No agent yet: nothing is concluded.
+        # A missing agent is not a problem.
         assert go(run, auth, three.servers[0].port, agent_port=port)["healthy"]
         with agent("127.0.0.1", port, status(lost)):
             result = go(run, auth, three.servers[0].port, agent_port=port)
@@ -268,7 +268,7 @@ def test_what_agents_know(run: Run, auth: str) -> None:
     assert "(index 44)" in result["problems"][0]["sentence"]
 
 
-def test_zone_info(run: Run, auth: str) -> None:
+def test_zone_info_lists_servers_and_their_responses(run: Run, auth: str) -> None:
     with Three() as three:
         result = go(run, auth, three.servers[1].port, module="zone_info")
         assert [server["name"] for server in result["zone"]["servers"]] == ["fe1", "fe2", "fe3"]
@@ -280,13 +280,13 @@ def test_zone_info(run: Run, auth: str) -> None:
 
 
 @pytest.mark.parametrize("module", ["zone_info", "zone_health"])
-def test_parameters_and_credentials(run: Run, auth: str, tmp_path: Path, module: str) -> None:
+def test_invalid_port_and_missing_credentials_are_reported(run: Run, auth: str, tmp_path: Path, module: str) -> None:
     assert "port is 0" in go(run, auth, 0, module=module)["msg"]
     assert "does not exist" in go(run, str(tmp_path / "no"), 1, module=module)["msg"]
 
 
 @pytest.mark.parametrize("port", [-1, 65536])
-def test_no_port_of_an_agent(run: Run, auth: str, port: int) -> None:
+def test_invalid_agent_port_is_rejected(run: Run, auth: str, port: int) -> None:
     assert f"agent_port is {port}" in go(run, auth, 1, agent_port=port)["msg"]
 
 
@@ -304,7 +304,7 @@ def hopeful(_verdict: Verdict) -> bool:
     return False
 
 
-def test_watch_looks_on_a_clock_and_sleeps_no_longer_than_is_left() -> None:
+def test_watch_polls_periodically_and_never_sleeps_past_the_deadline() -> None:
     good, bad = verdicts()
     now = [0.0]
     naps: list[float] = []
@@ -318,13 +318,13 @@ def test_watch_looks_on_a_clock_and_sleeps_no_longer_than_is_left() -> None:
     looks = iter([bad, bad, good])
     verdict, waited, history = watch(lambda: next(looks), healthy, 60, hopeful, lambda: now[0], pause)
     assert (verdict, len(history), waited) == (good, 2, pytest.approx(1.0))
-    # What it sees once may have been mended a moment ago; what it sees all the while has not.
+    # A problem that waiting cannot fix ends the wait only if it persists: seen once, it may just have been fixed.
     looks = iter([bad, *[good] * 10, *[bad] * 1000])
     verdict, waited, _ = watch(lambda: next(looks), lambda _: False, 300, lambda it: it is bad, lambda: now[0], pause)
     assert (verdict, waited) == (bad, pytest.approx(5.0 + PERSIST_SECONDS))
 
 
-def test_it_does_not_wait_for_what_waiting_does_not_mend(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wait_ends_early_on_a_problem_that_needs_repair(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_health, "PERSIST_SECONDS", 0.5)
     port = free_port()
     lost = MachineFacts(log=LogFacts(1, 50, 50, (44,), 1))
@@ -337,7 +337,7 @@ def test_it_does_not_wait_for_what_waiting_does_not_mend(run: Run, auth: str, mo
 
 
 @pytest.mark.parametrize("caller", ["module", "prober"])
-def test_one_slow_response_of_every_server_is_no_outage(
+def test_one_slow_response_from_every_server_is_not_an_outage(
     run: Run, auth: str, monkeypatch: pytest.MonkeyPatch, caller: str
 ) -> None:
     respond, delayed, finished = Oned._zone_raftstatus, set(), threading.Event()

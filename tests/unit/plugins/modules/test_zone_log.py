@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A log that a real MariaDB refuses to apply, and an oned that applies what it can."""
+"""A Raft log with records that a real MariaDB rejects, and an oned that applies what it can."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ ODD = "UPDATE vm_pool SET name = 'we\tb', body_json = '{\"NAME\": \"we\tb\"}' WH
 
 
 class Old(Oned):
-    """6.10.0.1: it applies its log up to the first record that fails, when it is asked for its state or written to."""
+    """Oned 6.10.0.1: a status query (on followers) or a write applies the log up to the first failing record."""
 
     socket = ""
     version = "6.10.0.1"
@@ -78,7 +78,7 @@ def oned(servers: tuple[Server, Server]) -> Iterator[Old]:
 
 
 @pytest.mark.parametrize("state", [2, 3], ids=["follower", "leader"])
-def test_it_goes_on_after_what_is_refused_and_loses_nothing_else(
+def test_rejected_records_are_skipped_and_the_rest_applied(
     run: Run, servers: tuple[Server, Server], oned: Old, tmp_path: Path, state: int
 ) -> None:
     local, oned.state = servers[1], state
@@ -98,7 +98,7 @@ def test_it_goes_on_after_what_is_refused_and_loses_nothing_else(
     assert not run("zone_log", **where)["changed"]
 
 
-def test_what_fails_for_another_reason_is_left_alone(
+def test_record_that_fails_for_another_reason_is_not_skipped(
     run: Run, servers: tuple[Server, Server], oned: Old, tmp_path: Path
 ) -> None:
     local = servers[1]

@@ -29,7 +29,7 @@ LOG = "INSERT INTO logdb VALUES (0,0,1,''),(5,1,1,''),(6,1,0,''),(7,2,1,''),(8,3
 
 @pytest.fixture
 def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A front-end's folders; systemd says what `state` of the module under test holds."""
+    """Create a front-end's files, and make systemd report oned as inactive."""
     (tmp_path / ".one").mkdir()
     (tmp_path / ".one" / "one_auth").write_text(SESSION + "\n")
     (tmp_path / ".one" / "one_key").write_text("k" * 64)
@@ -59,13 +59,13 @@ def go(run: Run, machine: Path, **arguments: Any) -> dict[str, Any]:
 
 @pytest.fixture
 def database(servers: tuple[Server, Server]) -> Server:
-    """This machine's MariaDB, with nothing of OpenNebula's."""
+    """Return the local MariaDB, without OpenNebula's database."""
     servers[1].sql("DROP DATABASE IF EXISTS opennebula")
     return servers[1]
 
 
 @needs_mariadb
-def test_a_stopped_server_is_known_by_its_file_and_its_database(run: Run, machine: Path, database: Server) -> None:
+def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, machine: Path, database: Server) -> None:
     database.sql(ZONE + LOG)
     member = go(run, machine, socket=str(database.socket))
     assert (member["installed"], member["server_id"], member["unit"], member["running"]) == (True, 4, "inactive", None)
@@ -100,7 +100,7 @@ def test_a_stopped_server_is_known_by_its_file_and_its_database(run: Run, machin
     ],
     ids=["a load that was interrupted", "no such zone", "never had a leader", "a document", "a user", "a password"],
 )
-def test_what_the_database_is(
+def test_database_state_is_classified(
     run: Run, machine: Path, database: Server, change: str, expected: dict[str, bool]
 ) -> None:
     database.sql(f"{ZONE} INSERT INTO logdb VALUES (0,0,1,''),(1,1,1,''); {change}")
@@ -108,14 +108,14 @@ def test_what_the_database_is(
     assert {name: found[name] for name in expected} == expected
 
 
-def test_a_database_whose_server_is_down_is_not_taken_for_none(run: Run, machine: Path) -> None:
+def test_stopped_mariadb_is_not_mistaken_for_a_missing_database(run: Run, machine: Path) -> None:
     (machine / "mysql" / "opennebula").mkdir(parents=True)
     arguments = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2", "datadir": str(machine / "mysql")}
     result = run("zone_member", socket=str(machine / "no"), config=str(machine / "oned.conf"), **arguments)
     assert "The database opennebula exists, but MariaDB is not running" in result["msg"]
 
 
-def test_a_machine_without_anything(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_fresh_host_has_no_installation_or_database(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_member, "unit_state", lambda *_: {"LoadState": "not-found", "ActiveState": "inactive"})
     member = go(run, tmp_path)
     assert (member["installed"], member["server_id"], member["unit"]) == (False, None, "absent")
@@ -123,7 +123,7 @@ def test_a_machine_without_anything(run: Run, tmp_path: Path, monkeypatch: pytes
     assert not member["database"]["populated"]
 
 
-def test_a_running_server_speaks_for_itself(run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_running_server_reports_its_raft_state(run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_member, "unit_state", lambda *_: {"LoadState": "loaded", "ActiveState": "active"})
     with Oned(state=3, server_id=4, term=6) as oned:
         member = go(run, machine, port=oned.port)
@@ -135,9 +135,7 @@ def test_a_running_server_speaks_for_itself(run: Run, machine: Path, monkeypatch
     }
 
 
-def test_its_units_say_whether_it_starts_at_boot_and_keeps_servers_away(
-    run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_enabled_and_closed_are_read_from_units(run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     units = {
         "opennebula.service": {"ActiveState": "inactive", "UnitFileState": "enabled"},
         "nebula-lost-servers.service": {"ActiveState": "active"},
@@ -152,7 +150,7 @@ def test_its_units_say_whether_it_starts_at_boot_and_keeps_servers_away(
 
 
 @pytest.mark.parametrize(("given", "stale"), [("stale", True), ("outdated", True), ("database_stale", False)], ids=str)
-def test_what_its_files_do_not_show_is_passed_on(run: Run, machine: Path, given: str, stale: bool) -> None:
+def test_staleness_arguments_are_passed_through(run: Run, machine: Path, given: str, stale: bool) -> None:
     member = go(run, machine, **{given: True})
     assert (member[given], member["stale"]) == (True, stale)
     assert not go(run, machine)[given]
@@ -160,7 +158,7 @@ def test_what_its_files_do_not_show_is_passed_on(run: Run, machine: Path, given:
 
 @pytest.mark.parametrize("seconds", [-60, 60])
 @pytest.mark.parametrize("younger", ["oned.conf", "monitord.conf", ".one/one_auth", ".one/one_key"])
-def test_it_is_stale_when_a_file_is_younger_than_its_oned(
+def test_server_is_stale_if_a_file_is_newer_than_oned(
     run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch, younger: str, seconds: int
 ) -> None:
     started = int(time.monotonic() * 1e6)
@@ -181,7 +179,7 @@ def test_it_is_stale_when_a_file_is_younger_than_its_oned(
         assert go(run, machine, port=oned.port)["stale"] is (seconds > 0)
 
 
-def test_credentials_are_told_by_digest_mode_and_owner_but_never_the_password(run: Run, machine: Path) -> None:
+def test_credentials_are_reported_by_digest_mode_and_owner_except_the_password(run: Run, machine: Path) -> None:
     (machine / ".one" / "one_key").chmod(0o600)
     before = go(run, machine)["credentials"]
     assert list(before) == [".one/one_key"]

@@ -23,7 +23,7 @@ def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("zone_name", host="127.0.0.1", port=port, auth_file=auth, timeout=10, **arguments)
 
 
-def test_a_zone_that_has_the_name_is_left_alone(run: Run, auth: str) -> None:
+def test_zone_with_the_right_name_is_unchanged(run: Run, auth: str) -> None:
     with Oned() as oned:
         result = go(run, oned.port, auth, name="OpenNebula")
         assert (result["failed"], result["changed"]) == (False, False), result
@@ -38,7 +38,7 @@ def test_check_mode_shows_both_names_and_renames_nothing(run: Run, auth: str) ->
         assert oned.calls == ["zone.info"]
 
 
-def test_another_name_is_a_rename(run: Run, auth: str) -> None:
+def test_rename_without_a_response_fails(run: Run, auth: str) -> None:
     with Oned() as oned:
         oned.trouble["zone.rename"] = "lose"
         result = go(run, oned.port, auth, name="Lisbon")
@@ -67,7 +67,7 @@ def test_a_zone_is_enabled_and_disabled(
         assert (oned.zone_name, oned.enabled) == ("Lisbon", before if wanted is None else wanted)
 
 
-def test_the_difference_shows_that_a_zone_is_disabled(run: Run, auth: str) -> None:
+def test_diff_shows_that_the_zone_is_disabled(run: Run, auth: str) -> None:
     with Oned(enabled=False) as oned:
         result = go(run, oned.port, auth, name="OpenNebula", enabled=True, check=True)
         assert not result["failed"], result
@@ -75,20 +75,20 @@ def test_the_difference_shows_that_a_zone_is_disabled(run: Run, auth: str) -> No
         assert not oned.enabled
 
 
-def test_an_oned_that_is_down_is_a_sentence(run: Run, auth: str) -> None:
+def test_unreachable_oned_is_reported(run: Run, auth: str) -> None:
     result = go(run, free_port(), auth, name="Lisbon")
     assert result["failed"]
     assert "connection refused" in result["msg"]
     assert "nebula.ha.health" in result["msg"]
 
 
-def test_without_credentials_it_says_which_file_is_missing(run: Run, tmp_path: Path) -> None:
+def test_missing_credentials_file_is_named(run: Run, tmp_path: Path) -> None:
     result = go(run, free_port(), str(tmp_path / "none"), name="Lisbon")
     assert result["failed"]
     assert str(tmp_path / "none") in result["msg"]
 
 
-def test_where_the_zone_is_called_is_set_once(run: Run, auth: str) -> None:
+def test_zone_endpoint_is_set_once(run: Run, auth: str) -> None:
     wanted = {"name": "OpenNebula", "endpoint": "https://192.0.2.10:2633/RPC2"}
     with Oned() as oned:
         predicted = go(run, oned.port, auth, check=True, **wanted)

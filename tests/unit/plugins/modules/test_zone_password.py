@@ -24,7 +24,7 @@ def auth(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def zone() -> Iterator[tuple[Oned, Oned]]:
-    """A leader and a follower that gets its changes a moment later."""
+    """Yield a leader, and a follower that receives its changes after a delay."""
     with Oned(delay=0.3) as leader, Oned() as follower:
         leader.servers = follower.servers = [(0, "fe1", leader.url), (1, "fe2", follower.url)]
         leader.followers = [follower]
@@ -37,7 +37,7 @@ def go(run: Run, port: int, auth: Path, state: str, **arguments: Any) -> dict[st
     )
 
 
-def test_every_server_knows_the_next_password_before_it_is_used(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_state_known_adds_the_new_password_on_every_server(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     leader, follower = zone
     result = go(run, leader.port, auth, "known")
     assert (result["failed"], result["changed"], result["servers"]) == (False, True, ["fe1", "fe2"]), result
@@ -46,7 +46,7 @@ def test_every_server_knows_the_next_password_before_it_is_used(run: Run, auth: 
     assert leader.calls.count("user.login") == 1
 
 
-def test_then_it_is_the_only_one(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_state_only_revokes_the_old_password(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     leader, follower = zone
     go(run, leader.port, auth, "known")
     auth.write_text(f"oneadmin:{NEXT}")
@@ -56,7 +56,7 @@ def test_then_it_is_the_only_one(run: Run, auth: Path, zone: tuple[Oned, Oned]) 
     assert not go(run, leader.port, auth, "only")["changed"]
 
 
-def test_check_mode_says_on_which_servers_and_changes_nothing(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_check_mode_lists_the_servers_and_changes_nothing(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     result = go(run, zone[0].port, auth, "known", check=True)
     assert (result["changed"], result["diff"]["after"]) == (True, "fe1\nfe2\n")
     assert zone[0].sessions == {SESSION}
@@ -69,8 +69,8 @@ def test_no_password_is_in_a_result(run: Run, auth: Path, zone: tuple[Oned, Oned
     assert NEXT not in str(result)
 
 
-def test_a_server_that_does_not_answer_ends_it(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
-    """It would be left with the old password."""
+def test_unreachable_server_blocks_the_password_change(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+    """That server would keep the old password."""
     leader, _follower = zone
     leader.servers.append((2, "fe3", f"http://127.0.0.1:{free_port()}/RPC2"))
     result = go(run, leader.port, auth, "known", wait=1)

@@ -13,7 +13,7 @@ from .conftest import Run
 from .oned import SESSION, Oned
 
 FE1 = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2"}
-# Nobody listens there: a refusal at once.
+# Nothing listens there, so connections are refused at once.
 GONE = f"http://127.0.0.1:{free_port()}/RPC2"
 
 
@@ -25,12 +25,12 @@ def auth(tmp_path: Path) -> str:
 
 
 def go(run: Run, oned: Oned, auth: str, **arguments: Any) -> dict[str, Any]:
-    """Against this oned; whoever else is asked refuses at once."""
+    """Run the module against this oned. Connections to the other servers are refused at once."""
     given = {"host": "127.0.0.1", "port": oned.port, "auth_file": auth, "timeout": 10, "wait": 60, **arguments}
     return run("zone_server", **given)
 
 
-def test_the_first_server_of_a_solo_zone(run: Run, auth: str) -> None:
+def test_first_server_is_added_to_a_solo_zone_once(run: Run, auth: str) -> None:
     with Oned() as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE)
         assert (result["failed"], result["changed"]) == (False, True), result
@@ -49,7 +49,7 @@ def test_check_mode_predicts_the_id_and_adds_nothing(run: Run, auth: str) -> Non
         assert "zone.addserver" not in oned.calls
 
 
-def test_a_follower_that_is_behind_does_not_lead_to_a_second_entry(run: Run, auth: str) -> None:
+def test_lagging_follower_causes_no_duplicate_entry(run: Run, auth: str) -> None:
     leader = Oned(state=3, server_id=0)
     follower = Oned(state=2, server_id=1)
     with leader, follower:
@@ -62,26 +62,26 @@ def test_a_follower_that_is_behind_does_not_lead_to_a_second_entry(run: Run, aut
 
 
 @pytest.mark.parametrize("trouble", ["drop"])
-def test_a_call_without_an_answer_that_was_applied_is_found(run: Run, auth: str, trouble: str) -> None:
+def test_applied_write_without_a_response_is_detected(run: Run, auth: str, trouble: str) -> None:
     with Oned(trouble={"zone.addserver": trouble}, delay=0.3) as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE)
         assert (result["failed"], result["changed"], result["server"]["id"]) == (False, True, 0), result
         assert oned.calls.count("zone.addserver") == 1
 
 
-def test_a_call_without_an_answer_that_was_lost_is_not_repeated(run: Run, auth: str) -> None:
+def test_lost_write_is_not_repeated(run: Run, auth: str) -> None:
     with Oned(trouble={"zone.addserver": "lose"}) as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE, wait=0.6)
         assert result["failed"] and "may still be applied" in result["msg"] and "again, which is safe" in result["msg"]
         assert oned.calls.count("zone.addserver") == 1
 
 
-def test_a_follower_shows_the_change_late(run: Run, auth: str) -> None:
+def test_delayed_change_is_awaited(run: Run, auth: str) -> None:
     with Oned(delay=0.5) as oned:
         assert go(run, oned, auth, name="fe1", endpoint=GONE)["server"]["id"] == 0
 
 
-def test_a_refusal_is_told(run: Run, auth: str) -> None:
+def test_api_error_is_reported(run: Run, auth: str) -> None:
     with Oned(trouble={"zone.addserver": "Servers have to be added elsewhere"}) as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE)
         assert result["failed"] and "refused adding fe1: Servers have to be added elsewhere" in result["msg"]
@@ -95,7 +95,7 @@ def test_an_entry_cannot_be_changed(run: Run, auth: str, entry: tuple[str, str])
         assert "zone.addserver" not in oned.calls
 
 
-def test_an_entry_twice_is_refused_and_one_can_be_removed(run: Run, auth: str) -> None:
+def test_duplicate_entry_is_reported_and_removable(run: Run, auth: str) -> None:
     with Oned(servers=[(0, "fe1", GONE), (1, "fe1", GONE)]) as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE)
         assert result["failed"] and "2 times, as servers 0, 1" in result["msg"]
@@ -104,7 +104,7 @@ def test_an_entry_twice_is_refused_and_one_can_be_removed(run: Run, auth: str) -
 
 
 @pytest.mark.parametrize("state", ["present", "absent", "reset"])
-def test_a_disabled_zone_takes_no_change(run: Run, auth: str, state: str) -> None:
+def test_disabled_zone_rejects_changes(run: Run, auth: str, state: str) -> None:
     servers = [] if state == "present" else [(0, "fe1", GONE)]
     with Oned(servers=servers, enabled=False) as oned:
         result = go(run, oned, auth, name="fe1", endpoint=GONE, state=state)
@@ -112,7 +112,7 @@ def test_a_disabled_zone_takes_no_change(run: Run, auth: str, state: str) -> Non
         assert not {"zone.addserver", "zone.delserver", "zone.resetserver"} & set(oned.calls)
 
 
-def test_a_disabled_zone_that_is_right_needs_no_change(run: Run, auth: str) -> None:
+def test_disabled_zone_passes_if_nothing_changes(run: Run, auth: str) -> None:
     with Oned(servers=[(0, "fe1", GONE)], enabled=False) as oned:
         assert go(run, oned, auth, name="fe1", endpoint=GONE)["changed"] is False
 
@@ -138,7 +138,7 @@ def test_a_running_member_is_not_removed_unless_forced(run: Run, auth: str) -> N
         assert go(run, leader, auth, name="fe2", state="absent", force=True)["changed"]
 
 
-def test_a_wrong_second_entry_of_a_running_server_can_go(run: Run, auth: str) -> None:
+def test_duplicate_entry_of_a_running_server_is_removable(run: Run, auth: str) -> None:
     leader = Oned(state=3, server_id=0)
     with leader:
         leader.servers = [(0, "fe1", leader.url), (1, "fe1", leader.url)]
@@ -146,7 +146,7 @@ def test_a_wrong_second_entry_of_a_running_server_can_go(run: Run, auth: str) ->
         assert [entry[0] for entry in leader.servers] == [0]
 
 
-def test_a_server_that_was_reset_gets_what_it_lacks(run: Run, auth: str) -> None:
+def test_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) -> None:
     copied = Oned(state=2, server_id=4, index=40)
     leader = Oned(state=3, server_id=0, followers=[copied])
     with leader, copied:
@@ -161,30 +161,30 @@ def test_a_server_that_was_reset_gets_what_it_lacks(run: Run, auth: str) -> None
         assert "fe2 has not replicated record 52 after 0.5 s" in result["msg"]
 
 
-def test_a_reset_without_an_answer_shows_in_the_record_after_it(run: Run, auth: str) -> None:
+def test_reset_without_a_response_is_verified_by_replication(run: Run, auth: str) -> None:
     with Oned(state=3, server_id=0, trouble={"zone.resetserver": "drop"}) as oned:
         oned.servers = [(0, "fe1", oned.url)]
         assert go(run, oned, auth, name="fe1", state="reset")["changed"]
         assert oned.calls.count("zone.resetserver") == 1
 
 
-def test_reset_of_an_unknown_server_is_refused_here_as_oned_would_accept_it(run: Run, auth: str) -> None:
+def test_reset_of_an_unknown_server_is_refused_although_oned_accepts_it(run: Run, auth: str) -> None:
     with Oned(servers=[(4, "fe1", GONE)]) as oned:
         result = go(run, oned, auth, name="fe9", state="reset")
         assert result["failed"] and "0 servers of the zone OpenNebula match" in result["msg"] and "fe1" in result["msg"]
         assert "zone.resetserver" not in oned.calls
 
 
-def test_an_oned_that_starts_is_waited_for(run: Run, auth: str) -> None:
+def test_starting_oned_is_awaited(run: Run, auth: str) -> None:
     oned = Oned()
-    timer = threading.Timer(0.5, oned.__enter__)  # until then it is bound, and answers nobody
+    timer = threading.Timer(0.5, oned.__enter__)  # until then its port is bound, but it does not respond
     timer.start()
     result = go(run, oned, auth, name="fe1", endpoint=GONE, timeout=0.2)
     oned.__exit__()
     assert result["changed"], result
 
 
-def test_nobody_answers(run: Run, auth: str) -> None:
+def test_unreachable_oned_is_reported(run: Run, auth: str) -> None:
     result = run("zone_server", host="127.0.0.1", port=free_port(), auth_file=auth, wait=0.3, **FE1)
     assert result["failed"] and "connection refused" in result["msg"] and "systemctl start" in result["msg"]
 
@@ -197,7 +197,7 @@ def test_check_mode_before_the_first_deploy(run: Run, tmp_path: Path) -> None:
     assert "does not exist" in run("zone_server", **arguments)["msg"]
 
 
-def test_wrong_credentials_are_not_waited_for(run: Run, tmp_path: Path) -> None:
+def test_wrong_credentials_fail_at_once(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "one_auth"
     path.write_text("oneadmin:other\n")
     with Oned() as oned:
@@ -218,6 +218,6 @@ def test_wrong_credentials_are_not_waited_for(run: Run, tmp_path: Path) -> None:
         ({"name": " ", "endpoint": "http://x/"}, "must not be empty"),
     ],
 )
-def test_parameters_that_mean_nothing(run: Run, auth: str, arguments: dict[str, Any], words: str) -> None:
+def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], words: str) -> None:
     result = run("zone_server", **{"auth_file": auth, **arguments})
     assert result["failed"] and words in result["msg"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A package repository laid out like upstream's, on the loopback: a folder for each series and each release, signed."""
+"""A signed package repository on the loopback address, with upstream's layout: a directory per series and release."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
 
 @contextmanager
 def signer(folder: Path) -> Iterator[Path]:
-    """A folder of gpg with a key that lives as long as this; its public half is written to FOLDER/repo2.key."""
+    """Yield a GnuPG home with a temporary signing key, and export the public key to FOLDER/repo2.key."""
     # The path of gpg's socket has to be short.
     home = Path(tempfile.mkdtemp(prefix="gpg"))
     gpg = ("gpg", "--homedir", home, "--batch")
@@ -34,12 +34,12 @@ def signer(folder: Path) -> Iterator[Path]:
         yield home
     finally:
         run("gpgconf", "--homedir", home, "--kill", "all")
-        # The agent removes its sockets while it ends.
+        # Ignore errors: the exiting agent removes its sockets at the same time.
         shutil.rmtree(home, ignore_errors=True)
 
 
 def package(folder: Path, version: str) -> None:
-    """A package without content."""
+    """Build an empty package."""
     source = folder / f"opennebula-{version}"
     (source / "DEBIAN").mkdir(parents=True)
     fields = {"Package": "opennebula", "Version": version, "Architecture": "all", "Maintainer": "Test <t@example.org>"}
@@ -49,7 +49,7 @@ def package(folder: Path, version: str) -> None:
 
 
 def publish(folder: Path, versions: Sequence[str], home: Path) -> None:
-    """Make what upstream has in one folder, such as repo/6.10/Debian/12."""
+    """Publish one directory of upstream's layout, such as repo/6.10/Debian/12."""
     pool, dist = folder / "pool", folder / "dists/stable"
     index = dist / "opennebula/binary-amd64"
     index.mkdir(parents=True)
@@ -67,7 +67,7 @@ def publish(folder: Path, versions: Sequence[str], home: Path) -> None:
 
 
 def upstream(root: Path) -> None:
-    """Everything under ROOT/repo, as `repo/6.10/Debian/12`; packages are published by series and by release."""
+    """Publish packages under ROOT/repo, by series and by release, as in `repo/6.10/Debian/12`."""
     (root / "repo").mkdir()
     with signer(root / "repo") as home:
         for folder, versions in {
@@ -78,14 +78,14 @@ def upstream(root: Path) -> None:
 
 
 class Handler(SimpleHTTPRequestHandler):
-    """Files, for those who know the token where the address begins with /enterprise."""
+    """Serve files. Paths under /enterprise require the token."""
 
     def translate_path(self, path: str) -> str:
-        """Both editions lie in one folder."""
+        """Serve both editions from one directory."""
         return super().translate_path(path.replace("/enterprise/", "/repo/", 1))
 
     def do_GET(self) -> None:
-        """Serve a file, or refuse."""
+        """Serve a file, or respond with 401 if the token is required and wrong."""
         wanted = "Basic " + base64.b64encode(TOKEN.encode()).decode()
         if self.path.startswith("/enterprise/") and self.headers.get("Authorization") != wanted:
             self.send_error(401)
@@ -93,12 +93,12 @@ class Handler(SimpleHTTPRequestHandler):
             super().do_GET()
 
     def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - the name that http.server gives it
-        """Say nothing."""
+        """Suppress the request log."""
 
 
 @contextmanager
 def served(root: Path) -> Iterator[str]:
-    """Serve ROOT, and say where."""
+    """Serve ROOT and yield its URL."""
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Handler, directory=str(root))) as server:
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
         thread.start()
