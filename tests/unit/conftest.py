@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Where the unit tests find the collection and the recordings."""
+"""Make the collection importable, and locate the recorded fixtures."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 COLLECTIONS = ROOT / ".cache" / "collections"
 
-# `make tools` makes the same link; made here as well, so that pytest alone is enough on a fresh clone.
+# `make tools` creates the same link. Create it here too, so that pytest works on a fresh clone.
 LINK = COLLECTIONS / "ansible_collections" / "nebula" / "ha"
 if not LINK.exists():
     LINK.parent.mkdir(parents=True, exist_ok=True)

@@ -3,7 +3,7 @@
 from hypothesis import HealthCheck, settings
 
 
-def test_a_tests_own_settings_inherit_the_seed_and_have_no_time_limit() -> None:
+def test_per_test_settings_inherit_the_seed_and_have_no_deadline() -> None:
     # Under CI, Hypothesis's own profile has the same values.
     assert settings.default is settings.get_profile("nebula")
     own = settings(max_examples=10)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a play on front-ends that are not there, and tells which modules they would have got."""
+"""Run a play on simulated front-ends and return their module calls."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[3]
-# The machine's name, the module and its arguments
+# The host's name, the module and its arguments.
 Call = tuple[str, str, "dict[str, Any]"]
 GIVEN = {
     "ansible_connection": "pretend",
@@ -23,7 +23,7 @@ GIVEN = {
 
 
 def role(name: str) -> str:
-    """The play that runs one role of the collection, and nothing beside it."""
+    """Return a play that runs only this role."""
     return f"""
 - name: Run the role on machines that are not there
   hosts: frontends
@@ -42,7 +42,7 @@ def played(
     status: int = 0,
     **variables: Any,
 ) -> list[Call]:
-    """Every call in its order. `answers` are by machine and module, those under `all` are everybody's."""
+    """Return all module calls in order. `answers` has the results by host and module; `all` has the defaults."""
     inventory = {"frontends": {"hosts": hosts, "vars": {**GIVEN, **variables}}}
     for name, text in (
         ("hosts.yml", json.dumps(inventory)),

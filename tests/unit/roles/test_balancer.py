@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a balancer is given."""
+"""The tasks of the role balancer, on simulated hosts."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ PLAY = """
 """
 
 
-def test_a_balancer_that_joins_waits_until_the_other_knows_it(tmp_path: Path) -> None:
-    """Two that do not hear each other both take the floating address, and users' connections break."""
+def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -> None:
+    """Balancers that do not receive each other's VRRP both take the VIP, which breaks users' connections."""
     hosts = {
         "old": {"one_address": "10.0.0.1", "installed": ["haproxy", "keepalived"]},
         "new": {"one_address": "10.0.0.2", "installed": []},

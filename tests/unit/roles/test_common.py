@@ -11,8 +11,8 @@ from tests.unit.roles.pretended import played, role
 PLAY = role("common")
 
 
-def test_no_is_no_as_people_type_it(tmp_path: Path) -> None:
-    """An INI inventory and -e give text, and every text is true for a template."""
+def test_time_sync_is_disabled_by_the_string_no(tmp_path: Path) -> None:
+    """INI inventories and -e give strings, and any non-empty string is true in a template."""
     hosts = {"fe1": {"common_time_sync": "no"}, "fe2": {"common_time_sync": "yes"}}
     chrony = {host for host, _module, given in played(tmp_path, PLAY, hosts, {"all": {}}) if "chrony" in str(given)}
     assert chrony == {"fe2"}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""MariaDB never stops under an oned that runs: the role frontend restarts both where the settings differ."""
+"""MariaDB never stops under a running oned: the role frontend restarts both if the settings differ."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ STATE = {
 
 
 @pytest.mark.parametrize("connections", ["200", "151"])
-def test_the_front_end_knows_whose_database_has_old_settings(tmp_path: Path, connections: str) -> None:
+def test_only_the_database_with_outdated_settings_restarts(tmp_path: Path, connections: str) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     members[1]["database_stale"] = connections != "200"
     runs = {"services": {"opennebula.service": {"state": "running"}}}
@@ -50,7 +50,7 @@ def test_the_front_end_knows_whose_database_has_old_settings(tmp_path: Path, con
     }
     answers["fe2"]["mariadb_query"] = [{"query_result": [[{**STATE, "max_connections": connections}]]}]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
-    # MariaDB takes the level in small letters, and tells it in capital ones.
+    # MariaDB accepts the isolation level in lower case, but reports it in upper case.
     given = {"frontend_zone_name": "", "database_isolation": "read-committed"}
     calls = played(tmp_path, PLAY, hosts, answers, **given)
     asked = {host: given["database_stale"] for host, module, given in calls if module == "zone_member"}
@@ -59,8 +59,8 @@ def test_the_front_end_knows_whose_database_has_old_settings(tmp_path: Path, con
     assert restarts == ([] if connections == "200" else ["fe2"])
 
 
-def test_a_mariadb_that_was_made_anew_gets_the_agents_rights() -> None:
-    """The unit that gives them stays active otherwise, and the agent reports a database that takes no writes."""
+def test_agent_grants_are_reapplied_when_mariadb_restarts() -> None:
+    """Otherwise the granting unit stays active after a reinstallation, and the agent reports an unwritable database."""
     unit = (ROOT / "roles/health_agent/templates/nebula-agent-database.service.j2").read_text(encoding="utf-8")
     assert {"PartOf=mariadb.service", "WantedBy=mariadb.service"} <= set(unit.splitlines())
 

@@ -133,7 +133,7 @@ def test_plan_is_checked_against_the_current_state(now, moved):
         ('LISTEN_ADDRESS = "2001:db8::1"', "[2001:db8::1]:2633"),
     ],
 )
-def test_oned_is_called_where_it_listens(settings, endpoint):
+def test_endpoint_is_read_from_oned_conf(settings, endpoint):
     others = '#PORT = 1\nGRPC_PORT = 2634\nDB = [ PASSWD = "a\\"]#", # "]\n  PORT = 0 ]\n'
     assert find_endpoint(f"{settings}\n{others}") == f"http://{endpoint}/RPC2"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What web machines with FireEdge are told, and the key that each makes for itself."""
+"""The configuration of FireEdge hosts, and the key that each derives."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ UPLOADS = "/var/tmp/sunstone/web1"  # noqa: S108  # where the role uploads looks
 
 @pytest.fixture(scope="module")
 def calls(tmp_path_factory: pytest.TempPathFactory) -> list[Call]:
-    """Of a front-end and a machine that is none; the first front-end does not answer."""
+    """Return the calls on a front-end and on a separate web host. The first front-end is unreachable."""
     hosts = {"fe2": {"one_address": "192.0.2.2"}, "web1": {"one_address": "192.0.2.11"}}
     servers = [{"name": f"fe{number}", "endpoint": f"http://192.0.2.{number}:2633/RPC2"} for number in (1, 2)]
     given: dict[str, Any] = {"one_version": "7.4", "fireedge_servers": servers}
@@ -38,12 +38,12 @@ def told(calls: list[Call], host: str, module: str) -> list[dict[str, Any]]:
     return [given for name, called, given in calls if (name, called) == (host, module)]
 
 
-def test_a_machine_that_is_no_front_end_gets_credentials_from_one_that_answers(calls: list[Call]) -> None:
+def test_web_host_gets_credentials_from_a_reachable_front_end(calls: list[Call]) -> None:
     assert told(calls, "fe2", "zone_credentials") == [{"names": [".one/sunstone_auth"]}]
     assert told(calls, "web1", "zone_credentials") == [{"files": FILES}]
 
 
-def test_it_listens_where_sunstone_does_and_asks_the_loopback_proxy(calls: list[Call]) -> None:
+def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls: list[Call]) -> None:
     (service,) = told(calls, "web1", "service")
     assert service["packages"] == ["opennebula-fireedge", "opennebula"]
     assert service["settings"] == {
@@ -60,13 +60,13 @@ def test_it_listens_where_sunstone_does_and_asks_the_loopback_proxy(calls: list[
     assert f"\nd {UPLOADS} 0700 oneadmin oneadmin 1d\n" in service["files"]["/etc/tmpfiles.d/nebula-uploads.conf"]
 
 
-def test_oned_runs_on_front_ends_alone(calls: list[Call]) -> None:
-    """Its package is on all web machines."""
+def test_oned_is_stopped_on_web_only_hosts(calls: list[Call]) -> None:
+    """Its package is installed on all web hosts."""
     stopped = {host: told(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}
     assert stopped == {"fe2": [], "web1": ["opennebula", "opennebula-hem", "opennebula-showback.timer"]}
 
 
-def test_machines_with_the_same_credentials_make_the_same_key(calls: list[Call], tmp_path: Path) -> None:
+def test_same_credentials_derive_the_same_key(calls: list[Call], tmp_path: Path) -> None:
     (service,) = told(calls, "web1", "service")
     unit = service["files"][UNIT].replace("\\\n", "")
     (command,) = re.findall(r"^ExecStartPre=/bin/sh -c '(.*)'$", unit, re.MULTILINE)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rules as nft reads them."""
+"""The rendered rules, checked by the real nft."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from ansible_collections.nebula.ha.plugins.filter.firewall_rules import firewall
 
 from tests.balancer.proxy import rendered
 
-# In a network and with a list of protocols of its own.
+# Runs in private namespaces, with an empty /etc/protocols.
 CHECK = "mount --bind /dev/null /etc/protocols && exec nft --check --file"
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="wants root and nftables")
-def test_a_balancers_rules_need_no_list_of_protocols(tmp_path: Path) -> None:
-    """It is in the package netbase, which small images of Debian lack."""
+def test_balancer_rules_load_without_etc_protocols(tmp_path: Path) -> None:
+    """The file is in the package netbase, which minimal Debian images lack."""
     hosts = {"lb1": {"one_address": "192.0.2.11"}, "lb2": {"one_address": "192.0.2.12"}}
     made = firewall_rules("lb1", {"balancers": list(hosts)}, hosts, floating="192.0.2.10")
     rules = rendered("firewall", "rules.nft.j2", {"__firewall_policy": made, "firewall_ssh_ports": [22]})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The step files of the role frontend read what their steps have, and run in the order of the plan."""
+"""The step files of the role frontend use their steps' fields, and run in the order of the plan."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from tests.unit.roles.pretended import Call, played
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
 KINDS = {kind.__name__.lower(): kind for kind in vars(steps).values() if isinstance(kind, type) and kind.__mro__[1:-1]}
-# What every step has, and what the log calls it by.
+# The fields that every step has, including its name in the log.
 COMMON = {"do", "hosts", "name", "seed", "seed_address"}
 
 
 def texts(path: Path) -> str:
-    """A file with those that it includes, and their templates."""
+    """Return the text of a task file, the files that it includes, and their templates."""
     text = path.read_text(encoding="utf-8")
     tasks = re.findall(r"(?:import|include)_tasks: ([\w./]+)", text)
     templates = re.findall(r"lookup\('ansible.builtin.template', '([\w.-]+)'\)", text)
@@ -36,7 +36,7 @@ def test_every_step_has_a_file() -> None:
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
-def test_a_file_reads_its_step(name: str) -> None:
+def test_step_file_uses_exactly_its_steps_fields(name: str) -> None:
     read = set(re.findall(r"\bstep\.(\w+)", texts(FILES[name])))
     known = {field.name for field in fields(KINDS[name])}
     assert read - COMMON == known - COMMON
@@ -44,8 +44,8 @@ def test_a_file_reads_its_step(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
-def test_a_file_reads_no_variable_of_the_plan(name: str) -> None:
-    """Beside the role's variables only what its own tasks found; who restarted depends on who led by then."""
+def test_step_file_uses_no_private_variable_from_elsewhere(name: str) -> None:
+    """A step may use only role variables and its own results: which hosts restart depends on the leader at the time."""
     text = texts(FILES[name])
     found = set(re.findall(r"\b__frontend_\w+", text))
     own = set(re.findall(r"register: (\w+)", text)) | set(re.findall(r"^ *(__frontend_\w+):", text, re.MULTILINE))
@@ -72,7 +72,7 @@ ANSWERS: dict[str, Any] = {
 
 
 def pretended(folder: Path, members: list[dict[str, Any]], **variables: Any) -> list[Call]:
-    """What each machine would have been told after the plan was made: its name, the module and the arguments."""
+    """Return the calls after planning, each as host, module and arguments."""
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     found = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
     calls = played(folder, PLAY, hosts, {"all": ANSWERS, **found}, **variables)
@@ -80,8 +80,10 @@ def pretended(folder: Path, members: list[dict[str, Any]], **variables: Any) -> 
     return calls[planned:]
 
 
-def test_each_step_is_done_on_its_front_ends_in_the_order_of_the_plan(tmp_path: Path) -> None:
-    """An entry goes, a follower gets a copy, and of two with new settings the leader restarts last."""
+def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
+    """An entry is removed, a follower gets a database copy, and of two reconfigured servers the leader
+    restarts last.
+    """
     found = [healthy(rank, 4) for rank in range(3)]
     found[0]["stale"] = found[1]["stale"] = True
     found[2]["database"]["skipped"] = 1
@@ -91,7 +93,7 @@ def test_each_step_is_done_on_its_front_ends_in_the_order_of_the_plan(tmp_path: 
     assert told == [
         ("fe1", "zone_server", "absent"),
         ("fe3", "systemd_service", "stopped"),
-        # Before the zone counts on it: an upgrade takes minutes.
+        # The upgrade takes minutes, so it comes before the zone relies on this server.
         ("fe3", "service_policy", "present"),
         ("fe3", "apt", "latest"),
         ("fe3", "service_policy", "absent"),
@@ -106,7 +108,7 @@ def test_each_step_is_done_on_its_front_ends_in_the_order_of_the_plan(tmp_path: 
         ("fe1", "systemd_service", "stopped"),
         ("fe1", "unit_started", ""),
     ]
-    # Started at boot it would run alone on its copy until it has its id.
+    # Without its server ID, an oned started at boot would run solo on the copy.
     assert ("fe3", "systemd_service", {"name": "opennebula", "state": "stopped", "enabled": False}) in calls
     gates = [given for _, module, given in calls if module == "zone_health"]
     assert {given["host"] for given in gates} == {"10.0.0.1"}
@@ -114,8 +116,8 @@ def test_each_step_is_done_on_its_front_ends_in_the_order_of_the_plan(tmp_path: 
     assert calls[-1][1] == "zone_health"
 
 
-def test_recover_passes_over_machines_without_the_zones_database(tmp_path: Path) -> None:
-    """They would fail there, and the run of site.yml that follows could not take them in."""
+def test_recover_skips_hosts_without_the_zones_database(tmp_path: Path) -> None:
+    """Recovery would fail on them, and the following run of site.yml could not add them."""
     log = {"sentence": "fe1 has the log up to record 40.", "term": 2, "index": 40, "lost": servers(3)[1:]}
     members = [stopped(0), fresh(1), fresh(2)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
@@ -127,9 +129,9 @@ def test_recover_passes_over_machines_without_the_zones_database(tmp_path: Path)
 
 
 def test_databases_get_new_addresses_last(tmp_path: Path) -> None:
-    """By the old ones the next run sees that this one was killed, and that agents may listen where nobody asks them.
+    """The old addresses show the next run that this one was killed, and that agents may listen on the wrong address.
 
-    Of a zone that was made by hand, or on a machine that is new to it, there is no agent yet, nor its user.
+    A manually installed zone, or a new host, has neither an agent nor its user yet.
     """
     hosts: dict[str, Any] = {}
     answers: dict[str, Any] = {"all": {**ANSWERS, "unit_info": [{"state": "active"}]}}
@@ -151,7 +153,7 @@ def test_databases_get_new_addresses_last(tmp_path: Path) -> None:
 
 
 def test_no_server_leaves_while_another_cannot_be_read(tmp_path: Path) -> None:
-    """remove.yml goes on without a machine that fails, and the plan would take fe2 for one that is gone."""
+    """Remove.yml continues without a failed host, so the plan would treat fe2 as removed."""
     members = [healthy(rank, 4) for rank in range(4)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     answers: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}

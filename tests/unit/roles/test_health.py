@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How often the role looks before it calls a cloud unhealthy, and where its report goes."""
+"""How often the role checks before it reports an unhealthy cloud, and where it writes its report."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ PLAY = """
 
 
 @pytest.mark.parametrize(("looks", "asked"), [(1, 1), ("3", 3)])
-def test_an_unhealthy_cloud_is_looked_at_as_often_as_wished(tmp_path: Path, looks: object, asked: int) -> None:
+def test_unhealthy_cloud_is_checked_the_configured_number_of_times(tmp_path: Path, looks: object, asked: int) -> None:
     answers = {"all": {"zone_health": [{"msg": "oned does not answer", "failed": True}]}}
     calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, answers, health_looks=looks)
     assert [module for _, module, _ in calls] == ["machine_info", "zone_health"] * asked
@@ -34,8 +34,8 @@ def test_an_unhealthy_cloud_is_looked_at_as_often_as_wished(tmp_path: Path, look
 @pytest.mark.parametrize(
     ("named", "written"), [("~/cloud.html", "/home/me/cloud.html"), ("cloud.html", f"{Path.cwd()}/cloud.html")]
 )
-def test_a_report_is_written_where_a_person_means(monkeypatch: pytest.MonkeyPatch, named: str, written: str) -> None:
-    """Not every shell replaces ~ after -e health_report=, and none does in a file of variables."""
+def test_report_path_is_expanded(monkeypatch: pytest.MonkeyPatch, named: str, written: str) -> None:
+    """Not every shell expands ~ after -e health_report=, and nothing expands it in a variables file."""
     monkeypatch.setenv("HOME", "/home/me")
     environment = jinja2.Environment(autoescape=True)
     environment.filters.update(FilterModule().filters())

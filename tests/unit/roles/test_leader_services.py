@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What runs where the leader is: the decision, and the program against a systemctl that notes what it is told."""
+"""The leader's services: the plan, and the program against a systemctl test double."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ PROGRAM = installed("leader_services", "reconcile")
 FLOW, GATE, _, TIMER, _ = STARTED
 SHOWBACK = STOPPED[-1]
 
-# What systemd answers: a unit per line, "name load active"; and what it is told, a line per call.
+# A systemctl that reads units from a file, one "name load active" per line, and logs each command.
 SYSTEMCTL = """#!/bin/sh
 set -eu
 folder=$(dirname "$0")
@@ -50,53 +50,53 @@ def units(*names: str, active: str = "active", others: str = "inactive") -> dict
 
 
 @pytest.mark.parametrize("active", ["inactive", "failed", "deactivating"])
-def test_a_leader_starts_what_does_not_run(active: str) -> None:
+def test_leader_starts_stopped_services(active: str) -> None:
     assert plan("7", units(others=active), None) == [Command("start", name) for name in STARTED]
 
 
 @pytest.mark.parametrize("active", sorted(RUNNING_STATES))
-def test_a_leader_leaves_alone_what_runs(active: str) -> None:
+def test_leader_leaves_running_services_alone(active: str) -> None:
     assert plan("7", units(*STARTED, active=active), "7") == []
 
 
 @pytest.mark.parametrize("known", [None, "6", ""])
-def test_hooks_and_lost_uploads_are_found_anew_in_every_term(known: str | None) -> None:
+def test_hook_manager_and_upload_cleanup_restart_in_every_term(known: str | None) -> None:
     assert plan("7", units(*STARTED), known) == [Command("restart", HOOKS), Command("restart", UPLOADS)]
 
 
-def test_hooks_that_do_not_run_are_only_started() -> None:
+def test_stopped_hook_manager_is_started_not_restarted() -> None:
     assert plan("7", units(FLOW, GATE, UPLOADS, TIMER), "7") == [Command("start", HOOKS)]
 
 
-def test_uploads_of_the_same_term_are_not_lost() -> None:
-    """It led, saw no majority for a while, and leads again: what it copies is its own."""
+def test_upload_cleanup_does_not_rerun_in_the_same_term() -> None:
+    """A leader that briefly lost quorum within its term is still copying those uploads itself."""
     assert plan("7", units(FLOW, GATE, HOOKS, TIMER), "7") == []
     assert plan("8", units(FLOW, GATE, HOOKS, TIMER), "7") == [Command("restart", HOOKS), Command("start", UPLOADS)]
 
 
 @pytest.mark.parametrize("active", sorted(RUNNING_STATES))
-def test_elsewhere_whatever_runs_is_stopped(active: str) -> None:
+def test_follower_stops_running_services(active: str) -> None:
     assert plan(None, units(*STOPPED, active=active), "7") == [Command("stop", name) for name in STOPPED]
 
 
-def test_elsewhere_nothing_else_is_touched() -> None:
+def test_follower_ignores_stopped_services() -> None:
     assert plan(None, units(others="inactive") | {FLOW: Unit("loaded", "failed")}, None) == []
     assert plan(None, units(others="deactivating"), None) == []
 
 
-def test_what_is_not_installed_or_masked_is_not_started_and_yet_stopped() -> None:
+def test_missing_or_masked_unit_is_never_started_but_is_stopped() -> None:
     found = units() | {FLOW: Unit("not-found", "inactive"), GATE: Unit("masked", "inactive")}
     assert plan("7", found, None) == [Command("start", name) for name in (HOOKS, TIMER, UPLOADS)]
     found[GATE] = Unit("masked", "active")
     assert plan(None, found, None) == [Command("stop", GATE)]
 
 
-def test_the_calculation_is_the_timers_to_start() -> None:
+def test_showback_service_is_left_to_its_timer() -> None:
     assert [order.unit for order in plan("7", units(), None)].count(SHOWBACK) == 0
 
 
-def test_an_empty_term_is_a_term() -> None:
-    """The file's presence is what the units' condition sees."""
+def test_empty_marker_file_means_leader() -> None:
+    """The units' condition tests only whether the file exists."""
     assert plan("", units(), None) == [Command("start", name) for name in STARTED]
 
 
@@ -108,7 +108,7 @@ def test_units_are_read() -> None:
 
 
 class Machine:
-    """A folder that stands for a machine: its units, the agent's word, what is remembered, and what systemd is told."""
+    """A directory that simulates a host: its units, the leader marker, the stored term and the systemctl log."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -142,7 +142,7 @@ def machine(tmp_path: Path) -> Machine:
     return Machine(tmp_path)
 
 
-def test_a_term_from_its_begin_to_the_next(machine: Machine) -> None:
+def test_services_follow_election_reelection_and_demotion(machine: Machine) -> None:
     machine.leads.write_text("7\n")
     assert machine.run().returncode == 0
     assert machine.told() == orders("start", *STARTED)
@@ -159,7 +159,7 @@ def test_a_term_from_its_begin_to_the_next(machine: Machine) -> None:
     assert machine.told() == orders("stop", *STARTED)
 
 
-def test_what_one_unit_refuses_holds_up_no_other(machine: Machine) -> None:
+def test_failure_of_one_unit_does_not_block_the_others(machine: Machine) -> None:
     (machine.folder / "refuses").write_text(f"{FLOW}\n{HOOKS}\n")
     machine.leads.write_text("7\n")
     done = machine.run()
@@ -172,8 +172,8 @@ def test_what_one_unit_refuses_holds_up_no_other(machine: Machine) -> None:
 
 
 @pytest.mark.parametrize("led", [True, False])
-def test_a_word_that_changes_meanwhile_is_acted_upon(machine: Machine, led: bool) -> None:
-    """While the first orders are given the file goes, or comes."""
+def test_leadership_change_during_a_run_is_handled(machine: Machine, led: bool) -> None:
+    """The marker file appears or disappears while the first commands run."""
     if led:
         machine.leads.write_text("7\n")
     machine.has(units(*((SHOWBACK,) if led else STOPPED)))
@@ -185,8 +185,7 @@ def test_a_word_that_changes_meanwhile_is_acted_upon(machine: Machine, led: bool
     assert machine.told() == first + second
 
 
-def test_a_file_that_cannot_be_read_is_no_answer(machine: Machine) -> None:
-    """Nothing is stopped because of it."""
+def test_unreadable_marker_fails_without_stopping_services(machine: Machine) -> None:
     machine.has(units(*STARTED))
     machine.leads.mkdir()
     done = machine.run()
@@ -194,7 +193,7 @@ def test_a_file_that_cannot_be_read_is_no_answer(machine: Machine) -> None:
     assert "Is a directory" in done.stderr
 
 
-def test_a_systemd_that_does_not_answer_is_an_error(machine: Machine) -> None:
+def test_systemctl_failure_is_an_error(machine: Machine) -> None:
     (machine.folder / "systemctl").write_text("#!/bin/sh\necho 'Failed to connect to bus' >&2; exit 1\n")
     done = machine.run()
     assert done.returncode == 1

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rules for OpenNebula's logs, followed by logrotate itself: a size of 20 MiB is one of 20 KiB here."""
+"""The rotation rules for OpenNebula's logs, run by the real logrotate. Sizes are scaled from MiB to KiB."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ METHODS = ["one.vm.info", "one.vmpool.info", "one.host.info", "one.user.info", "
 
 
 class Machine:
-    """A folder of logs, and the time at which old files were made."""
+    """A log directory, and a simulated clock for the names of rotated files."""
 
     def __init__(self, folder: Path) -> None:
         self.logs = folder / "one"
@@ -38,7 +38,7 @@ class Machine:
         self._second = 1_790_000_000
 
     def rotate(self) -> None:
-        """Follow the rules; names tell the second, and more than one rotation falls into it here."""
+        """Run logrotate. Rename its output, because names have a resolution of one second and would collide here."""
         before = set(self.logs.iterdir())
         done = subprocess.run(
             [LOGROTATE, "--state", self._status, self._conf], capture_output=True, text=True, check=False
@@ -59,7 +59,7 @@ def machine(tmp_path: Path) -> Machine:
 
 
 def calls(size: int) -> str:
-    """Lines as oned writes them, all of them of users."""
+    """Return oned log lines of users' API calls."""
     rng = random.Random(1)
     text = ""
     while len(text) < size:
@@ -71,8 +71,8 @@ def calls(size: int) -> str:
     return text
 
 
-def test_logs_never_take_more_than_preflight_allows_for(machine: Machine) -> None:
-    """A log that is full at every look, until the oldest files go; oned and Sunstone have one each."""
+def test_logs_stay_within_the_space_that_preflight_requires(machine: Machine) -> None:
+    """The log is full at every rotation, until the oldest files are deleted. Oned and Sunstone have one log each."""
     text, most = calls(SIZE * KIB), 0
     for _look in range(KEPT + 2):
         (machine.logs / "oned.log").write_text(text)
@@ -82,7 +82,7 @@ def test_logs_never_take_more_than_preflight_allows_for(machine: Machine) -> Non
     assert most < min(LOGS_MB.values()) * KIB, most
 
 
-def test_what_the_packages_rules_left_is_compressed_and_counted(machine: Machine) -> None:
+def test_files_from_the_packaged_rules_are_compressed_and_pruned(machine: Machine) -> None:
     for week in range(52):
         (machine.logs / f"oned.log-20260101-{1_700_000_000 + week * 604_800}").write_text("a line\n" * 5000)
     (machine.logs / "oned.log").write_text("a line\n" * 5000)
@@ -92,7 +92,7 @@ def test_what_the_packages_rules_left_is_compressed_and_counted(machine: Machine
     assert [name for name in old if not name.endswith(".gz")] == [old[-1]]
 
 
-def test_a_virtual_machines_log_stays(machine: Machine) -> None:
+def test_vm_logs_survive_rotation(machine: Machine) -> None:
     (machine.logs / "7.log").write_text("short\n")
     for _look in range(3):
         (machine.logs / "17.log").write_text("a line\n" * 5000)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A front-end becomes a balancer: its proxy wants a port that oned still has."""
+"""A front-end becomes a balancer: its proxy needs a port that oned still holds."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ PLAY = role("loopback_proxy")
 MADE = {"service": [{"changed": True, "started": [], "restart": [], "reload": []}]}
 
 
-def test_only_a_proxy_whose_port_oned_may_have_is_not_waited_for(tmp_path: Path) -> None:
-    """Oned restarts later in the run and lets go; each start of it has a proxy that runs take the port."""
+def test_proxy_is_not_awaited_where_oned_may_hold_its_port(tmp_path: Path) -> None:
+    """Oned releases the port when it restarts later in the run. Each start of oned makes a running proxy bind it."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("web", "balancer", "plain"), 1)}
     parts = {"loopback_proxy_web_servers": ["web"], "loopback_proxy_balancers": ["balancer"]}
     calls = played(tmp_path, PLAY, hosts, {"all": MADE}, **parts)
@@ -29,8 +29,8 @@ def test_only_a_proxy_whose_port_oned_may_have_is_not_waited_for(tmp_path: Path)
     )
 
 
-def test_what_held_the_port_ends_on_a_front_end_that_balances_no_more(tmp_path: Path) -> None:
-    """Else oned, which listens on every address again, could not start. Nobody's own HAProxy is touched."""
+def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path) -> None:
+    """Otherwise oned, which listens on all addresses again, could not start. An unrelated HAProxy is left alone."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("former", "ended", "never"), 1)}
     answers = {name: {"unit_info": [{"state": state}]} for name, state in (("former", "active"), ("ended", "inactive"))}
     calls = played(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **MADE}, **answers})

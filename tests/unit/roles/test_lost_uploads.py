@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which images a new leader deletes, and what it asks oned for that."""
+"""Which images a new leader deletes, and the API calls for that."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ POOL = f"""<IMAGE_POOL>{image(1)}{image(2, state=1)}{image(3, path="https://mark
 {image(5, registered=ELECTED)}{image(6, path=FOLDER + "s/web1/0a")}{image(7)}</IMAGE_POOL>"""
 
 
-def test_only_uploads_of_the_time_before_are_lost() -> None:
+def test_only_uploads_from_before_the_election_are_lost() -> None:
     assert lost(POOL, FOLDER, ELECTED + 0.9) == [1, 7]
     assert lost("<IMAGE_POOL></IMAGE_POOL>", FOLDER, ELECTED) == []
 
 
 @pytest.fixture
 def oned() -> Iterator[tuple[str, list[object]]]:
-    """Its address, and what it was asked to delete; it refuses image 7."""
+    """Yield the URL of an oned test double and its delete calls. It refuses to delete image 7."""
     deleted: list[object] = []
 
     def delete(session, number, force):  # type: ignore[no-untyped-def]
@@ -45,7 +45,7 @@ def oned() -> Iterator[tuple[str, list[object]]]:
         server.shutdown()
 
 
-def test_they_are_deleted_and_told(
+def test_lost_uploads_are_deleted_and_logged(
     oned: tuple[str, list[object]], tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     address, deleted = oned

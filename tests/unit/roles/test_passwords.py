@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""New passwords are made only for a zone that can take them all."""
+"""New passwords are generated only if every host can receive them."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ HELD = "one_oneadmin_password: kX3vR8mQ2pLw9sTn\none_db_password: nTs9wLp2Qm8Rv3
 
 
 @pytest.mark.parametrize(("host", "module"), [("all", "zone_health"), ("web1", "ping")])
-def test_a_machine_that_is_off_leaves_the_vault_as_it_is(tmp_path: Path, host: str, module: str) -> None:
-    """With old passwords in the vault site.yml refuses to run, and nobody could replace that machine."""
+def test_unreachable_host_leaves_the_vault_unchanged(tmp_path: Path, host: str, module: str) -> None:
+    """Site.yml refuses to run while the vault has the old passwords too, so that host could not be replaced."""
     vault, option = sealed(tmp_path, HELD)
     before = vault.read_text()
     (tmp_path / "web.ini").write_text("[sunstones]\nweb1 ansible_connection=pretend\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No machine leaves without a yes, however a run is limited and a no is typed."""
+"""No host is removed without confirmation, whatever the --limit and however "no" is written."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in range(
         ("remove_host=cache1 remove_confirmed=yes remove_last=no", "nobody could log in"),
     ],
 )
-def test_no_is_no_as_people_type_it(tmp_path: Path, given: str, told: str) -> None:
+def test_string_no_is_not_a_confirmation(tmp_path: Path, given: str, told: str) -> None:
     caches = tmp_path / "caches.ini"
     caches.write_text("[caches]\ncache1\n")
     with pytest.raises(AssertionError, match=told):
         played(tmp_path, ASK, HOSTS, {"all": {}}, f"--inventory={caches}", f"--extra-vars={given}")
 
 
-def test_a_run_whose_limit_left_out_the_question_changes_nothing(tmp_path: Path) -> None:
-    """An implicit localhost is in no pattern but its own name."""
+def test_limit_that_skips_the_confirmation_changes_nothing(tmp_path: Path) -> None:
+    """The implicit localhost matches no pattern except its own name."""
     with pytest.raises(AssertionError, match="add localhost to the limit"):
         played(tmp_path, ASK + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
     assert (tmp_path / "calls").read_text() == ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Apt reads nothing when two of its files name one source with different keys."""
+"""The role repository. Apt fails if two of its files list one source with different keys."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ OLD = "/etc/apt/sources.list.d/opennebula.list"
 POLICY = {"stdout": "  Candidate: 6.10.0.1-1", "stderr": "", "rc": 0}
 
 
-def test_a_source_that_upstreams_guide_made_is_replaced_on_a_new_machine(tmp_path: Path) -> None:
+def test_source_from_upstreams_guide_is_replaced_on_a_new_host(tmp_path: Path) -> None:
     found = [{"files": [{"path": OLD}]}]
     answers = {"all": {"find": found, "command": [POLICY], "repository_source": [{"written": []}]}}
     hosts = {"fe1": {"installed": {}}, "fe2": {"installed": {"opennebula": []}}}
     calls = played(tmp_path, PLAY, hosts, answers)
-    # The file may name other repositories, too, and stays.
+    # The file is kept, because it may list other repositories.
     assert [(host, module) for host, module, given in calls if given.get("path") == OLD] == [("fe1", "lineinfile")]
 
 

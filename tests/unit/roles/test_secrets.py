@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A vault that a person wrote gets what it lacks."""
+"""Missing secrets are added to a user's own vault."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ PLAY = """
   roles:
     - nebula.ha.secrets
 """
-# The last line has no end, as some editors leave it.
+# No final newline, as some editors save it.
 HELD = "one_ca_key: key\none_ca_certificate: certificate\nmine: 1"
 
 
-def test_missing_secrets_stand_on_lines_of_their_own(tmp_path: Path) -> None:
+def test_missing_secrets_are_appended_on_their_own_lines(tmp_path: Path) -> None:
     vault, option = sealed(tmp_path, HELD)
     played(tmp_path, PLAY, {}, {"all": {}}, option)
     held = yaml.safe_load(subprocess.run([VAULT, "view", option, vault], check=True, capture_output=True).stdout)

@@ -60,7 +60,7 @@ def play(folder: Path, name: str, *options: str, status: int = 0, **variables: A
     return done.returncode, done.stdout + done.stderr, log.read_text().splitlines()
 
 
-def test_hosts_go_in_stages_despite_unreachable_hosts_and_remaining_vms(tmp_path: Path) -> None:
+def test_hosts_power_off_in_stages_despite_unreachable_hosts_and_remaining_vms(tmp_path: Path) -> None:
     status, output, commands = play(tmp_path, "shutdown", status=3, shutdown_confirm=True)
     assert (status, commands) == (0, ["shutdown --timeout=180", "off node1", "off web1", "off fe2"]), output
     assert "Skipped: down1, down2" in output
@@ -76,7 +76,9 @@ def test_hosts_go_in_stages_despite_unreachable_hosts_and_remaining_vms(tmp_path
         ("pause", {"pause_ha": "ture"}, "write true to pause HA"),
     ],
 )
-def test_refusals(tmp_path: Path, name: str, variables: dict[str, Any], message: str) -> None:
+def test_unconfirmed_or_invalid_requests_run_no_command(
+    tmp_path: Path, name: str, variables: dict[str, Any], message: str
+) -> None:
     status, output, commands = play(tmp_path, name, **variables)
     assert (status, commands, message in output) == (2, [], True), output
 
@@ -87,6 +89,6 @@ def test_no_host_is_powered_off_if_the_command_refuses(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("name", "command"), [("shutdown", "shutdown --timeout=180"), ("pause", "resume")])
-def test_check_mode_only_asks(tmp_path: Path, name: str, command: str) -> None:
+def test_check_mode_runs_only_a_dry_run(tmp_path: Path, name: str, command: str) -> None:
     status, output, commands = play(tmp_path, name, "--check", pause_ha="false")
     assert (status, commands) == (0, [f"{command} --dry-run"]), output

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role's files for Sunstone: what is logged, by the class of Rack that does it, and what uploads leave free."""
+"""The role's Ruby files for Sunstone: request logging with Rack's own logger, and free space during uploads."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ end
 puts log
 """
 
-# Two files of 8 GiB, piece by piece in turns, on a disk with 12 GiB. Nothing is written; each piece counts as 1 GiB.
+# Two uploads of 8 GiB in alternating chunks, on a disk with 12 GiB. No data is written; a chunk counts as 1 GiB.
 FILLED = """
 %w[post before helpers].each { |name| define_method(name) { |*| } }
 load ARGV[0]
@@ -40,8 +40,8 @@ puts free.min, written
 """
 
 
-def test_uploads_at_the_same_time_leave_room_for_the_database(tmp_path: Path) -> None:
-    """One of the two arrives."""
+def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None:
+    """One of the two uploads completes."""
     command = ["ruby", "-e", FILLED, str(ROLES / "sunstone/files/nebula_uploads.rb")]
     done = subprocess.run(
         command, env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path)}, capture_output=True, text=True, check=False
@@ -49,7 +49,7 @@ def test_uploads_at_the_same_time_leave_room_for_the_database(tmp_path: Path) ->
     assert (done.returncode, done.stdout) == (0, '1\n{"one"=>8, "two"=>0}\n'), done.stderr
 
 
-def test_checks_leave_no_line_and_users_do() -> None:
+def test_health_checks_are_not_logged_but_user_requests_are() -> None:
     assert "uri / ver HTTP/1.1 hdr Host sunstone" in (ROLES / "balancer/templates/web/sunstone.cfg.j2").read_text()
     done = subprocess.run(["ruby", "-e", LOGGED, str(CHECKS)], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What front-ends are told about dead nodes, however somebody types it."""
+"""The failover settings that hosts get, for the forms in which users write them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
 
 def evaluate(name: str, machine: str, **changed: Any) -> Any:
-    """What one of the role's variables is on a machine."""
+    """Evaluate one of the role's variables on a host."""
     names = ("mode", "keyword", "leads_here", "others", "runs", "guards")
     variables: dict[str, Any] = {
         **{f"__vm_failover_{one}": trust_as_template(VARS[f"__vm_failover_{one}"]) for one in names},
@@ -43,7 +43,7 @@ def evaluate(name: str, machine: str, **changed: Any) -> Any:
         ("ignore", False, True),
     ],
 )
-def test_the_mode_as_people_type_it(typed: Any, runs: bool, reports: bool) -> None:
+def test_mode_accepts_booleans_and_any_case(typed: Any, runs: bool, reports: bool) -> None:
     assert (evaluate("runs", "fe1", vm_failover_mode=typed), evaluate("runs", "node1", vm_failover_mode=typed)) == (
         runs,
         False,
@@ -51,15 +51,15 @@ def test_the_mode_as_people_type_it(typed: Any, runs: bool, reports: bool) -> No
     assert (evaluate("mode", "fe1", vm_failover_mode=typed) != "act") is reports
 
 
-def test_a_node_is_guarded_where_it_can_be_shut_out_of_ceph() -> None:
-    """And where anybody would."""
+def test_node_is_guarded_only_if_it_can_be_blocklisted() -> None:
+    """That needs both Ceph and the mode act."""
     assert evaluate("guards", "node1") is True
     assert evaluate("guards", "fe1") is evaluate("guards", "node1", vm_failover_ceph={}) is False
     assert evaluate("guards", "node1", vm_failover_mode="report") is False
 
 
 @pytest.mark.parametrize("own_ceph", [False, True])
-def test_the_settings_are_json(own_ceph: bool) -> None:
+def test_settings_render_as_valid_json(own_ceph: bool) -> None:
     template = (ROOT / "roles/vm_failover/templates/vm-failover.json.j2").read_text()
     given = {
         "vm_failover_address": "192.0.2.11",
@@ -94,5 +94,5 @@ def test_the_settings_are_json(own_ceph: bool) -> None:
     assert (written.get("own_ceph"), written.get("cephfs")) == (own_ceph or None,) * 2
 
 
-def test_nobody_is_a_witness_of_its_own() -> None:
+def test_front_end_is_not_its_own_witness() -> None:
     assert evaluate("others", "fe1", vm_failover_frontends=["fe1", "fe2"]) == ["fe2"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A web machine has the whole log of a virtual machine, in order, whoever led when it was written."""
+"""A web host has each VM's complete log in order, whichever front-end led when a line was written."""
 
 from __future__ import annotations
 
@@ -28,20 +28,20 @@ def line(second: int, text: str = "New state is ACTIVE") -> str:
 
 
 MOMENTS = st.integers(0, 2_000_000_000)
-# What drivers said may have any text, and several lines.
+# Driver output may contain any text, including several lines.
 TEXTS = st.text(max_size=8).map(lambda text: text.replace("\r", ""))
 LOGS = st.lists(st.builds(line, MOMENTS, TEXTS), max_size=6).map("".join)
 
 
 @given(LOGS, LOGS)
-def test_nothing_is_lost_or_stands_twice(ours: str, theirs: str) -> None:
+def test_merge_neither_loses_nor_duplicates_entries(ours: str, theirs: str) -> None:
     both = merge(ours, theirs)
     assert Counter(entries(both)) == Counter(entries(ours)) | Counter(entries(theirs))
     assert merge(both, theirs) == both == merge(both, ours)
 
 
 @given(st.lists(MOMENTS, min_size=2, max_size=9, unique=True), st.data())
-def test_pieces_of_several_leaders_come_in_the_order_of_time(moments: list[int], data: st.DataObject) -> None:
+def test_logs_of_several_leaders_are_merged_in_time_order(moments: list[int], data: st.DataObject) -> None:
     written = [line(moment) for moment in sorted(moments)]
     cut = data.draw(st.integers(0, len(written)))
     assert merge("".join(written[cut:]), "".join(written[:cut])) == "".join(written)
@@ -55,14 +55,14 @@ def test_the_newest_part_of_a_long_log_is_kept(monkeypatch: pytest.MonkeyPatch) 
 
 @pytest.fixture
 def folders(tmp_path: Path) -> tuple[Path, Path]:
-    """Of a front-end and a web machine."""
+    """Return the log directories of a front-end and a web host."""
     front, web = tmp_path / "fe1", tmp_path / "web1"
     front.mkdir()
     web.mkdir()
     return front, web
 
 
-def test_a_web_machine_gets_what_changed_and_nothing_else(folders: tuple[Path, Path]) -> None:
+def test_only_changed_logs_are_sent(folders: tuple[Path, Path]) -> None:
     front, web = folders
     (front / "7.log").write_bytes(line(1).encode() + b"not \xff UTF-8\n" + line(2, "half").encode()[:-1])
     (front / "oned.log").write_text("not a virtual machine's")
@@ -83,14 +83,14 @@ def test_a_web_machine_gets_what_changed_and_nothing_else(folders: tuple[Path, P
     assert entries((web / "vms/7.log").read_text(errors="replace"))[1:] == [line(2, "half"), line(3)]
 
 
-def test_a_web_machine_that_is_down_is_told_in_one_sentence(folders: tuple[Path, Path]) -> None:
+def test_send_failure_is_reported_in_one_line(folders: tuple[Path, Path]) -> None:
     front, _web = folders
     (front / "7.log").write_text(line(1) * 5000)
     for ends, told in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):
         assert WebHost(["sh", "-c", ends], "/nowhere", "fe1").send(front) == told
 
 
-def test_it_runs_on_front_ends_and_sends_until_it_is_ended(folders: tuple[Path, Path]) -> None:
+def test_forwarder_keeps_running_and_sends_new_logs(folders: tuple[Path, Path]) -> None:
     front, _web = folders
     command = [sys.executable, str(PROGRAM), "send", str(front), "fe1", "fe1"]
     with subprocess.Popen(command) as sender:
@@ -105,7 +105,7 @@ def test_it_runs_on_front_ends_and_sends_until_it_is_ended(folders: tuple[Path, 
             sender.kill()
 
 
-def test_front_ends_send_to_every_web_machine(tmp_path: Path) -> None:
+def test_front_ends_send_to_every_web_host(tmp_path: Path) -> None:
     answers: dict[str, Any] = {"all": {"service": [{"restart": []}]}}
 
     def service(*web_servers: str) -> Any:

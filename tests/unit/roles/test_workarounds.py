@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Workarounds are there, and go by their name alone: what machines are told with and without each."""
+"""Workarounds are enabled by default and disabled by name: the hosts' configuration with and without each."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PLAY = """
     - nebula.ha.vm_logs
     - nebula.ha.fireedge
 """
-# Which workarounds each machine has switched off, as people type it
+# The workarounds that each host disables, written as users would.
 OFF: dict[str, Any] = {
     "fe1": "",
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
@@ -39,7 +39,7 @@ GIVEN = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
 class Told:
-    """What one machine was told: files by their names, units that run and that do not, tables of nftables."""
+    """One host's configuration: its files by name, its running and stopped units, and its nftables tables."""
 
     def __init__(self, calls: list[tuple[str, dict[str, Any]]]) -> None:
         self.files: dict[str, str] = {}
@@ -69,7 +69,7 @@ class Told:
         return text
 
     def there(self) -> set[str]:
-        """The workarounds that it has."""
+        """Return the workarounds that are enabled on the host."""
         guard, oned = self.text("nebula-guard.conf"), self.text("opennebula.service.d/nebula-ha.conf")
         fence = json.loads(self.text("health-agent.json"))["fence_file"]
         routes = self.text("nebula_uploads.rb") + self.text("nebula_consoles.rb")
@@ -104,13 +104,13 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Told]:
     return {name: Told([(module, given) for host, module, given in calls if host == name]) for name in OFF}
 
 
-def test_all_are_there_unless_switched_off_by_name(told: dict[str, Told]) -> None:
+def test_workarounds_are_enabled_unless_disabled_by_name(told: dict[str, Told]) -> None:
     assert told["fe1"].there() == IN_PLAY
     assert told["fe2"].there() == set(OFF["fe3"])
     assert told["fe3"].there() == {*("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")}
 
 
-def test_roles_of_the_table_ask_for_its_names() -> None:
+def test_roles_query_exactly_the_workarounds_in_the_table() -> None:
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
     asked = {
         (name, path.parents[1].name)
@@ -122,7 +122,7 @@ def test_roles_of_the_table_ask_for_its_names() -> None:
     assert {name for name, _role in asked} == set(NAMES)
 
 
-def test_the_page_tells_of_every_number() -> None:
+def test_upstream_page_documents_every_workaround() -> None:
     page = (ROOT / "docs/upstream.md").read_text(encoding="utf-8")
     told = re.findall(r"^(?:## )?(\d+)\. ", page, re.MULTILINE)
     assert [int(number) for number in told] == [row.number for row in TABLE]

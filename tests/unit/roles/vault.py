@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An inventory's encrypted vault, as a person has it."""
+"""An inventory's encrypted vault, as a user has it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ VAULT = Path(sys.executable).with_name("ansible-vault")
 
 
 def sealed(folder: Path, text: str) -> tuple[Path, str]:
-    """The vault with this text, and the option by which it is read."""
+    """Create a vault with this text. Return its path and the option that decrypts it."""
     password = folder / ".vault-password"
     password.write_text("one\n")
     vault = folder / "group_vars/all/vault.yml"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Another apt is waited for, and anything else that is wrong is not."""
+"""The action waits for the apt lock, and does not wait on other errors."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ BUSY = {"failed": True, "stderr": f"E: {ARCHIVES}\nE: Unable to lock directory /
         ({}, ""),
     ],
 )
-def test_who_holds_a_lock(answer: dict[str, Any], held: str) -> None:
+def test_lock_message_is_extracted(answer: dict[str, Any], held: str) -> None:
     assert find_lock_message(answer) == held
 
 
 def run(
     monkeypatch: pytest.MonkeyPatch, *answers: dict[str, Any], **more: Any
 ) -> tuple[dict[str, Any], list[str], int]:
-    """The result, what the user was told, and how often apt ran; the last answer stays."""
+    """Return the result, the warnings, and the number of apt calls. The last response repeats."""
     calls: list[Any] = []
     told: list[str] = []
     clock = [0.0]
@@ -60,20 +60,20 @@ def run(
     return action.run(task_vars={"inventory_hostname": "one1", "ansible_facts": facts}), told, len(calls)
 
 
-def test_another_apt_is_waited_for_and_named_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_lock_is_awaited_with_one_warning(monkeypatch: pytest.MonkeyPatch) -> None:
     result, told, times = run(monkeypatch, BUSY, BUSY, {"changed": True})
     assert (result, times) == ({"changed": True}, 3)
     assert told == [f"one1 is waiting up to 15 minutes for the apt lock: {ARCHIVES}"]
 
 
-def test_one_that_never_ends_is_named_in_the_failure(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lock_timeout_names_the_holder(monkeypatch: pytest.MonkeyPatch) -> None:
     result, _told, times = run(monkeypatch, BUSY)
     assert result["failed"]
     assert ARCHIVES in result["msg"]
     assert times > 100
 
 
-def test_no_other_failure_is_tried_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_failures_are_not_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     result, told, times = run(monkeypatch, {"failed": True, "msg": "No space left on device"})
     assert (result["msg"], told, times) == ("No space left on device", [], 1)
 
@@ -86,21 +86,21 @@ def test_no_other_failure_is_tried_again(monkeypatch: pytest.MonkeyPatch) -> Non
         "E: Unable to fetch some archives, maybe run apt-get update or try with --fix-missing?",
     ],
 )
-def test_lists_that_a_machine_lacks_or_that_are_old_are_read_once(monkeypatch: pytest.MonkeyPatch, words: str) -> None:
-    """An image that has all common packages may have no lists, or those of last year."""
+def test_missing_or_outdated_package_lists_are_updated_once(monkeypatch: pytest.MonkeyPatch, words: str) -> None:
+    """An image that has all common packages may have no package lists, or very old ones."""
     old = {"failed": True, "msg": words}
     assert run(monkeypatch, old, {"changed": True})[::2] == ({"changed": True}, 2)
     result, _told, times = run(monkeypatch, old)
     assert (result["msg"], times) == (words, 2)
 
 
-def test_a_package_on_hold_says_how_it_is_lifted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_held_package_error_advises_unhold(monkeypatch: pytest.MonkeyPatch) -> None:
     words = "E: Held packages were changed and -y was used without --allow-change-held-packages."
     result, _told, times = run(monkeypatch, {"failed": True, "msg": words})
     assert "apt-mark unhold" in result["msg"] and times == 1
 
 
-def test_later_tasks_find_them_among_the_facts(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_installed_packages_are_added_to_the_facts(monkeypatch: pytest.MonkeyPatch) -> None:
     result, _told, _times = run(monkeypatch, {"changed": True}, remembered=True)
     assert result["ansible_facts"]["packages"] == {"jq": [], "bash": [{"version": "5"}]}
     assert "ansible_facts" not in run(monkeypatch, {"failed": True, "msg": "No space left"}, remembered=True)[0]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Preflight through ansible-playbook: inventories as a person writes them, and machines that are folders."""
+"""Preflight through ansible-playbook, with inventories as users write them and directories as hosts."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SECRETS = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9
 
 
 class Play:
-    """Runs one play of tasks and gives the last result of each host."""
+    """Run one play and return each host's failure."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -98,7 +98,7 @@ def test_unquoted_times_reach_preflight_and_the_roles_as_typed(play: Play) -> No
     assert "03:00 14:00 20:00" in text
 
 
-def test_all_faults_at_once_and_no_secret(play: Play) -> None:
+def test_all_errors_are_reported_at_once_without_secrets(play: Play) -> None:
     hosts = three()
     hosts["fe_4"] = {"ansible_host": "{{ nowhere }}"}
     hosts["fe2"]["one_address"] = "192.0.2.11"
@@ -119,7 +119,7 @@ def test_all_faults_at_once_and_no_secret(play: Play) -> None:
 
 
 def test_variables_of_the_group_are_seen_from_localhost(play: Play) -> None:
-    """What stands in group_vars/frontends is not among localhost's own variables."""
+    """Variables in group_vars/frontends are not among localhost's own."""
     play.inventory(three(one_subnet="192.0.2.0/24", one_rpc_port=99999, **SECRETS))
     _code, _text, found = play.run("localhost", INVENTORY)
     assert [fault["variable"] for fault in found["localhost"]["faults"]] == ["one_rpc_port"]
@@ -153,8 +153,8 @@ balancer_api_port == 8443
 """
 
 
-def test_an_ini_inventory_as_people_type_it(play: Play) -> None:
-    """Extra variables are always text, and so is most of what an INI file has."""
+def test_ini_inventory_values_are_parsed_and_typos_reported(play: Play) -> None:
+    """Extra variables are always strings, and so are most values in an INI file."""
     (play.folder / "hosts.ini").write_text(AS_TYPED.replace("\n", "\r\n"), newline="")
     secrets = " ".join(
         f"{name}={value}" for name, value in {**SECRETS, "one_certificate": "", "one_api_port": 8443}.items()
@@ -201,7 +201,7 @@ MACHINES = {
 
 
 def machines(folder: Path, **release: str) -> dict[str, dict[str, Any]]:
-    """Three machines with an address that this one really has."""
+    """Return three hosts whose address, 127.0.0.1, exists locally."""
     hosts = three()
     for name, values in hosts.items():
         root = folder / name
@@ -212,7 +212,7 @@ def machines(folder: Path, **release: str) -> dict[str, dict[str, Any]]:
     return hosts
 
 
-def test_machines_that_fit_and_facts_that_were_never_gathered(play: Play) -> None:
+def test_valid_hosts_pass_and_missing_facts_fail(play: Play) -> None:
     play.inventory(machines(play.folder), one_subnet="192.0.2.0/24", **SECRETS)
     never = {"nebula.ha.preflight_machines": {"found": {"fe1": None}}, "run_once": True}
     _code, text, found = play.run("frontends", FACTS, MACHINES, never)
@@ -220,7 +220,7 @@ def test_machines_that_fit_and_facts_that_were_never_gathered(play: Play) -> Non
     assert "faults" not in found["fe1"], text
 
 
-def test_machines_that_do_not(play: Play) -> None:
+def test_errors_of_all_hosts_are_reported(play: Play) -> None:
     hosts = machines(play.folder, fe2="10")
     (play.folder / "fe3/run/systemd/system").rmdir()
     hosts["fe1"]["one_address"] = "192.0.2.11"
@@ -235,9 +235,9 @@ def test_machines_that_do_not(play: Play) -> None:
     ]
 
 
-def test_a_machine_that_does_not_answer_is_named_beside_the_others(play: Play) -> None:
+def test_unreachable_host_is_reported_with_other_errors(play: Play) -> None:
     hosts = machines(play.folder, fe2="10")
-    # Nothing listens there, and nothing leaves this machine for it
+    # A closed loopback port, so no traffic leaves this host.
     hosts["fe1"].update(ansible_connection="ssh", ansible_host="127.0.0.1", ansible_port=1)
     play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
     code, text, found = play.run("frontends", FACTS, MACHINES)
@@ -250,7 +250,7 @@ def test_a_machine_that_does_not_answer_is_named_beside_the_others(play: Play) -
     assert "refused" in found["fe1"]["msg"]
 
 
-def test_a_machine_that_cannot_be_looked_at_is_no_machine_that_fits(play: Play) -> None:
+def test_failed_fact_gathering_is_an_error(play: Play) -> None:
     hosts = machines(play.folder, fe2="10")
     hosts["fe3"]["ansible_python_interpreter"] = "/nowhere/python"
     play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
@@ -260,7 +260,7 @@ def test_a_machine_that_cannot_be_looked_at_is_no_machine_that_fits(play: Play) 
     assert told == [("facts", "fe3"), ("system", "fe2")], text
 
 
-def test_what_would_make_a_cloud_stronger_is_told_where_it_works(play: Play) -> None:
+def test_valid_inventory_still_gets_warnings(play: Play) -> None:
     play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS)
     content = yaml.safe_load((play.folder / "hosts.yml").read_text())
     content["all"]["children"]["nodes"] = {"hosts": {"node1": {"ansible_host": "192.0.2.21"}}}
@@ -271,7 +271,7 @@ def test_what_would_make_a_cloud_stronger_is_told_where_it_works(play: Play) -> 
     assert "The nodes have no shared storage" in text
 
 
-def test_the_files_of_a_certificate_are_read_where_they_lie(play: Play) -> None:
+def test_certificate_files_are_read_on_the_controller(play: Play) -> None:
     (play.folder / "cloud.pem").write_text("no certificate")
     common = {"one_certificate": str(play.folder / "cloud.pem"), "one_certificate_key": "/nowhere/cloud.key"}
     play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS, **common)
@@ -283,15 +283,15 @@ def test_the_files_of_a_certificate_are_read_where_they_lie(play: Play) -> None:
     assert fault["variable"] == "one_certificate_key" and "/nowhere/cloud.key" in fault["sentence"]
 
 
-def test_a_limit_that_leaves_a_front_end_out_is_a_fault_among_the_others(play: Play) -> None:
+def test_limit_without_a_front_end_is_reported_with_other_errors(play: Play) -> None:
     play.inventory(three(), one_subnet="none", **SECRETS)
     _code, _text, found = play.run("frontends", {**INVENTORY, "run_once": True}, limit="!fe2")
     assert [fault["variable"] for fault in found["fe1"]["faults"]] == ["one_subnet", "--limit"]
     assert "fe2" in found["fe1"]["msg"]
 
 
-def test_a_limit_may_leave_out_a_front_end_that_leaves(play: Play) -> None:
-    """The playbook remove looks only at those that stay."""
+def test_run_may_exclude_a_leaving_front_end(play: Play) -> None:
+    """The playbook remove checks only the remaining hosts."""
     play.inventory(three(), one_subnet="none", **SECRETS)
     (play.folder / "hosts.yml").open("a").write("leaving: {hosts: {fe2: }}\n")
     hosts = "frontends:!leaving"
@@ -299,7 +299,7 @@ def test_a_limit_may_leave_out_a_front_end_that_leaves(play: Play) -> None:
     assert [fault["variable"] for fault in found["fe1"]["faults"]] == ["one_subnet"]
 
 
-def test_variables_of_roles_are_read_before_any_role_runs(play: Play) -> None:
+def test_role_variables_are_validated_before_any_role_runs(play: Play) -> None:
     wrong = {"memcached_memory_mb": "much", "balancer_drain_state": "gone", "database_password": {"a": "b"}}
     play.inventory(three(), **SECRETS, one_subnet="192.0.2.0/24", memcached_connections="2048", **wrong)
     code, text, found = play.run("localhost", {"nebula.ha.preflight_inventory": {}})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Apt installs what the module misses, and has the last word on it."""
+"""Apt installs the packages that the module reports as missing, and decides whether that is a change."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ PINNED = "haproxy=2.6.*"
 
 
 def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str, Any]:
-    """Have a service with a pinned package, whose apt says this, in a run with these tags."""
+    """Run the action for a pinned package with these tags. `changed` is apt's result."""
 
     def execute(action: Any, _name: Any = None, module_args: Any = None, **_more: Any) -> dict[str, Any]:
         given = action._task.args if module_args is None else module_args
@@ -35,8 +35,8 @@ def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str,
 
 
 @pytest.mark.parametrize("changed", [False, True])
-def test_a_pinned_package_is_judged_by_apt(monkeypatch: pytest.MonkeyPatch, changed: bool) -> None:
-    """Dpkg lists no such name: the service is configured and started all the same, and apt says what changed."""
+def test_apt_decides_whether_a_pinned_package_changed(monkeypatch: pytest.MonkeyPatch, changed: bool) -> None:
+    """Dpkg lists no package of that name. The service must still be configured and started."""
     result = run(monkeypatch, changed, "all")
     assert (result["started"], result["missing"], result["changed"]) == (["haproxy"], [PINNED], changed)
 
@@ -46,7 +46,7 @@ def test_the_installations_warnings_are_shown(monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_a_run_that_only_installs_starts_and_restarts_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Most units need more than packages, such as a zone: the first of them would end the run."""
+    """Most units need more than packages, such as a zone, so starting them would fail the run."""
     only = run(monkeypatch, True, "install")
     assert (only["started"], only["restart"]) == ([], ["haproxy"])
     assert run(monkeypatch, True, "configure", "install")["started"] == ["haproxy"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The phases callback: its sentences, and what a person sees of a whole run."""
+"""The phases callback: its messages, and the output of whole runs."""
 
 from __future__ import annotations
 
@@ -45,13 +45,13 @@ def run(folder: Path, plays: list[dict[str, object]], *arguments: str) -> tuple[
 
 
 def run_on_terminal(folder: Path, plays: list[dict[str, object]]) -> str:
-    """What a terminal receives, escape sequences included."""
+    """Return the output on a terminal, including escape sequences."""
     command, environment = prepared(folder, plays)
     ours, theirs = pty.openpty()
     with subprocess.Popen(command, env=environment, cwd=folder, stdout=theirs, stderr=subprocess.DEVNULL) as process:
         os.close(theirs)
         received = b""
-        with contextlib.suppress(OSError):  # how a terminal whose program has ended says so
+        with contextlib.suppress(OSError):  # a pty raises this once its program has exited
             while chunk := os.read(ours, 4096):
                 received += chunk
         assert process.wait(timeout=60) == 0
@@ -79,12 +79,12 @@ def test_a_failure_shows_what_the_command_printed_once() -> None:
     assert phases.cause_lines({"msg": "access denied", "stderr": "access denied"}) == ["access denied"]
 
 
-def test_a_hidden_result_stays_hidden() -> None:
+def test_no_log_result_stays_hidden() -> None:
     lines = phases.failure_lines("ob1", "Set it", {"censored": "hidden", "msg": "s3cret"})
     assert "s3cret" not in "\n".join(lines)
 
 
-def test_long_output_is_cut_to_its_end() -> None:
+def test_long_output_is_truncated_to_its_last_lines() -> None:
     lines = phases.cause_lines({"msg": "failed", "stdout": "\n".join(f"line {n}" for n in range(100))})
     assert len(lines) == 1 + phases.OUTPUT_LINES
     assert lines[-1] == "  line 99"
@@ -121,7 +121,7 @@ def test_a_phase_without_hosts_prints_nothing(tmp_path: Path) -> None:
     assert re.fullmatch(r"\[2/3\] Health \.+ +\S+ s  nothing changed\ndone\n1 phase in \S+ s, nothing changed\n", text)
 
 
-def test_a_failed_run_says_host_task_and_cause(tmp_path: Path) -> None:
+def test_failed_run_shows_host_task_and_cause(tmp_path: Path) -> None:
     fail = {
         "name": "Look at it",
         "ansible.builtin.fail": {"msg": "one_subnet is missing."},
@@ -136,7 +136,7 @@ def test_a_failed_run_says_host_task_and_cause(tmp_path: Path) -> None:
     assert text.rstrip().endswith("failed on ob2")
 
 
-def test_a_hidden_task_leaks_nothing_in_a_run(tmp_path: Path) -> None:
+def test_no_log_task_leaks_nothing(tmp_path: Path) -> None:
     hidden = {"name": "Hide", "ansible.builtin.command": "ls /no/s3cret-value", "no_log": True}
     status, text = run(tmp_path, [play("Secrets", hidden)])
     assert status == 2
@@ -153,14 +153,14 @@ def test_batches_of_a_serial_play_are_one_phase(tmp_path: Path, serial: int) -> 
     status, text = run(tmp_path, [one])
     assert status == 0
     assert len(re.findall(r"^\[1/1\] Rolling \.+", text, re.MULTILINE)) == 1
-    assert sorted(text.splitlines()[-2:]) == ["on ob1", "on ob2"]  # hosts of one batch answer in any order
+    assert sorted(text.splitlines()[-2:]) == ["on ob1", "on ob2"]  # hosts of a batch finish in any order
 
 
 def test_unreachable_hosts_are_named(tmp_path: Path) -> None:
     remote = {**play("Machines", {"name": "Ping", "ansible.builtin.ping": {}}), "connection": "ssh"}
     status, text = run(tmp_path, [remote], "--extra-vars", '{"ansible_host": "127.0.0.1", "ansible_port": 1}')
     assert status == 4
-    # ssh may have ended before it said more
+    # The rest of the message varies, because ssh may exit before printing it.
     assert re.search(r"^ob1 could not be reached: .*127\.0\.0\.1", text, re.MULTILINE)
 
 
@@ -177,7 +177,7 @@ def test_a_terminal_shows_the_running_task_and_keeps_only_the_phase(tmp_path: Pa
     say = {"name": "Tell it", "ansible.builtin.debug": {"msg": "The zone is healthy."}}
     text = run_on_terminal(tmp_path, [play("Health", say)])
     assert re.search(r"\r\033\[K\[1/1\] Health - Tell it \(\d+ s\)", text)
-    # What stays on a line is what was written after its last return to the line's start
+    # Only the text after a line's last carriage return remains visible.
     stays = [line.rstrip("\r").split("\r\033[K")[-1] for line in text.split("\n")]
     assert re.fullmatch(r"\[1/1\] Health \.+ +\d+\.\d s  nothing changed", stays[0])
     assert re.fullmatch(r"1 phase in \d+\.\d s, nothing changed", stays[1])

@@ -27,7 +27,7 @@ def context(groups: dict[str, list[str]] | None = None, **given: Any) -> Any:
     return Environment(autoescape=True).from_string("").new_context({**common, "groups": groups, "hostvars": hostvars})
 
 
-def test_a_keyring() -> None:
+def test_keyring_contains_the_derived_key() -> None:
     assert ceph_keyring("client.admin", "secret") == f"[client.admin]\n\tkey = {derive_key('secret', 'client.admin')}\n"
 
 

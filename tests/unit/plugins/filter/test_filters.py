@@ -25,12 +25,12 @@ HOSTVARS = {"fe1": {"one_address": "10.0.0.1", "ansible_host": "x"}, "fe2": {"an
 
 
 @pytest.mark.parametrize("name", [path.stem for path in FILTERS.glob("*.py") if path.stem != "__init__"])
-def test_a_file_offers_the_filter_of_its_name(name: str) -> None:
+def test_each_file_exports_the_filter_of_its_name(name: str) -> None:
     module = importlib.import_module(f"ansible_collections.nebula.ha.plugins.filter.{name}")
     assert module.FilterModule().filters() == {name: getattr(module, name)}
 
 
-def test_addresses() -> None:
+def test_host_address_falls_back_to_ansible_host_and_name() -> None:
     assert [host_address(name, HOSTVARS) for name in HOSTVARS] == ["10.0.0.1", "10.0.0.2", "fe3"]
 
 
@@ -44,13 +44,13 @@ def test_addresses() -> None:
         ("", []),
     ],
 )
-def test_machines_are_named_one_by_one_or_by_group(named: Any, found: list[str]) -> None:
-    """What nobody has stays, to be refused."""
+def test_members_expands_hosts_and_groups(named: Any, found: list[str]) -> None:
+    """An unknown name is kept, so that it can be rejected later."""
     groups = {"all": ["fe1", "node1", "node2"], "nodes": ["node1", "node2"], "empty": []}
     assert members(named, groups) == found
 
 
-def test_endpoints() -> None:
+def test_zone_endpoints_use_host_addresses_and_the_port() -> None:
     assert zone_endpoints(HOSTVARS, HOSTVARS, "2634") == [
         {"name": "fe1", "endpoint": "http://10.0.0.1:2634/RPC2"},
         {"name": "fe2", "endpoint": "http://10.0.0.2:2634/RPC2"},
@@ -58,14 +58,14 @@ def test_endpoints() -> None:
     ]
 
 
-def test_a_plan_needs_what_was_found() -> None:
+def test_zone_plan_requires_zone_member_results() -> None:
     with pytest.raises(AnsibleFilterError, match="empty"):
         zone_plan([])
     with pytest.raises(AnsibleFilterError, match="zone_member"):
         zone_plan([{"name": "fe1"}])
 
 
-def test_a_plan_is_plain_values() -> None:
+def test_zone_plan_returns_plain_values() -> None:
     found = [
         {
             "name": f"fe{n}",
@@ -83,14 +83,14 @@ def test_a_plan_is_plain_values() -> None:
     assert (type(plan), plan["seed"], plan["bootstrap"]) == (dict, "fe1", True)
 
 
-def test_a_name_typed_as_text_is_that_machine_and_no_other() -> None:
-    """`-e frontend_replace_databases=fe10` is text, and the name fe1 is a part of it."""
+def test_host_name_in_a_string_is_not_matched_as_a_substring() -> None:
+    """`-e frontend_replace_databases=fe10` is a string, which contains the name fe1."""
     found = [healthy(0), {**healthy(1), "name": "fe10"}, healthy(2)]
     assert [item["name"] for item in zone_plan(found, "fe10")["join"]] == ["fe10"]
     assert [item["name"] for item in zone_plan(found, "fe10, fe3")["join"]] == ["fe10", "fe3"]
 
 
-def test_an_empty_value_changes_nothing() -> None:
+def test_zone_plan_ignores_empty_arguments() -> None:
     found = [healthy(rank) for rank in range(3)]
     assert zone_plan(found, None, None, None, "", None) == zone_plan(found)
     assert zone_plan(found, zone_name="Lisbon", zone_endpoint=None)["steps"][0]["endpoint"] == ""
@@ -107,7 +107,7 @@ last: 'x"'
 """
 
 
-def test_other_values_leave_the_rest_of_a_vault_to_the_letter() -> None:
+def test_yaml_values_preserves_the_rest_of_the_vault() -> None:
     changed = yaml_values(VAULT, {"one_db_password": 'n"w', "one_db_password_before": "old"})
     assert changed == VAULT.replace("'old'", '"n\\"w"') + 'one_db_password_before: "old"\n'
     assert yaml.safe_load(changed) == {
@@ -118,7 +118,7 @@ def test_other_values_leave_the_rest_of_a_vault_to_the_letter() -> None:
 
 
 @pytest.mark.parametrize("name", ["one_db_password", "one_ca_key", "other", "last", "none"])
-def test_a_value_goes_with_its_line_and_no_other(name: str) -> None:
+def test_yaml_values_removes_or_replaces_only_the_named_key(name: str) -> None:
     rest = {key: value for key, value in yaml.safe_load(VAULT).items() if key != name}
     assert yaml.safe_load(yaml_values(VAULT, {name: None})) == rest
     assert yaml.safe_load(yaml_values(VAULT, {name: "new"})) == {**rest, name: "new"}
@@ -129,7 +129,7 @@ def test_an_empty_vault_gets_its_first_value() -> None:
     assert yaml_values("", {"a": "b", "c": None}) == 'a: "b"\n'
 
 
-def test_a_text_that_cannot_be_read_is_not_quoted() -> None:
+def test_yaml_error_does_not_quote_the_vault() -> None:
     with pytest.raises(AnsibleFilterError, match="line 2") as raised:
         yaml_values("a: 1\n b: secret: x\n", {})
     assert "secret" not in str(raised.value)
@@ -138,7 +138,7 @@ def test_a_text_that_cannot_be_read_is_not_quoted() -> None:
 
 
 def context(release: str = "", version: str = "") -> Any:
-    """What a template sees of a machine for which preflight chose a release, and of what is declared."""
+    """Return a template context with the release that preflight chose and the declared version."""
     seen = {"ansible_facts": {"one_release": release}, "one_version": version}
     return Environment(autoescape=True).from_string("").new_context(seen)
 
@@ -153,13 +153,13 @@ def test_roles_read_the_series_that_preflight_chose() -> None:
         of_series(context(), "x")
 
 
-def test_a_role_that_runs_alone_gets_what_all_series_share() -> None:
+def test_unknown_series_gives_only_fields_that_all_series_share() -> None:
     assert of_series(context(), "leader_services")[0]["unit"] == "opennebula-flow.service"
     with pytest.raises(AnsibleFilterError, match="set one_version"):
         of_series(context(), "web_packages")
 
 
-def test_a_workaround_is_there_unless_its_name_is_given() -> None:
+def test_workaround_is_enabled_unless_listed_as_off() -> None:
     def seen(**variables: Any) -> Any:
         return Environment(autoescape=True).from_string("").new_context(variables)
 
@@ -171,7 +171,7 @@ def test_a_workaround_is_there_unless_its_name_is_given() -> None:
         works_around(seen(one_workarounds_off="partin"), "parting")
 
 
-def test_ssh_knows_machines_and_lets_them_in() -> None:
+def test_ssh_blocks_renders_known_hosts_and_authorized_keys() -> None:
     keys = {"ssh_host_key_rsa_public": "AAAr", "ssh_host_key_rsa_public_keytype": "ssh-rsa"}
     keys |= {"ssh_host_key_ed25519_public": "AAAe", "ssh_host_key_ed25519_public_keytype": "ssh-ed25519"}
     pair = {"public_key": "ssh-rsa AAAo root@somewhere"}

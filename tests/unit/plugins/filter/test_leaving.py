@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A machine that leaves stops what its groups' roles run, and nothing else that may be there."""
+"""A host that is removed stops the units of its groups' roles, and no others."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ MONITORING = [
 ]
 
 
-def test_what_was_started_last_stops_first() -> None:
+def test_units_stop_in_reverse_start_order() -> None:
     units = leaving_units(["frontends", "balancers", "all"])
     assert units[: len(MONITORING) + 2] == [*MONITORING, "nebula-backup.service", "keepalived"]
     assert units.index("opennebula") < units.index("mariadb")
@@ -19,7 +19,7 @@ def test_what_was_started_last_stops_first() -> None:
     assert len(units) == len(set(units))
 
 
-def test_a_cache_ends_no_database() -> None:
+def test_cache_host_stops_only_its_own_units() -> None:
     assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall", "nebula-clock-wait"]
 
 

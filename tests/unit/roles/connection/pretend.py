@@ -1,4 +1,4 @@
-"""A connection to machines that are not there: it writes down which modules they get, and answers for them."""
+"""A connection plugin for simulated hosts: it logs each module call and returns a prepared result."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ description:
 
 
 class Connection(ConnectionBase):  # type: ignore[misc]
-    """Take modules through a pipe, and run none. Some want a folder for their files first."""
+    """Accept pipelined modules without running them. Some actions first request a temporary directory."""
 
     transport = "pretend"
     has_pipelining = True
@@ -34,7 +34,7 @@ class Connection(ConnectionBase):  # type: ignore[misc]
         """Nothing was opened."""
 
     def exec_command(self, cmd: str, in_data: bytes | None = None, sudoable: bool = True) -> tuple[int, bytes, bytes]:
-        """Answer a module; other commands succeed, and only a folder for files is told."""
+        """Return a module's prepared result. Other commands succeed, with output only for a temporary directory."""
         text = (in_data or b"").decode()
         found = re.search(r"^module_fqn='[\w.]*\.(\w+)',\n.*?^params=(.*?),$", text, re.MULTILINE | re.DOTALL)
         if not found:
