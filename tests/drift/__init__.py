@@ -1,1 +1,1 @@
-"""What a run of a playbook changed, and what a machine looks like before and after it."""
+"""Helpers that report what a playbook run changed, and compare a host before and after it."""

@@ -1,6 +1,6 @@
-"""A watch over the command lines of this machine's processes: no secret may ever stand in one.
+"""Watch the command lines of all local processes, which must never contain a secret.
 
-The lab's machines are containers, so their processes are seen from here.
+Lab hosts are containers, so their processes are visible too.
 """
 
 from __future__ import annotations
@@ -11,26 +11,26 @@ from pathlib import Path
 
 
 class Watch:
-    """Looks again and again while the block runs; `seen` holds which secret was caught where, not the secret."""
+    """A context manager that polls all command lines. `seen` records which secret appeared where, without its value."""
 
     def __init__(self, secrets: Sequence[str], pause: float = 0.1) -> None:
-        """Watch for these; a short or empty secret would be found everywhere."""
+        """Watch for these secrets. A short or empty one would match everywhere, and is rejected."""
         if not secrets or min(map(len, secrets)) < 8:
             raise ValueError("a watch wants secrets of at least 8 characters")
         self._secrets = [secret.encode() for secret in secrets]
         self._pause = pause
         self._end = threading.Event()
         self._thread = threading.Thread(target=self._watch)
-        self.seen: set[tuple[int, str]] = set()  # position of the secret, name of the program
+        self.seen: set[tuple[int, str]] = set()  # index of the secret, name of the program
         self.looks = 0
 
     def __enter__(self) -> Watch:
-        """Start to look."""
+        """Start polling."""
         self._thread.start()
         return self
 
     def __exit__(self, *_: object) -> None:
-        """Look a last time and stop."""
+        """Poll once more and stop."""
         self._end.set()
         self._thread.join()
 
@@ -49,7 +49,7 @@ class Watch:
         for process in Path("/proc").glob("[0-9]*"):
             try:
                 line = (process / "cmdline").read_bytes()
-            except OSError:  # it ended while we looked
+            except OSError:  # the process has exited
                 continue
             lines[process] = line
             if known.get(process) != line:

@@ -1,4 +1,4 @@
-"""What a machine looks like: equal before and after whatever must not touch it."""
+"""Fingerprints of a host, to verify that an operation did not change it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ UNITS = ("opennebula", "mariadb", "chrony", "ssh")
 
 
 def fingerprint(host: Host) -> dict[str, str]:
-    """Give what must stay, line by line, so that a difference names its file, unit or package."""
+    """Return one entry per file, package and unit, so that a difference names what changed."""
     files = host.check_output("find /etc /var/lib/one/.one -type f -exec sha256sum {} + | sort -k 2")
     assert "/etc/passwd" in files, "the search for files finds nothing"
     modes = host.check_output("find /etc /var/lib/one/.one -printf '%p %y %m %U:%G %l\\n' | sort")
@@ -22,12 +22,12 @@ def fingerprint(host: Host) -> dict[str, str]:
 
 
 def differences(before: dict[str, str], after: dict[str, str]) -> dict[str, tuple[str | None, str | None]]:
-    """Give what is not as it was."""
+    """Return the entries that differ, with their old and new values."""
     keys = before.keys() | after.keys()
     return {key: (before.get(key), after.get(key)) for key in sorted(keys) if before.get(key) != after.get(key)}
 
 
 def started_after_write(host: Host, unit: str, path: str) -> bool:
-    """Say whether the unit's process is younger than the file that it reads at its start."""
+    """Return whether the unit's process started after the last write to a file that it reads at startup."""
     since = host.check_output("systemctl show --property ExecMainStartTimestamp --value %s", unit)
     return int(host.check_output("date --date %s +%%s", since)) >= int(host.check_output("stat --format %%Y %s", path))

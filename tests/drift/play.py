@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 @dataclasses.dataclass(frozen=True)
 class Change:
-    """A task that changed something on a host, or says that it would."""
+    """A task that changed something on a host, or would in check mode."""
 
     host: str
     task: str
@@ -27,32 +27,32 @@ class Change:
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """What became of a playbook."""
+    """The result of a playbook run."""
 
     returncode: int
     changes: tuple[Change, ...]
     stats: Mapping[str, Mapping[str, int]]
     failures: tuple[str, ...]
     stderr: str
-    said: tuple[str, ...] = ()  # the lines that tasks showed
-    times: tuple[tuple[str, datetime, datetime], ...] = ()  # each task, when it began and when it had ended
+    said: tuple[str, ...] = ()  # the output of debug tasks
+    times: tuple[tuple[str, datetime, datetime], ...] = ()  # each task's name, start and end
 
     def of(self, host: str) -> list[Change]:
-        """Give the changes on one host."""
+        """Return the changes on one host."""
         return [change for change in self.changes if change.host == host]
 
     @property
     def changed(self) -> dict[str, int]:
-        """Give the number that the recap calls `changed`, by host."""
+        """Return the recap's `changed` count, by host."""
         return {host: numbers["changed"] for host, numbers in self.stats.items()}
 
     def seconds(self, first: str, last: str) -> float:
-        """Give the time from the first beginning of one task to the last end of another."""
+        """Return the time from the first start of task `first` to the last end of task `last`."""
         begun = min(begun for name, begun, _ in self.times if name.endswith(first))
         return (max(ended for name, _, ended in self.times if name.endswith(last)) - begun).total_seconds()
 
     def must_succeed(self) -> Run:
-        """Fail with the playbook's own words unless it ended well on at least one host."""
+        """Fail with the playbook's errors unless it ran on at least one host and succeeded."""
         assert self.returncode == 0 and self.stats and not self.failures, (
             f"the playbook ended with {self.returncode}: {'; '.join(self.failures) or self.stderr[-2000:]}"
         )
@@ -60,7 +60,7 @@ class Run:
 
 
 def _diffs(result: Mapping[str, Any]) -> Iterator[str]:
-    """Give every diff of a result, of its loop items too; empty ones say nothing."""
+    """Yield the non-empty diffs of a result and its loop items."""
     for item in [result, *result.get("results", [])]:
         diff = item.get("diff") or []
         for one in diff if isinstance(diff, list) else [diff]:
@@ -76,7 +76,7 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
     times: list[tuple[str, datetime, datetime]] = []
     for play in document["plays"]:
         for task in play["tasks"]:
-            took = task["task"]["duration"]  # one without hosts has no end
+            took = task["task"]["duration"]  # a task without hosts has no end time
             begun, ended = (datetime.fromisoformat(took.get(word, took["start"])) for word in ("start", "end"))
             times.append((task["task"]["name"], begun, ended))
             for host, result in task["hosts"].items():
@@ -92,7 +92,7 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
                     failures += [f"{host}: {name}: {one.get('msg', one)}" for one in items or [result]]
     stats = document["stats"]
     bad = {host for host, numbers in stats.items() if numbers["failures"] or numbers["unreachable"]}
-    # A failure that a rescue took up is in the report and not in the recap.
+    # Drop rescued failures, which are in the report but not in the recap.
     told = tuple(text for text in failures if text.split(":")[0] in bad)
     return Run(returncode, tuple(changes), stats, told, stderr, tuple(said), tuple(times))
 
@@ -105,7 +105,7 @@ def run(
     cwd: Path = ROOT,
     seconds: float = 600,
 ) -> Run:
-    """Run a playbook and give what it did; `env` adds to the environment."""
+    """Run a playbook and return its result. `env` extends the environment."""
     process = subprocess.run(
         ["ansible-playbook", f"--inventory={inventory}", playbook, *options],
         cwd=cwd,
@@ -122,7 +122,7 @@ def run(
 
 
 def only(changes: Sequence[Change], word: str) -> Change:
-    """Give the one change whose task, action or diff speaks of this."""
+    """Return the only change whose task, action or diff contains this word."""
     found = [change for change in changes if any(word in text for text in (change.task, change.action, *change.diffs))]
     assert len(found) == 1, f"wanted one change about {word}, got {[(change.host, change.task) for change in found]}"
     return found[0]

@@ -1,4 +1,4 @@
-"""The watch catches a secret on a command line."""
+"""The watcher detects secrets on command lines."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import pytest
 from tests.drift.argv import Watch
 
 
-def test_a_process_with_a_secret_among_its_arguments_is_caught() -> None:
-    """It is there until somebody has looked twice, and what is kept does not hold the secret."""
+def test_secret_in_process_arguments_is_detected() -> None:
+    """The process lives for two polls. The findings must not contain the secret."""
     secret = uuid.uuid4().hex
     command = ["sh", "-c", "read line", f"--password={secret}"]
     with Watch([uuid.uuid4().hex, secret]) as watch, subprocess.Popen(command, stdin=subprocess.PIPE):
@@ -23,8 +23,7 @@ def test_a_process_with_a_secret_among_its_arguments_is_caught() -> None:
     assert secret not in repr(watch.seen)
 
 
-def test_a_quiet_machine_gives_no_alarm() -> None:
-    """A secret in the environment or on standard input is where it may be."""
+def test_secret_in_environment_or_stdin_is_not_flagged() -> None:
     secret = uuid.uuid4().hex
     with Watch([secret]) as watch:
         subprocess.run(["cat"], input=secret.encode(), env={"SECRET": secret}, stdout=subprocess.DEVNULL, check=True)
@@ -33,7 +32,7 @@ def test_a_quiet_machine_gives_no_alarm() -> None:
 
 
 @pytest.mark.parametrize("secrets", [[], ["short"], ["long-enough-1", ""]])
-def test_secrets_that_would_be_found_everywhere_or_nowhere_are_refused(secrets: list[str]) -> None:
-    """An empty secret is in every line; no secret in none."""
+def test_missing_or_short_secrets_are_rejected(secrets: list[str]) -> None:
+    """An empty secret would match every command line, and an empty list none."""
     with pytest.raises(ValueError, match="at least 8"):
         Watch(secrets)

@@ -1,4 +1,4 @@
-"""The report of a run is read right, on real runs of small playbooks."""
+"""Parsing of playbook results, with real runs of a small playbook."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def play(folder: Path, *options: str, good: str = "true") -> Run:
     return run(str(folder / "play.yml"), folder / "hosts", *options)
 
 
-def test_a_check_run_gives_the_diff_that_the_real_run_makes(tmp_path: Path) -> None:
-    """The same change, the same diff; another change, another; then nothing."""
+def test_check_mode_diff_matches_the_real_run(tmp_path: Path) -> None:
+    """A second run has no changes, and a different change has a different diff."""
     (tmp_path / "file").write_text("old\n")
     predicted = play(tmp_path, "--check", "--diff").must_succeed()
     assert (tmp_path / "file").read_text() == "old\n"
@@ -47,14 +47,14 @@ def test_a_check_run_gives_the_diff_that_the_real_run_makes(tmp_path: Path) -> N
     assert only(other.changes, "/file").diffs != only(made.changes, "/file").diffs
 
 
-def test_a_failure_is_one_with_the_words_of_the_task(tmp_path: Path) -> None:
-    """It cannot pass for a run without changes."""
+def test_failed_task_is_reported_by_name(tmp_path: Path) -> None:
+    """A failed run must not pass as a run without changes."""
     with pytest.raises(AssertionError, match="Nothing"):
         play(tmp_path, good="false").must_succeed()
 
 
-def test_a_playbook_that_never_ran_is_a_failure(tmp_path: Path) -> None:
-    """No report is no success."""
+def test_missing_playbook_is_a_failure(tmp_path: Path) -> None:
+    """A run without a report must not count as a success."""
     (tmp_path / "hosts").write_text("localhost\n")
     with pytest.raises(AssertionError, match="ended with"):
         run(str(tmp_path / "none.yml"), tmp_path / "hosts").must_succeed()
