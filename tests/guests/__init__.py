@@ -1,1 +1,1 @@
-"""Virtual machines whose nodes are struck: what a client outside sees of them, and what is on their disks."""
+"""Fault injection on the nodes of VMs: what an outside client observes, and what remains on the VMs' disks."""

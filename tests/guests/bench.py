@@ -1,4 +1,6 @@
-"""The figures of trials for make bench, a line each. It says how many it wants, and those that are there count."""
+"""Trial results for make bench, one per line. GUESTS_TRIALS sets the number of trials; recorded ones count
+toward it.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +22,7 @@ def _records(scenario: str) -> Path:
 
 
 def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
-    """Those that are left to try; the others outside of a bench."""
+    """Return the faults that still need trials, or `otherwise` outside make bench."""
     if not TRIALS:
         return list(otherwise)
     lines = _records(scenario).read_text().splitlines() if _records(scenario).exists() else []
@@ -30,7 +32,7 @@ def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
 
 
 def keep(scenario: str, done: Trial) -> None:
-    """Have a trial of a bench count."""
+    """Record a trial if make bench is running."""
     if TRIALS:
         with _records(scenario).open("a") as lines:
             lines.write(json.dumps(dataclasses.asdict(done)) + "\n")

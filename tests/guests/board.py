@@ -1,4 +1,4 @@
-"""Management boards of a lab's machines, as Redfish has them (DSP0266): power on, off, and which of the two it is."""
+"""Simulated Redfish BMCs (DSP0266) for lab hosts: power on, power off and power status."""
 
 from __future__ import annotations
 
@@ -21,24 +21,24 @@ RESET = "/Actions/ComputerSystem.Reset"
 
 
 class Boards(ThreadingHTTPServer):
-    """All of them at one address."""
+    """One server for the BMCs of all hosts."""
 
     def __init__(self, lab: Lab, user: str, password: str) -> None:
         super().__init__((str(lab.gateway), 0), Handler)
         self.lab = lab
         self.login = "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
-        # Whether they fail whoever asks them.
+        # Whether every request fails.
         self.broken = False
-        # The hosts that ignore the order to power on, and those that were ordered off.
+        # The hosts that ignore power-on requests, and the hosts that were powered off.
         self.defective: set[str] = set()
         self.fenced: list[str] = []
 
     def runs(self, name: str) -> bool:
-        """Whether a machine has power."""
+        """Return whether a host is powered on."""
         return groups().running(self.lab.host(name))
 
     def reset(self, name: str, kind: str) -> None:
-        """Switch a machine on or off, unless it is already."""
+        """Power a host on or off, unless it is already in that state."""
         if kind == "ForceOff" and self.runs(name):
             self.fenced.append(name)
             machines.power_cut(self.lab.host(name))
@@ -47,12 +47,12 @@ class Boards(ThreadingHTTPServer):
 
 
 class Handler(BaseHTTPRequestHandler):
-    """One question or order."""
+    """Handle one Redfish request."""
 
     server: Boards
 
     def _machine(self) -> str:
-        """Whom it is about; nobody where the board has no answer."""
+        """Send the response headers. Return the requested host, or an empty string after an error."""
         name = self.path.removeprefix(SYSTEMS).partition("/")[0]
         known = name in {host.name for host in self.server.lab.hosts}
         allowed = self.headers["Authorization"] == self.server.login
@@ -63,25 +63,25 @@ class Handler(BaseHTTPRequestHandler):
         return name if status == 200 else ""
 
     def do_GET(self) -> None:
-        """Say whether the machine has power."""
+        """Report the host's power state."""
         if name := self._machine():
             actions = {"#ComputerSystem.Reset": {"target": f"{SYSTEMS}{name}{RESET}"}}
             state = {"PowerState": "On" if self.server.runs(name) else "Off", "Actions": actions}
             self.wfile.write(json.dumps(state).encode())
 
     def do_POST(self) -> None:
-        """Do as told, before the answer ends."""
+        """Change the power state before the response ends."""
         order = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if name := self._machine():
             self.server.reset(name, order["ResetType"])
 
     def log_message(self, format: str, *args: object) -> None:  # noqa: A002
-        """Say nothing."""
+        """Suppress the request log."""
 
 
 @contextlib.contextmanager
 def serving(lab: Lab, user: str, password: str, folder: Path) -> Iterator[Boards]:
-    """Have the boards answer with TLS, with a certificate that nobody vouches for, as boards come."""
+    """Serve the BMCs over TLS with a self-signed certificate, like a factory-new BMC."""
     key, certificate = folder / "board.key", folder / "board.crt"
     subject = ["-subj", "/CN=board", "-days", "1", "-keyout", str(key), "-out", str(certificate)]
     subprocess.run(

@@ -1,4 +1,4 @@
-"""A client outside, which asks a virtual machine for one record after the other, and what its answers prove."""
+"""An outside client that has a VM write records one by one, and the consistency checks on its responses."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from collections.abc import Sequence
 
 from tests.client.rpc import NotAnsweredError, NotReachedError, request
 
-# A lost first packet is sent again after a second, so a longer patience would measure that.
+# A lost SYN is retransmitted after a second, so a longer timeout would measure that delay.
 EVERY_S, PATIENCE_S = 0.05, 0.4
 
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """What the virtual machine wrote: the number, and which start of it did."""
+    """A record that the VM wrote: its number, and the boot that wrote it."""
 
     number: int
     boot: str
@@ -24,20 +24,20 @@ class Record:
 
 @dataclasses.dataclass(frozen=True)
 class Answer:
-    """An answer, and when it was whole."""
+    """A response, and the time at which it was complete."""
 
     at: float
     record: Record
 
 
 def parse(line: str) -> Record:
-    """Read a line as the guest writes it."""
+    """Parse a record in the guest's format."""
     number, boot = line.split()
     return Record(int(number), boot)
 
 
 def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
-    """Ask once; nothing if there is no whole answer."""
+    """Send one request. Return the body, or an empty string without a complete, successful response."""
     try:
         response = request("GET", f"http://{address}/cgi-bin/{what}", patience)
     except (NotReachedError, NotAnsweredError):
@@ -46,7 +46,7 @@ def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
 
 
 class Client:
-    """Asks until it is told to end."""
+    """Request records in a background thread until stopped."""
 
     def __init__(self, address: str, patience: float = PATIENCE_S, interval: float = EVERY_S) -> None:
         self.address = address
@@ -71,20 +71,20 @@ class Client:
         self._thread.join()
 
     def end(self) -> list[str]:
-        """Stop asking, and say what the disk proves to be wrong."""
+        """Stop the requests, and return the inconsistencies between the responses and the disk."""
         self.__exit__()
-        # A block that was never written is zeros: its record is missing.
+        # An unwritten block reads as zeros, so its record counts as missing.
         disk = ask(self.address, "records", 10).replace("\0", "")
         return wrong(self.answers, [parse(line) for line in disk.splitlines()])
 
 
 def pause(answers: Sequence[Answer]) -> float:
-    """The longest time without an answer."""
+    """Return the longest gap between two responses."""
     return max((later.at - earlier.at for earlier, later in itertools.pairwise(answers)), default=0.0)
 
 
 def wrong(answers: Sequence[Answer], disk: Sequence[Record]) -> list[str]:
-    """What must never be: an answered record that is not on the disk, or two that were there at once."""
+    """Return the violations: acknowledged records missing from the disk, or signs of two concurrent instances."""
     told = [answer.record for answer in answers]
     found = [f"record {one.number} was answered and is not on the disk" for one in told if one not in disk]
     boots = [boot for boot, _group in itertools.groupby(one.boot for one in told)]

@@ -1,4 +1,4 @@
-"""The cloud as whoever strikes it sees it: its virtual machines, its nodes, and what it waits for."""
+"""The cloud as fault injection tests see it: its VMs, its nodes, and problems that need an operator."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from tests.guests.board import Boards
 from tests.zone import ask, raft
 
 NETWORK, IMAGE, TEMPLATE = "guests", "records", "recorder"
-# Where a guest's kernel is on every node, and its empty disk on every front-end.
+# The paths of the guest's kernel on every node, and of its empty disk on every front-end.
 KERNEL, DISK = "srv/guest", "var/tmp/guest.img"
 EVERYBODYS, ALL = -2, -1
 RUNNING, POWEROFF = (3, 3), (8, 0)
-# The first while it is looked at again.
+# State 1 is a monitored host that is being probed again.
 MONITORED = ("1", "2")
 CALL_S = 20.0
 WAITS = "/run/nebula-vm-failover/waits"
 
 
 def provide(lab: Lab) -> None:
-    """Put the guest's files where the templates look for them."""
+    """Copy the guest's files to the paths that the templates use."""
     built = image.built()
     for host in lab.of(NODE):
         for name in ("kernel", "initrd"):
@@ -40,7 +40,7 @@ def provide(lab: Lab) -> None:
 
 
 def resources(lab: Lab, datastore: str = "default") -> dict[str, Any]:
-    """What an inventory has for them: a network, an image, a template."""
+    """Return inventory variables that declare the guests' network, image and template."""
     image = {"PATH": f"/{DISK}", "TYPE": "DATABLOCK", "FORMAT": "raw", "DEV_PREFIX": "vd", "DATASTORE": datastore}
     return {
         "one_networks": {
@@ -64,7 +64,7 @@ def resources(lab: Lab, datastore: str = "default") -> dict[str, Any]:
 
 
 def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
-    """What it has for nodes with a board each."""
+    """Return inventory variables that give each node a BMC."""
     address, port = boards.server_address[:2]
     board = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
     return {
@@ -79,21 +79,21 @@ def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
 
 @dataclasses.dataclass(frozen=True)
 class Guest:
-    """A virtual machine as the zone has it."""
+    """A VM as OpenNebula reports it."""
 
     number: int
     name: str
     state: tuple[int, int]
     node: str
     address: str
-    # Whether it has left each node before this one. The document of a pool does not say so.
+    # Whether the VM has left all its earlier nodes. The pool document lacks this information.
     came: bool
     # The number of history records: one more for each migration, and for each start from POWEROFF.
     records: int = 0
 
     @classmethod
     def read(cls, item: ET.Element) -> Guest:
-        """Read its document."""
+        """Parse a VM's XML document."""
         stays = item.findall("HISTORY_RECORDS/HISTORY")
         return cls(
             int(item.findtext("ID", "")),
@@ -108,7 +108,7 @@ class Guest:
 
 @dataclasses.dataclass
 class Site:
-    """What a trial acts on."""
+    """The deployed cloud on which a trial runs."""
 
     lab: Lab
     api: str
@@ -121,13 +121,13 @@ class Site:
     timeout: float = 120
 
     def call(self, method: str, *arguments: object) -> Any:
-        """Give the payload of a call at the floating address, which has to succeed."""
+        """Call the API at the VIP, require success, and return the payload."""
         answer = call(self.api, method, (self.session, *arguments), CALL_S, self.ca)
         assert answer.outcome == "acknowledged", f"{method}{arguments}: {answer.reason}"
         return answer.payload
 
     def guests(self) -> dict[str, Guest]:
-        """Give all that did not end, by name."""
+        """Return all VMs that are not terminated, by name."""
         pool = ET.fromstring(self.call("one.vmpool.infoextended", EVERYBODYS, ALL, ALL, ALL))
         return {guest.name: guest for guest in map(Guest.read, pool.iter("VM"))}
 
@@ -173,11 +173,11 @@ class Site:
         return found
 
     def kept(self) -> Guest:
-        """Give the one that shall survive, which an earlier test may have started."""
+        """Return the VM named "kept", starting it unless an earlier test has."""
         return self.running("kept") if "kept" in self.guests() else self.start("kept")
 
     def running(self, name: str, node: str = "") -> Guest:
-        """Wait until it runs, on a certain node if one is given."""
+        """Wait until a VM runs, on a certain node if one is given."""
         number = self.guests()[name].number
 
         def there(guest: Guest) -> bool:
@@ -190,13 +190,13 @@ class Site:
         return found
 
     def move(self, guest: Guest, node: str) -> Guest:
-        """Move it live, unless it is there."""
+        """Live-migrate a VM to a node, unless it is already there."""
         if guest.node != node:
             self.call("one.vm.migrate", guest.number, self.hosts()[node][0], True, False, -1, 0)
         return self.running(guest.name, node)
 
     def hosts(self) -> dict[str, tuple[int, bool, str]]:
-        """Give number, whether it is monitored, and the failover's mark of each node."""
+        """Return each node's ID, whether it is monitored, and its fencing marker."""
         pool = ET.fromstring(self.call("one.hostpool.info"))
         return {
             one.findtext("NAME", ""): (
@@ -208,12 +208,12 @@ class Site:
         }
 
     def leader(self) -> Host:
-        """Give the front-end that leads."""
+        """Return the leader."""
         leads = raft.leader(ask.servers(list(self.endpoints.values()), self.session))
         return next(self.lab.host(name) for name, endpoint in self.endpoints.items() if endpoint == leads)
 
     def waits(self) -> str:
-        """Give what the leading front-end says that a person has to do."""
+        """Return the problems that the leader reports as needing an operator."""
         told = self.machines[self.leader().name].file(WAITS)
         return str(told.content_string) if told.exists else ""
 
@@ -227,7 +227,7 @@ class Site:
         assert ask.wait_for(outcome, "acknowledged".__eq__, seconds) == "acknowledged"
 
     def whole(self, seconds: float = 180) -> None:
-        """Wait until every node serves and nothing is left to do for it."""
+        """Wait until every node is monitored and has no fencing marker."""
         self.wait_for_api(seconds)
         found = ask.wait_for(
             self.hosts, lambda hosts: all(serves and not mark for _number, serves, mark in hosts.values()), seconds

@@ -15,7 +15,7 @@ from tests.guests.client import Client, pause
 from tests.guests.cloud import Guest, Site
 from tests.zone.ask import wait_for
 
-# Seconds in which it has to answer again, and some of service before and after.
+# Seconds within which the VM must respond again, and seconds of normal service before and after the fault.
 BACK_WITHIN = 75.0
 STEADY_S = 3.0
 # The additional seconds for faults that take longer to detect or to pass.
@@ -23,18 +23,18 @@ SLOWER = {"hang": 25.0, "storage": 60.0, "disk": 30.0, "reboot": 60.0}
 # A fault that is injected on a node ends after this time, unless fencing has ended it.
 FAULT_S = 180
 AGENT, AGENT_STATE = "nebula-vm-agent", "/var/lib/nebula-vm-agent"
-# For one answer: beside a node that boots, an emulated guest is slow.
+# The timeout of one request. An emulated guest is slow while a node boots.
 PATIENCE_S = 2.0
-# What the zone says of a node that can write no more: its board switched it off, or Ceph shut it out.
+# The fencing markers of a node that can no longer write: powered off by its BMC, or blocklisted in Ceph.
 PROVEN = (["off"], ["shut-out"])
 
 
 @dataclasses.dataclass
 class Trial:
-    """What became of one virtual machine."""
+    """The result of one trial for one VM."""
 
     fault: str
-    # Seconds from the strike to the first answer of its next start.
+    # Seconds from the fault to the first response of the restarted VM.
     seconds: float
     wrong: list[str]
     records: int
@@ -47,7 +47,9 @@ class Trial:
 
 
 def off(host: Host) -> None:
-    """Without power it cannot end its connections either: the share keeps its locks for a while."""
+    """Cut a host's link and power. It cannot close its connections, so the shared storage keeps its locks for
+    a while.
+    """
     network.switch(host, "down")
     machines.power_cut(host)
 
@@ -57,17 +59,17 @@ def _node(site: Site, guest: Guest) -> Host:
 
 
 def power(site: Site, guest: Guest) -> None:
-    """The node loses its power."""
+    """The node loses power."""
     off(_node(site, guest))
 
 
 def hang(site: Site, guest: Guest) -> None:
-    """The node's processes stop. Its kernel, which is this machine's, still answers pings."""
+    """The node's processes freeze. Its kernel, which it shares with this host, still answers pings."""
     groups().freeze(_node(site, guest))
 
 
 def link(site: Site, guest: Guest) -> None:
-    """Its cable is pulled: it runs on alone."""
+    """The node loses its link but keeps running."""
     network.switch(_node(site, guest), "down")
 
 
@@ -78,14 +80,14 @@ def freeze(site: Site, guest: Guest) -> None:
 
 
 def leader(site: Site, guest: Guest) -> None:
-    """The node and the leading front-end lose their power at once."""
+    """The node and the leader lose power at the same time."""
     leads = site.leader()
     power(site, guest)
     off(leads)
 
 
 def recovery(site: Site, guest: Guest) -> None:
-    """The leading front-end dies when the node can write no more and nothing has moved yet."""
+    """The leader dies after the node is fenced and before any VM has moved."""
     leads = site.leader()
     power(site, guest)
     assert wait_for(lambda: site.hosts()[guest.node][2].split()[:1], PROVEN.__contains__, 60) in PROVEN
@@ -148,7 +150,7 @@ def limit(fault: str) -> float:
 
 
 def heal(site: Site) -> None:
-    """Everything runs and is connected."""
+    """Power on, thaw and reconnect all hosts, and wait until the cloud has recovered."""
 
     def restore(host: Host) -> None:
         if not groups().running(host):
@@ -163,7 +165,7 @@ def heal(site: Site) -> None:
 
 
 def served(client: Client) -> Client:
-    """The client, once it has had answers for a while."""
+    """Return the client after it has received responses for a while."""
     assert wait_for(lambda: client.answers, bool, 60), f"{client.address} does not answer"
     time.sleep(STEADY_S)
     return client
@@ -187,7 +189,7 @@ def try_one(site: Site, guest: Guest, fault: str) -> Trial:
 
 @dataclasses.dataclass
 class Move:
-    """What a client saw of a live move."""
+    """What a client observed during a live migration."""
 
     pause: float
     wrong: list[str]
@@ -195,7 +197,7 @@ class Move:
 
 
 def watched(guest: Guest, during: Callable[[], object]) -> Move:
-    """Do something to a virtual machine under a client."""
+    """Run an action while a client sends requests to the VM."""
     with Client(guest.address) as client:
         served(client)
         during()
