@@ -1,4 +1,4 @@
-"""Front-ends edited by hand, and a zone as the study made it, command by command: the collection takes no part."""
+"""Manual changes to front-ends, and a zone built with the study's commands, without the collection."""
 
 from __future__ import annotations
 
@@ -29,19 +29,19 @@ SERVER_ID = r"^( *SERVER_ID *= *)-?\d+"
 
 @dataclasses.dataclass(frozen=True)
 class Frontend:
-    """A machine as a person at its keyboard has it; its disk is a folder here."""
+    """A front-end as an administrator at its shell uses it. Its file system is a local directory."""
 
     host: Host
     machine: Machine
 
     @property
     def name(self) -> str:
-        """Give its name."""
+        """The host's name."""
         return self.host.name
 
     @property
     def endpoint(self) -> str:
-        """Say where its oned answers."""
+        """The XML-RPC endpoint of the host's oned."""
         return f"http://{self.host.address}:2633/RPC2"
 
     def run(self, *commands: str) -> None:
@@ -50,23 +50,23 @@ class Frontend:
             self.machine.check_output(command)
 
     def sql(self, text: str) -> None:
-        """Have MariaDB do something past oned."""
+        """Run SQL directly in MariaDB, bypassing oned."""
         self.machine.check_output("mariadb --execute %s", text)
 
     def edit(self, pattern: str, text: str) -> None:
-        """Replace the first place in oned.conf that fits."""
+        """Replace the first match in oned.conf."""
         path = self.host.root / "etc/one/oned.conf"
         changed, count = re.subn(pattern, text, path.read_text(), count=1, flags=re.MULTILINE | re.DOTALL)
         assert count == 1, f"oned.conf of {self.name} has nothing like {pattern}"
         path.write_text(changed)
 
     def restart_as(self, number: int) -> None:
-        """Give it this SERVER_ID, and start it again."""
+        """Set SERVER_ID and restart oned."""
         self.edit(SERVER_ID, rf"\g<1>{number}")
         self.run("systemctl restart opennebula")
 
     def becomes(self, state: int, session: str) -> None:
-        """Wait until its oned says that it is in this state."""
+        """Wait until oned reports this Raft state."""
         told = ask.wait_for(
             lambda: ask.server(self.endpoint, session), lambda found: found is not None and found.state == state, 60
         )
@@ -75,14 +75,14 @@ class Frontend:
 
 
 def secrets(inventory: Path) -> dict[str, str]:
-    """Read the passwords of the inventory's vault, which a zone made by hand is to have."""
+    """Return the passwords in the inventory's vault, which the manually built zone must use."""
     command = ["ansible-inventory", f"--inventory={inventory}", "--host=fe1"]
     found = subprocess.run(command, env=os.environ, capture_output=True, text=True, check=True)
     return {name: str(value) for name, value in json.loads(found.stdout).items() if name.endswith("_password")}
 
 
 def install(frontend: Frontend, passwords: dict[str, str]) -> None:
-    """Packages, a MariaDB with the study's user, oned pointed at it; OneFlow and OneGate are enabled everywhere."""
+    """Install the packages, create the study's MariaDB user, configure oned for it, and enable OneFlow and OneGate."""
     root, secret = frontend.host.root, passwords["one_db_password"]
     (root / "etc/apt/sources.list.d/by-hand.list").write_text(SOURCE)
     (root / "etc/apt/preferences.d/by-hand").write_text(PIN)
@@ -103,12 +103,12 @@ def install(frontend: Frontend, passwords: dict[str, str]) -> None:
 
 
 def credentials(passwords: dict[str, str]) -> str:
-    """Give what oneadmin calls with."""
+    """Return oneadmin's session string."""
     return f"oneadmin:{passwords['one_oneadmin_password']}"
 
 
 def make_zone(frontends: Sequence[Frontend], passwords: dict[str, str]) -> float:
-    """Make a zone of them, one server after the other; give the seconds from the first start to the last follower."""
+    """Build a zone server by server. Return the seconds from the first start until the last server follows."""
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda frontend: install(frontend, passwords), frontends))
     session, started = credentials(passwords), time.monotonic()
@@ -133,7 +133,7 @@ def make_zone(frontends: Sequence[Frontend], passwords: dict[str, str]) -> float
 
 
 def make_alone(frontend: Frontend, passwords: dict[str, str], document: str) -> None:
-    """Make a zone of one that has nothing to do with the others, with a document of its own."""
+    """Build an unrelated single-server zone that has its own document."""
     install(frontend, passwords)
     session = credentials(passwords)
     frontend.run("systemctl start opennebula")

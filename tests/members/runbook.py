@@ -1,4 +1,4 @@
-"""The commands of docs/runbook.md: what a person reads there is what the scenarios run."""
+"""Extract the commands of docs/runbook.md, so that the scenarios run exactly what users read."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ COMMAND = re.compile(r"^\$ ansible-playbook -i inventories/mine nebula\.ha\.(\w+
 
 
 def commands(heading: str, names: Mapping[str, str] | None = None) -> list[tuple[str, list[str]]]:
-    """Give playbook and options of each command below a heading; `names` stand for those of the text."""
+    """Return the playbook and options of each command under a heading. `names` replaces names in the text."""
     sections = (ROOT / "docs" / "runbook.md").read_text(encoding="utf-8").split("\n## ")
     (section,) = [text for text in sections if text.startswith(f"{heading}\n")]
     for there, here in (names or {}).items():

@@ -1,4 +1,4 @@
-"""A playbook while clients write, and the zone after it: no acknowledged write is lost, and all databases agree."""
+"""Run a playbook while clients write, then check that no acknowledged write is lost and all databases agree."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from tests.members.by_hand import Frontend
 from tests.zone import ask, database
 from tests.zone.raft import leader
 
-# Seconds without a write while a playbook is at work: an election at most, and a call that hangs in it.
+# The longest allowed gap in writes during a playbook, in seconds: one election, plus a call that hangs during it.
 LONGEST_PAUSE = 15.0
-# How long a client at the floating address waits for an answer.
+# The request timeout of a client at the VIP.
 PATIENCE = 15.0
 
 
 @dataclasses.dataclass
 class Zone:
-    """The front-ends that there are, and how they are asked."""
+    """The zone's front-ends, and the credentials to call them."""
 
     frontends: Mapping[str, Frontend]
     session: str
@@ -37,24 +37,24 @@ class Zone:
     write_interval: ClassVar[float] = 0.1
 
     def endpoints(self, names: Sequence[str]) -> list[str]:
-        """Where they answer."""
+        """Return the endpoints of these front-ends."""
         return [self.frontends[name].endpoint for name in names]
 
     def leads(self, names: Sequence[str]) -> Frontend:
-        """Give the one that leads."""
+        """Return the leader."""
         found = leader(ask.servers(self.endpoints(names), self.session))
         assert found
         return next(frontend for frontend in self.frontends.values() if frontend.endpoint == found)
 
     def follower(self, names: Sequence[str]) -> Frontend:
-        """Give one that does not lead."""
+        """Return a follower."""
         leading = self.leads(names)
         return next(self.frontends[name] for name in names if self.frontends[name] != leading)
 
 
 @dataclasses.dataclass
 class Step:
-    """A playbook under a client, and the zone after it."""
+    """The results of a playbook run under write load, and the zone's state after it."""
 
     play: Run
     calls: list[Call]
@@ -67,7 +67,7 @@ class Step:
 
 
 def settled(zone: Zone, names: Sequence[str]) -> tuple[list[str], list[str]]:
-    """What is wrong with the zone, and which tables differ, once an idle zone has had a write to catch up with."""
+    """Write once so that an idle zone catches up. Return the zone's problems and the tables that differ."""
     ask.ask(zone.leads(names).endpoint, zone.session, "one.document.allocate", f'NAME = "{time.time_ns()}"', 4200)
     wrong = ask.wait_until_whole(zone.endpoints(names), zone.session, 60)
     differing = ask.wait_for(
@@ -80,7 +80,7 @@ def settled(zone: Zone, names: Sequence[str]) -> tuple[list[str], list[str]]:
 
 @contextlib.contextmanager
 def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[list[Call]]]:
-    """Have a client at each of these; what they did is there when the block has ended."""
+    """Run a client against each server. The yielded list holds their calls once the block has ended."""
     calls: list[list[Call]] = []
     with contextlib.ExitStack() as stack:
         clients = []
@@ -108,7 +108,7 @@ def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[li
 def under_writes(
     zone: Zone, prefix: str, names: Sequence[str], play: Callable[[], Run], servers: Sequence[str] = ()
 ) -> Step:
-    """Run a playbook under clients, by default one at the floating address, and look at the zone afterwards."""
+    """Run a playbook while clients write, by default one at the VIP, and inspect the zone afterwards."""
     ordered = time.time()
     with writing(zone, prefix, servers or [zone.cloud.api]) as calls:
         done = play().must_succeed()
@@ -128,7 +128,7 @@ def under_writes(
 
 
 def check(step: Step, what: str, figures: list[str]) -> None:
-    """Nothing acknowledged is lost or doubled, all databases are equal, and the zone served all the while."""
+    """Check that no acknowledged write is lost or duplicated, all databases are equal, and the zone kept serving."""
     figures.append(
         f"{what}: {len(step.ledger.acknowledged)} writes, longest pause {step.pause:.1f} s, {len(step.failed)} failed"
     )
