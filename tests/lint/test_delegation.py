@@ -8,7 +8,7 @@ import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 SSHD_LIMIT = 10
-# Task files that fewer hosts than that run at once.
+# Task files that always run on fewer hosts at once than the limit.
 BOUNDED = (
     "roles/frontend/tasks/steps/",  # a zone has at most nine front-ends
     *(f"roles/maintain/tasks/{name}.yml" for name in ("leave", "return", "return_vms")),  # serial: 1
@@ -51,5 +51,5 @@ def test_delegated_tasks_run_once_or_are_throttled():
         ("{hosts: nodes, tasks: [{name: a, delegate_to: fe1}, {name: b, delegate_to: localhost}]}", ["a"]),
     ],
 )
-def test_fan_ins_are_detected(text, expected):
+def test_unthrottled_delegation_is_detected(text, expected):
     assert list(find_fan_ins([yaml.safe_load(text)], {})) == expected

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Pages for people: what they repeat of the code is current, and what they link to or have typed is there."""
+"""The documentation: generated parts are current, and its links and commands refer to things that exist."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ def text(name: str) -> str:
 
 
 def anchors(page: str) -> set[str]:
-    """What links can name on a page, as GitHub makes it of the headings."""
+    """Return a page's anchors, as GitHub derives them from the headings."""
     headings = re.findall(r"^#+ (.+)$", FENCED.sub("", page), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 def broken(name: str, page: str) -> list[str]:
-    """Links of a page that lead nowhere."""
+    """Return a page's broken links."""
     found = []
     for path, anchor in LINK.findall(FENCED.sub("", page)):
         target = (ROOT / name).parent / path if path else ROOT / name
@@ -44,11 +44,11 @@ def broken(name: str, page: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", PAGES)
-def test_links_lead_somewhere(name: str) -> None:
+def test_links_resolve(name: str) -> None:
     assert broken(name, text(name)) == []
 
 
-def test_a_broken_link_is_seen() -> None:
+def test_broken_link_is_detected() -> None:
     assert broken("README.md", "[a](docs/none.md) [b](#nothing) [c](docs/install.md#nothing) [d](docs/install.md)") == [
         "docs/none.md#",
         "#nothing",
@@ -56,7 +56,7 @@ def test_a_broken_link_is_seen() -> None:
     ]
 
 
-def test_what_pages_have_typed_is_there() -> None:
+def test_documented_make_targets_and_playbooks_exist() -> None:
     targets = set(re.findall(r"^([a-z-]+):", "\n".join(text(str(path)) for path in makefiles()), re.MULTILINE))
     playbooks = {path.stem for path in (ROOT / "playbooks").glob("*.yml")}
     verbs = {verb: name for name in PAGES for verb in VERB.findall(text(name))}
@@ -70,18 +70,18 @@ def makefiles() -> list[Path]:
     return [ROOT / "Makefile", ROOT / "lab/lab.mk", ROOT / "tests/contract/contract.mk"]
 
 
-def test_the_reference_has_what_is_there() -> None:
+def test_reference_is_current() -> None:
     page = text("docs/reference.md")
     assert page == role_docs.reference(page), "docs/reference.md: run make docs"
     assert role_docs.reference("# Reference\n").count("\n| `nebula.ha.") == page.count("\n| `nebula.ha.") > 0
 
 
-def test_the_workarounds_are_those_of_the_table() -> None:
+def test_documented_workarounds_match_the_table() -> None:
     page = text("docs/upstream.md")
     assert page == role_docs.upstream(page), "docs/upstream.md: run make docs"
 
 
-def test_the_sizes_are_those_of_preflight() -> None:
+def test_documented_sizes_match_preflight() -> None:
     page = text("docs/install.md")
     assert page == role_docs.sizes(page), "docs/install.md: run make docs"
     defaults = yaml.safe_load(text("roles/preflight/defaults/main.yml"))
@@ -91,6 +91,6 @@ def test_the_sizes_are_those_of_preflight() -> None:
 
 
 @pytest.mark.parametrize("inventory", role_docs.LAYOUTS, ids=lambda inventory: inventory.name)
-def test_pictures_show_the_inventories(inventory: Path) -> None:
+def test_layout_diagrams_match_the_inventories(inventory: Path) -> None:
     picture = role_docs.LAYOUTS[inventory]
     assert picture.read_text(encoding="utf-8") == role_docs.layout(inventory), f"{picture.name}: run make docs"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every inventory of the repository can work: preflight finds no fault in it, and the playbooks can be read with it."""
+"""Every inventory in the repository passes preflight, and the playbooks can be parsed with it."""
 
 from __future__ import annotations
 
@@ -23,16 +23,16 @@ from plugins.plugin_utils.role_specs import load_options
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
 TRACKED = [name for name in LISTING.split("\0") if name and (ROOT / name).is_file()]
-# Those that describe a cloud; the contract's and the lab's own play files do not.
+# The inventories that describe a cloud, unlike those of the contract tests and the lab's own plays.
 INVENTORIES = sorted(
     {str(Path(name).parent) for name in TRACKED if Path(name).match("inventories/*/hosts.yml")} | {"molecule/inventory"}
 )
-# What a user edits and starts from: of documentation addresses only, or of the study's.
+# The inventories that users copy and edit. They use only documentation addresses, or the study's.
 SHIPPED = [name for name in INVENTORIES if name.startswith("inventories/") and name != "inventories/lab"]
 
 
 def authority() -> dict[str, str]:
-    """A CA as playbooks/secrets.yml would write it into the vault."""
+    """Return a CA as playbooks/secrets.yml writes it to the vault."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([])
     now = datetime.now(UTC)
@@ -49,7 +49,7 @@ def authority() -> dict[str, str]:
 
 
 def copied(inventory: str, folder: Path) -> Path:
-    """The inventory as a clone has it, without the vault that this machine may have beside it."""
+    """Copy an inventory's tracked files, which excludes any local vault."""
     for name in TRACKED:
         if name.startswith(f"{inventory}/"):
             target = folder / name
@@ -59,7 +59,7 @@ def copied(inventory: str, folder: Path) -> Path:
 
 
 def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-    # What a lab's inventory looks up was settled when its machines were made
+    # Supply the values that a lab's inventory otherwise looks up from an existing lab.
     secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **authority()}
     secrets["one_ceph_secret"] = "kX3vR8mQ2pLw9sTn" * 2
     # An example may read the operator's public key.
@@ -90,23 +90,23 @@ def judged(folder: Path, inventory: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("inventory", INVENTORIES)
-def test_preflight_finds_no_fault(inventory: str, tmp_path: Path) -> None:
+def test_inventory_passes_preflight(inventory: str, tmp_path: Path) -> None:
     done = judged(tmp_path, inventory)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_the_site_can_be_read_with_the_study(tmp_path: Path) -> None:
+def test_site_passes_the_syntax_check_with_the_study_inventory(tmp_path: Path) -> None:
     done = ansible(tmp_path, "inventories/study", "--syntax-check", str(ROOT / "playbooks/site.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("inventory", SHIPPED)
-def test_what_users_start_from_names_no_machine_of_ours(inventory: str) -> None:
+def test_shipped_inventories_have_no_lab_settings(inventory: str) -> None:
     text = "".join((ROOT / name).read_text() for name in TRACKED if name.startswith(f"{inventory}/"))
     assert "lab_" not in text
     assert "one_allow_standin: true" not in text
 
 
-def test_the_example_shows_every_choice() -> None:
+def test_example_inventory_mentions_every_cloud_variable() -> None:
     text = (ROOT / "inventories/example/group_vars/all/cloud.yml").read_text()
     assert [name for name in load_options(ROOT / "roles/one") if name not in text] == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A mistyped folder in a test sequence is "no tests found" and success for molecule: here it is a failure."""
+"""Check the test sequences: molecule treats a mistyped directory as "no tests found", and succeeds."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def steps(scenario: Path) -> list[str]:
 
 
 def missing(scenario: Path, step: str) -> str | None:
-    """What a step of the sequence names and the scenario does not hold."""
+    """Return an error if a step of the sequence refers to files that the scenario lacks."""
     action, _, argument = step.partition(" ")
     if action == "verify":
         folder = scenario / (argument or "tests")
@@ -45,13 +45,13 @@ def test_every_step_of_a_scenario_finds_its_files(scenario: Path) -> None:
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda path: path.name)
-def test_every_folder_of_tests_is_in_the_sequence(scenario: Path) -> None:
+def test_every_test_directory_is_in_the_sequence(scenario: Path) -> None:
     named = {step.partition(" ")[2] or "tests" for step in steps(scenario) if step.startswith("verify")}
     held = {path.relative_to(scenario).parts[0] for path in scenario.rglob("test_*.py")}
     assert held <= named
 
 
-def test_a_missing_folder_is_seen(tmp_path: Path) -> None:
+def test_missing_test_directory_or_playbook_is_detected(tmp_path: Path) -> None:
     assert "no test_*.py" in (missing(tmp_path, "verify after_kill") or "")
     (tmp_path / "after_kill").mkdir()
     assert missing(tmp_path, "verify after_kill")

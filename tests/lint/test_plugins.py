@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Plugins: license, documentation that ansible-doc reads, the oldest Python, imports as ARCHITECTURE.md says."""
+"""Plugins: license header, ansible-doc, the oldest supported Python, and the import rules of ARCHITECTURE.md."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ HEADER = (
     "# SPDX-License-Identifier: GPL-3.0-or-later",
 )
 PURE = ("module_utils",)
-# What pure code of the controller may use: netaddr is in requirements.in, ansible-core brings cryptography along.
+# What pure controller code may import: netaddr is in requirements.in, and ansible-core depends on cryptography.
 CONTROLLER = {"netaddr", "cryptography"}
 MAJOR, MINOR = yaml.safe_load((ROOT / "versions.yml").read_text())["python_target"].split(".")
 RELATIVE = [str(path.relative_to(ROOT)) for path in PLUGINS]
@@ -35,7 +35,7 @@ def test_the_license_is_named_at_the_top(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", RELATIVE)
-def test_the_oldest_python_can_read_it(name: str) -> None:
+def test_syntax_is_valid_in_the_oldest_python(name: str) -> None:
     ast.parse((ROOT / name).read_text(encoding="utf-8"), feature_version=(int(MAJOR), int(MINOR)))
 
 
@@ -51,12 +51,12 @@ def imported(source: str) -> set[str]:
 
 
 @pytest.mark.parametrize("name", [name for name in RELATIVE if name.split("/")[1] in PURE])
-def test_shared_code_knows_nothing_of_ansible(name: str) -> None:
+def test_module_utils_import_only_allowed_libraries(name: str) -> None:
     foreign = imported((ROOT / name).read_text(encoding="utf-8")) - set(sys.stdlib_module_names) - CONTROLLER
     assert foreign == set(), f"{name} is pure: standard library (and what every controller has) only"
 
 
-def test_a_foreign_import_is_seen() -> None:
+def test_absolute_imports_are_detected() -> None:
     assert imported("import os\nfrom ansible.errors import X\nfrom . import model\n") == {"os", "ansible"}
 
 
@@ -69,7 +69,7 @@ def documentation(kind: str, names: list[str]) -> dict[str, Any]:
 
 
 def plugin_names(folder: str) -> list[str]:
-    """Plugins of a folder; a filter may be documented in a YAML file named after it."""
+    """Return the plugins in a directory. A filter may be documented in a YAML file of the same name."""
     files = [
         path
         for path in (ROOT / "plugins" / folder).glob("*.*")
@@ -107,7 +107,7 @@ def test_every_module_is_documented_with_examples_and_results() -> None:
 
 
 def test_every_module_that_calls_the_zone_is_in_the_action_group() -> None:
-    """module_defaults then say once how to reach the zone."""
+    """The group lets `module_defaults` set the connection options once."""
     runtime = yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text(encoding="utf-8"))
     (group,) = runtime["action_groups"].values()
     modules = list((ROOT / "plugins" / "modules").glob("*.py"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Rules for every file of the repository, and for what the built collection holds."""
+"""Rules for every file in the repository, and for the contents of the built collection."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ REFUSED = {
     "ignore_errors: true": re.compile(r"ignore_errors:[ \t]*(true|yes)", re.IGNORECASE),
     "|| true": re.compile(r"\|\| true\b"),
     "except Exception": re.compile(r"^[ \t]*except Exception\b", re.MULTILINE),
-    # A question to a person is none
+    # A pause that prompts the user is not a fixed wait.
     "a fixed wait": re.compile(r"\bansible\.builtin\.pause:(?!\s+prompt:)"),
 }
 
@@ -34,7 +34,7 @@ def test_no_file_silences_a_failure(what: str) -> None:
         for name in TEXT
         if name != own and (name.endswith((".py", ".yml", ".sh", ".mk", ".j2")) or "." not in name)
     ]
-    # A test of the callback lets a task fail on purpose
+    # A test of the callback lets a task fail on purpose.
     allowed = {"tests/unit/plugins/callback/test_phases.py"} if what.startswith("ignore") else set()
     assert [name for name in code if name not in allowed and REFUSED[what].search(read(name))] == []
 

@@ -90,14 +90,14 @@ def test_the_readme_has_the_tables_of_variables_and_ports(role: Path) -> None:
 
 
 def numbers(defaults: dict[str, Any]) -> dict[str, int]:
-    """The ports among the variables of a role."""
+    """Return the port variables among a role's defaults."""
     return {
         name: value for name, value in defaults.items() if name.endswith("_port") and isinstance(value, int) and value
     }
 
 
 def unlisted(role: str, defaults: dict[str, Any]) -> list[str]:
-    """Ports of a role's defaults that the table lacks; a cloud-wide one has its row by name."""
+    """Return a role's ports that the port table lacks. A cloud-wide port must be listed under its variable."""
     rows = {(port.variable, port.number) for port in of_every("ports")}
     known = {number for _variable, number in rows}
     return [
@@ -108,23 +108,23 @@ def unlisted(role: str, defaults: dict[str, Any]) -> list[str]:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_every_port_of_a_role_stands_in_the_table(role: Path) -> None:
+def test_every_role_port_is_in_the_port_table(role: Path) -> None:
     assert unlisted(role.name, load(role / "defaults" / "main.yml")) == []
 
 
-def test_a_port_that_the_table_lacks_is_seen() -> None:
+def test_unlisted_port_is_detected() -> None:
     assert unlisted("one", {"one_rpc_port": 2633, "one_web_port": 444}) == ["one_web_port"]
     assert unlisted("balancer", {"balancer_admin_port": 9999, "balancer_redirect_port": 80}) == ["balancer_admin_port"]
 
 
-def test_the_table_names_no_variable_that_is_not_there() -> None:
+def test_port_table_names_only_existing_variables() -> None:
     defaults = load(ROOT / "roles" / "one" / "defaults" / "main.yml")
     for role in ROLES:
         defaults |= load(role / "defaults" / "main.yml")
     assert {port.variable for port in of_every("ports") if port.variable} <= set(defaults)
 
 
-# Lists of machines that those that leave stay in, and why.
+# Host lists that must keep leaving hosts, with the reason.
 KEPT = {
     "common_hosts": "a machine that leaves still has a name",
     "frontend_hosts": "the rank of a server, which its timers have, does not move while another leaves",
@@ -136,7 +136,7 @@ KEPT = {
 
 
 def forgotten(defaults: dict[str, Any]) -> list[str]:
-    """Lists of machines, among the defaults of a role, that hold those that leave."""
+    """Return the host lists among a role's defaults that include leaving hosts."""
     return [
         name
         for name, value in defaults.items()
@@ -145,12 +145,12 @@ def forgotten(defaults: dict[str, Any]) -> list[str]:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_machines_that_leave_are_in_no_list(role: Path) -> None:
-    """`'caches' | nebula.ha.staying`: else remove.yml could not take them out."""
+def test_host_lists_exclude_leaving_hosts(role: Path) -> None:
+    """Lists must use `'caches' | nebula.ha.staying`, or remove.yml cannot remove a host from them."""
     assert forgotten(load(role / "defaults" / "main.yml")) == []
 
 
-def test_a_list_that_forgets_them_is_seen() -> None:
+def test_list_that_includes_leaving_hosts_is_detected() -> None:
     kept = {"b": "{{ 'nodes' | nebula.ha.staying }}"}
     assert forgotten({"a": "{{ groups['nodes'] }}", **kept}) == ["a"]
     every = {name for role in ROLES for name in load(role / "defaults" / "main.yml")}
@@ -158,13 +158,13 @@ def test_a_list_that_forgets_them_is_seen() -> None:
 
 
 def unread(text: str) -> set[str]:
-    """Variables of the cloud that an expression takes as they were typed: a number may be text, and a list one name."""
+    """Return the cloud variables that expressions use unparsed: a number may then be a string, and a list one name."""
     expressions = " ".join(re.findall(r"\{\{.*?\}\}", text, re.DOTALL))
     return set(re.findall(r"\bone_\w+", re.sub(r"'[^']*'", "", expressions))) & TYPED
 
 
-def test_roles_read_the_variables_of_the_cloud_with_the_filter() -> None:
-    """`'one_web_port' | nebula.ha.setting`. Secrets are taken as they are."""
+def test_roles_read_cloud_variables_through_the_setting_filter() -> None:
+    """As in `'one_web_port' | nebula.ha.setting`. Secrets are used directly."""
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
     found = {str(path.relative_to(ROOT)): unread(path.read_text()) for path in files if "roles/one/" not in str(path)}
     assert {name: names for name, names in found.items() if names} == {}
@@ -174,7 +174,7 @@ def test_roles_read_the_variables_of_the_cloud_with_the_filter() -> None:
 
 
 def unnamed_loops(tasks: Any) -> list[str]:
-    """Tasks that include others in a loop without a name for what it is at: a loop in there would take its place."""
+    """Return the looped includes without a loop_var, whose `item` an inner loop would overwrite."""
     found: list[str] = []
     for task in tasks if isinstance(tasks, list) else ():
         for part in ("block", "rescue", "always"):
@@ -186,44 +186,44 @@ def unnamed_loops(tasks: Any) -> list[str]:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_what_is_included_in_a_loop_can_have_loops(role: Path) -> None:
+def test_looped_includes_set_loop_var(role: Path) -> None:
     files = [*role.glob("tasks/*.yml"), *role.glob("handlers/*.yml")]
     assert [name for path in files for name in unnamed_loops(load(path))] == []
 
 
-def test_an_unnamed_loop_is_seen() -> None:
+def test_looped_include_without_loop_var_is_detected() -> None:
     task = {"name": "It", "ansible.builtin.include_role": {"name": "x"}, "loop": [1]}
     assert unnamed_loops([{"name": "All", "block": [task, {**task, "loop_control": {"loop_var": "__x"}}]}]) == ["It"]
 
 
 @pytest.mark.parametrize("role", [role for role in ROLES if role.name != "one"], ids=lambda role: role.name)
-def test_variables_carry_the_name_of_their_role(role: Path) -> None:
+def test_variables_are_prefixed_with_their_role(role: Path) -> None:
     own = load(role / "defaults" / "main.yml")
     assert [name for name in own if not name.startswith(f"{role.name}_")] == []
 
 
-def test_the_leaders_services_have_the_ports_of_the_table() -> None:
+def test_leader_service_ports_match_the_port_table() -> None:
     services = of_every("leader_services")
     numbers = {port.service: port.number for port in NEWEST.ports if port.role == "leader_services"}
     assert {service.name: service.port for service in NEWEST.leader_services if service.port} == numbers
-    # The program passes over units that are not installed, so it knows those of every series.
+    # The program skips units that are not installed, so it lists those of every series.
     assert [*(service.unit for service in services), UPLOADS] == list(STARTED)
 
 
-def test_no_key_is_a_template() -> None:
-    """Ansible renders the values of a dictionary, and leaves its keys as they are typed."""
+def test_dictionary_keys_contain_no_templates() -> None:
+    """Ansible renders a dictionary's values, but not its keys."""
     key = re.compile(r"""^[ -]*(["']).*\{\{.*\}\}.*\1: """, re.MULTILINE)
     assert key.search('  "{{ folder }}/file": text')
     assert [str(path) for path in (ROOT / "roles").rglob("*.yml") if key.search(path.read_text())] == []
 
 
-def test_roles_install_packages_with_the_module_that_waits_for_another_apt() -> None:
+def test_roles_install_packages_with_the_lock_aware_action() -> None:
     files = (path for role in ROLES for path in role.rglob("*.yml"))
     assert [str(path) for path in files if "ansible.builtin.apt:" in path.read_text(encoding="utf-8")] == []
 
 
 def undefined(texts: list[str]) -> set[str]:
-    """Variables of roles' own that somebody reads and nobody has: `default()` would hide that one was renamed."""
+    """Return the private role variables that are read but never set. `default()` would hide such a rename."""
     plain = [re.sub(r"^\s*#.*$", "", text, flags=re.MULTILINE) for text in texts]
     read = {name for text in plain for name in re.findall(r"\b__[a-z]\w+", text)}
     made = {name for text in plain for name in re.findall(r"(?<!\w)(__[a-z]\w+):", text)}
@@ -231,7 +231,7 @@ def undefined(texts: list[str]) -> set[str]:
     return read - made - {"__init__", "__main__"}
 
 
-def test_variables_that_roles_read_are_there() -> None:
+def test_private_role_variables_are_defined() -> None:
     paths = [path for suffix in ("yml", "j2") for path in (ROOT / "roles").rglob(f"*.{suffix}")]
     assert undefined([path.read_text(encoding="utf-8") for path in paths]) == set()
     assert undefined(["when: __one_gone | default(false)", "register: __one_found", "a: __one_found"]) == {"__one_gone"}

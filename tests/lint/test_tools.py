@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The repository's own tools: what they count, refuse and write."""
+"""Tests of the scripts in tools/."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ from tools import bench, build, fetch_collections, role_docs, test
         ("12 passed in 0.31s\nthen the step broke", False, 12, 1),
     ],
 )
-def test_what_a_step_counts(text: str, ok: bool, passed: int, failed: int) -> None:
+def test_passed_and_failed_tests_are_counted_from_output(text: str, ok: bool, passed: int, failed: int) -> None:
     assert test.counted(text, ok) == test.Outcome(passed, failed)
 
 
-def test_what_went_wrong_is_found_in_a_steps_output() -> None:
+def test_error_lines_are_extracted_from_output() -> None:
     text = (
         "E       AssertionError: a\n  \x1b[2m│\x1b[0m E   AssertionError: a\n  │ FAILED tests/test_a.py::test_b - a\n"
         "fatal: [fe1]: FAILED! => {}\nTASK [It FAILED before]\n"
@@ -111,19 +111,19 @@ with log.open("a", 1) as told:
 """
 
 
-def test_what_measures_runs_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_timing_sensitive_steps_run_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     log = tmp_path / "log"
 
     def command(begun: int) -> list[str]:
-        """Runs until so many have begun, and a moment more, in which one too many would."""
+        """Return a command that runs until this many have started, and briefly longer to expose an extra one."""
         return [sys.executable, "-c", TOGETHER, str(log), str(begun)]
 
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     others = [test.Step(name, command(2)) for name in ("a", "b")]
-    # Of those that wait one more than there are processors.
+    # Steps that mostly wait run one more at a time than there are CPUs.
     waits = [test.Step(name, command(5), waits=True) for name in ("c", "d", "e", "f")]
-    # Beside those that measure, one that yields to them.
+    # One low-priority step runs beside the timing-sensitive ones.
     measures = [test.Step(name, command(8), alone=True) for name in ("g", "h")]
     yields = [test.Step("i", command(8), yields=True)]
     assert "".join(test.run_all([*yields, *measures, *waits, *others])) == "abcdefghi"
@@ -133,7 +133,7 @@ def test_what_measures_runs_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
         assert max(accumulate(-1 if word == "1" else 1 for word in together)) == most
 
 
-def test_what_yields_needs_nobody_beside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_low_priority_step_also_runs_on_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     assert list(test.run_all([test.Step("a", [sys.executable, "-c", ""], yields=True)])) == ["a"]
 
@@ -167,7 +167,7 @@ def test_an_unknown_step_is_refused() -> None:
         test.chosen(["linnt"])
 
 
-def test_the_scenario_that_leaves_the_snapshot_comes_first() -> None:
+def test_default_scenario_runs_before_those_that_need_its_snapshot() -> None:
     names = [step.name for step in (*test.molecule(), *test.slow()) if step.name.startswith("molecule-")]
     before = names[: names.index("molecule-default")]
     settings = (test.ROOT / name.replace("-", "/") / "molecule.yml" for name in before)
@@ -186,7 +186,7 @@ def test_the_scenario_that_leaves_the_snapshot_comes_first() -> None:
         ("E: Unable to locate package x", "Unable to locate package x", 100, 1),
     ],
 )
-def test_apt_is_waited_for_while_somebody_uses_it(
+def test_apt_wrapper_retries_only_on_a_held_lock(
     tmp_path: Path, first: str, said: str, status: int, asked: int
 ) -> None:
     fake, asks = tmp_path / "apt-get", tmp_path / "asks"
@@ -213,7 +213,7 @@ def test_a_wheel_with_another_hash_is_removed(tmp_path: Path) -> None:
     assert not path.exists()
 
 
-def test_only_the_collections_asked_for_are_unpacked(tmp_path: Path) -> None:
+def test_only_requested_collections_are_unpacked(tmp_path: Path) -> None:
     path = tmp_path / "wheel.zip"
     with zipfile.ZipFile(path, "w") as archive:
         for name in ("a/b", "a/bc", "x/y"):
@@ -251,7 +251,7 @@ def role(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_the_table_of_variables(role: Path) -> None:
+def test_variable_table_is_rendered_from_the_spec(role: Path) -> None:
     rows: list[str] = role_docs.table(role).splitlines()[2:]
     assert rows == ['| `x_a` | `""` | Use `a\\|b`. |', "| `x_b` | - | B |"]
 
@@ -268,7 +268,7 @@ def test_the_readme_keeps_everything_but_the_table(role: Path, readme: str, kept
     assert role_docs.rendered(once, role) == once
 
 
-def test_the_drill_is_told_fault_by_fault_with_what_never_ended_as_the_largest() -> None:
+def test_drill_summary_groups_by_fault_and_ranks_unrecovered_as_max() -> None:
     trial = {"profile": "fast", "fault": "link cut", "timer": 2.0, "failing": 3.0, "read_gap": 0.4, "collided": False}
     trial |= {"skipped": 0, "missing": 0, "acknowledged": 100, "impatient": 5, "patient": 0}
     trials = [

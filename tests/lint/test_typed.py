@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The README's commands, typed in their order in a fresh clone, as far as one machine can: up to the first ssh.
+"""Run the README's commands in order in a fresh clone, up to the first SSH connection.
 
-The clone comes from this checkout, and what `make run-tools` would download is put there before. The inventory's
-machines are made up: a program that stands in for ssh says that none of them answers.
+The clone is made from this checkout, and gets local copies of what `make run-tools` would download. The inventory's
+hosts do not exist: a test double for ssh reports each as unreachable.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ PROGRAMS = {
 
 
 def typed(page: str, *headings: str) -> list[str]:
-    """The commands of a user on a page, or below these headings of it."""
+    """Return the shell commands on a page, or only those under these headings."""
     sections = (ROOT / page).read_text(encoding="utf-8").split("\n## ")
     chosen = [text for text in sections if not headings or text.partition("\n")[0] in headings]
     blocks = re.findall(r"^ *```console\n(.*?)^ *```", "\n".join(chosen), re.MULTILINE | re.DOTALL)
@@ -33,7 +33,7 @@ def typed(page: str, *headings: str) -> list[str]:
 
 
 def shell(commands: list[str], tools: str) -> str:
-    """The commands as one script that ends at the first failure; preflight has to fail here."""
+    """Join the commands into a script that stops at the first failure. Preflight is expected to fail."""
     lines = ["set -eo pipefail"]
     for command in commands:
         if command.startswith("make "):
@@ -41,7 +41,7 @@ def shell(commands: list[str], tools: str) -> str:
         elif command.endswith("nebula.ha.preflight"):
             lines.append(f"if {command}; then echo 'It reached machines that are not there'; exit 9; fi")
         elif command.endswith("nebula.ha.site"):
-            lines.append(f"{command} --syntax-check")  # it would begin with preflight, and end there again
+            lines.append(f"{command} --syntax-check")  # a real run would fail in preflight again
         else:
             lines.append(command)
     return "\n".join(lines)
@@ -56,7 +56,7 @@ def uncommitted() -> list[str]:
 
 @pytest.fixture
 def empty(tmp_path: Path) -> Path:
-    """An empty folder, beside one with the programs that stand in for others."""
+    """Return an empty directory, next to one with test doubles for the editor and ssh."""
     programs = tmp_path / "bin"
     programs.mkdir()
     for name, text in PROGRAMS.items():
@@ -66,11 +66,11 @@ def empty(tmp_path: Path) -> Path:
     return tmp_path / "empty"
 
 
-def test_a_stranger_gets_as_far_as_the_machines(empty: Path) -> None:
+def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> None:
     commands = typed("README.md")
     assert commands, "README.md shows no command"
     subprocess.run(["git", "clone", "--quiet", str(ROOT), str(empty)], check=True)
-    # What is committed comes by the clone, what is not yet by this
+    # The clone has only committed files, so copy the uncommitted ones.
     changed = " ".join(f"'{name}'" for name in uncommitted() if (ROOT / name).exists())
     tools = f"(cd {ROOT} && tar -c .cache/collections {changed}) | tar -x; ln -s {(ROOT / '.venv').resolve()} .venv"
     done = subprocess.run(

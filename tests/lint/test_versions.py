@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""versions.yml is the one place of versions: what other files repeat is the same."""
+"""versions.yml is the single source of versions, and other files must match it."""
 
 from __future__ import annotations
 
@@ -27,31 +27,31 @@ def text(path: str) -> str:
     return (ROOT / path).read_text(encoding="utf-8")
 
 
-def test_galaxy_and_requirements_ask_for_the_same_collections() -> None:
+def test_galaxy_and_requirements_list_the_same_collections() -> None:
     assert load("galaxy.yml")["dependencies"] == VERSIONS["collections"]
     wanted = [{"name": name, "version": bounds} for name, bounds in VERSIONS["collections"].items()]
     assert load("requirements.yml")["collections"] == wanted
 
 
-def test_ansible_core() -> None:
+def test_ansible_core_versions_match() -> None:
     assert load("meta/runtime.yml")["requires_ansible"] == VERSIONS["ansible_core"]
     assert f"ansible-core=={VERSIONS['ansible_core_tested']} " in text("requirements.txt")
     assert f"ansible-core>={VERSIONS['ansible_core_tested']}," in text("requirements.in")
 
 
-def test_both_locks_hold_the_same_versions() -> None:
+def test_runtime_and_dev_lock_files_agree() -> None:
     pin = re.compile(r"^([a-z0-9-]+)==(\S+)", re.MULTILINE)
     run, every = dict(pin.findall(text("requirements.txt"))), dict(pin.findall(text("requirements-dev.txt")))
     assert run
     assert {name: every.get(name) for name in run} == run
 
 
-def test_opennebula() -> None:
+def test_opennebula_versions_match() -> None:
     assert {release.rpartition(".")[0] for release in RELEASES} == set(SERIES)
     assert f'VERSION = "{VERSIONS["standin"]}"' in text("lab/standin/packages/__init__.py")
 
 
-def test_the_tools_know_the_oldest_pythons() -> None:
+def test_tools_target_the_declared_python_versions() -> None:
     old = VERSIONS["python_target"].replace(".", "")
     assert f'target-version = "py{old}"' in text("pyproject.toml")
     assert f'python_version = "{VERSIONS["python_controller"]}"' in text("pyproject.toml")
@@ -59,7 +59,7 @@ def test_the_tools_know_the_oldest_pythons() -> None:
     assert f"sys.version_info < ({major}, {minor})" in text("tools/bootstrap")
 
 
-def test_every_collection_asked_for_is_used() -> None:
+def test_every_required_collection_is_used() -> None:
     used = "\n".join(
         path.read_text(encoding="utf-8")
         for folder in ("roles", "playbooks", "plugins")
