@@ -35,6 +35,10 @@ def test_hosts_have_the_programs_that_opennebulas_drivers_call(site: Site) -> No
     assert site.shell("one1", f"for one in {programs}; do command -v $one >/dev/null || echo $one; done") == ""
 
 
+def test_crash_reporter_without_a_key_is_stopped(site: Site) -> None:
+    assert site.shell("one1", "systemctl show --value --property ActiveState ceph-crash") == "inactive\n"
+
+
 def test_ceph_detects_ssds(site: Site) -> None:
     assert ceph(site, "osd crush class ls") == ["ssd"]
 

@@ -12,6 +12,8 @@
       {{ {'/etc/ceph/ceph.conf': lookup('ansible.builtin.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
     obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
+    # ceph-crash has no key, and would retry every report each ten minutes. Ceph 18's manager writes 23 false ones whenever it starts.
+    stopped: "{{ ['ceph-crash.service'] if inventory_hostname in ceph_cluster_hosts else [] }}"
   register: __ceph_cluster_installed
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
