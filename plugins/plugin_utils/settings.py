@@ -11,9 +11,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import INPUT
 from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, format_value
-from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting, times_of_day
+from ansible_collections.nebula.ha.plugins.module_utils.variables import Setting
 from ansible_collections.nebula.ha.plugins.plugin_utils.role_specs import ROLES, load_options
-from ansible_collections.nebula.ha.plugins.plugin_utils.yaml_source import restore_spelling
 
 SETTINGS: Mapping[str, Setting] = {
     name: Setting.of(name, option) for name, option in load_options(ROLES / "one").items()
@@ -24,8 +23,6 @@ def read(name: str, value: Any) -> Any:
     """Return a setting's normalized value, or an InvalidSetting. Unknown variables are returned as is."""
     if name not in SETTINGS:
         return value
-    if SETTINGS[name].reader is times_of_day:
-        value = restore_spelling(value)
     try:
         return SETTINGS[name].read(value)
     except InvalidValueError as error:

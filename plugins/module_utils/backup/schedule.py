@@ -14,12 +14,11 @@ from ..errors import InvalidValueError
 STATUS_FILE = "/run/nebula-backup/status.json"
 HOURS, MINUTES = 24, 60
 DAY_S = 86400
-EXAMPLES = 'write times such as "02:00" or ["02:00", "14:00"]'
+EXAMPLES = 'write times in quotes, such as "02:00" or ["02:00", "14:00"]'
 _TIME = re.compile(r"(?P<hour>\d{1,2})(?:[:.](?P<minute>[0-5]\d)(?::00)?)?(?P<half>[ap]m)?", re.ASCII | re.IGNORECASE)
 _FOUR_DIGITS = re.compile(r"(?P<hour>\d\d)(?P<minute>[0-5]\d)(?P<half>)", re.ASCII)
 # Several hours with the same minute, as in the calendar events of systemd and Proxmox VE.
 _HOUR_LIST = re.compile(r"(?P<hours>\d{1,2}(?:,\d{1,2})+):(?P<minute>\d\d(?::00)?)", re.ASCII)
-_QUARTERS = ("00", "15", "30", "45")
 
 
 def parse_time(value: str | int) -> str:
@@ -37,17 +36,21 @@ def parse_time(value: str | int) -> str:
 
 
 def _split_number(value: int) -> tuple[int, int]:
-    """Read a number whose spelling is lost. YAML 1.1 reads 22:30 in base 60 as 1350, and 0300 in octal as 192."""
-    if value < MINUTES:
-        # An hour, because YAML keeps 0:30 as a string.
-        return value, 0
-    for digits in (str(value), f"0{value:03o}"):
-        if len(digits) == len("HHMM") and digits[2:] in _QUARTERS and int(digits[:2]) < HOURS:
-            raise InvalidValueError(
-                f"the number {value} is ambiguous, because YAML changes unquoted times",
-                f'write the time in quotes, such as "{digits[:2]}:{digits[2:]}"',
-            )
-    return divmod(value, MINUTES)
+    """Read a number if only one time yields it. YAML 1.1 reads 22:30 in base 60 as 1350, and 0300 in octal as 192."""
+    readings = {(value, 0)}
+    if value >= MINUTES:
+        readings |= {divmod(value, MINUTES), divmod(value, 100)}
+    octal = f"0{value:03o}"
+    # A small number is an hour, unless it could be a round time after midnight, such as 0015.
+    if value >= 0 and len(octal) == len("HHMM") and (value >= HOURS or octal.endswith(("0", "5"))):
+        readings.add((int(octal[:2]), int(octal[2:])))
+    times = sorted((hour, minute) for hour, minute in readings if 0 <= hour < HOURS and minute < MINUTES)
+    if len(times) > 1:
+        raise InvalidValueError(
+            f"the number {value} is ambiguous, because YAML changes unquoted times",
+            "write the time in quotes: " + " or ".join(f'"{hour:02}:{minute:02}"' for hour, minute in times),
+        )
+    return times[0] if times else (HOURS, 0)
 
 
 def parse_times(words: Sequence[str], text: str) -> list[str]:

@@ -88,16 +88,6 @@ def test_a_good_inventory_passes_with_the_defaults_of_the_role(play: Play) -> No
     assert code == 0, text
 
 
-def test_unquoted_times_reach_preflight_and_the_roles_as_typed(play: Play) -> None:
-    play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS)
-    (play.folder / "group_vars").mkdir()
-    (play.folder / "group_vars/all.yml").write_text("one_backup_schedule: [0300, 1400, 20:00]\n")
-    show = {"ansible.builtin.debug": {"msg": "{{ 'one_backup_schedule' | nebula.ha.setting | join(' ') }}"}}
-    code, text, _found = play.run("localhost", INVENTORY, show)
-    assert code == 0, text
-    assert "03:00 14:00 20:00" in text
-
-
 def test_all_errors_are_reported_at_once_without_secrets(play: Play) -> None:
     hosts = three()
     hosts["fe_4"] = {"ansible_host": "{{ nowhere }}"}

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.filter.backup_access import backup_ac
 from ansible_collections.nebula.ha.plugins.module_utils.backup.location import parse_location
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
-from hypothesis import example, given, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .inventories import faults, hosts, one
@@ -35,7 +35,7 @@ S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key",
         (SCHEDULE, "2, 14:00", ["02:00", "14:00"]),
         (SCHEDULE, "0300 1430", ["03:00", "14:30"]),
         (SCHEDULE, "2:00; 14.30", ["02:00", "14:30"]),
-        (SCHEDULE, [1350, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "22:30"]),
+        (SCHEDULE, [1380, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "23:00"]),
     ],
 )
 def test_input_is_normalized(variable, typed, value):
@@ -78,19 +78,16 @@ def test_region_is_optional(region):
     assert faults(hosts(**{**SFTP, **S3, REGION: region})) == []
 
 
-def load_schedule(path, typed):
-    path.write_text(f"# Backups\r\nother: 1\r\n{SCHEDULE}: {typed}\r\n")
-    return read(SCHEDULE, DataLoader().load_from_file(str(path))[SCHEDULE])
-
-
-@settings(max_examples=150)
-@given(st.times(), st.sampled_from(["{:%H%M}", "{:%H:%M}", "{:%-H:%M}", "{:%H:%M}:00", "[{:%H%M}]", "\n  - {:%-H:%M}"]))
-@example(time(3, 0), "{:%H%M}")
-@example(time(0, 15), "{:%H%M}")
-@example(time(12, 0), "{:%H%M}")
-@example(time(20, 0), "{:%H:%M}")
-def test_unquoted_time_in_a_yaml_file_is_read_as_typed(tmp_path_factory, typed, form):
-    assert load_schedule(tmp_path_factory.getbasetemp() / "cloud.yml", form.format(typed)) == [f"{typed:%H:%M}"]
+@pytest.mark.parametrize("form", ["{:%H%M}", "{:%H:%M}", "{:%-H:%M}", "{:%H:%M}:00"])
+def test_unquoted_time_is_never_misread(form):
+    times = [time(hour, minute) for hour in range(24) for minute in range(0, 60, 5)]
+    loaded = DataLoader().load("".join(f"- {form.format(typed)}\n" for typed in times))
+    for typed, value in zip(times, loaded, strict=True):
+        found = read(SCHEDULE, value)
+        if isinstance(found, InvalidSetting):
+            assert "in quotes" in found.fault.fix
+        else:
+            assert found == [f"{typed:%H:%M}"]
 
 
 @pytest.mark.parametrize(
@@ -112,8 +109,8 @@ def test_unquoted_time_in_a_yaml_file_is_read_as_typed(tmp_path_factory, typed, 
         ({SCHEDULE: "2:00,15"}, SCHEDULE, "ambiguous"),
         ({SCHEDULE: "2,10 pm"}, SCHEDULE, "ambiguous"),
         ({SCHEDULE: "mon..fri 21:00"}, SCHEDULE, '"02:00"'),
-        ({SCHEDULE: 0o300}, SCHEDULE, 'in quotes, such as "03:00"'),
-        ({SCHEDULE: 1400}, SCHEDULE, 'in quotes, such as "14:00"'),
+        ({SCHEDULE: 0o300}, SCHEDULE, 'in quotes: "03:00" or "03:12"'),
+        ({SCHEDULE: 1350}, SCHEDULE, 'in quotes: "13:50" or "22:30"'),
         ({REPOSITORY: "sftp:nas:/srv"}, REPOSITORY, "names no user"),
         ({REPOSITORY: "sftp:me@nas:2222/srv"}, REPOSITORY, "HOST:PORT//PATH"),
         ({REPOSITORY: "sftp:me@nas:/my backups"}, REPOSITORY, "special characters"),
