@@ -36,6 +36,23 @@ class EmptyBucket(BaseHTTPRequestHandler):
     do_HEAD = do_GET  # noqa: N815 - http.server's name
 
 
+class MissingBucket(BaseHTTPRequestHandler):
+    """Has no bucket, and records the request to create one."""
+
+    def do_GET(self, status=404, code="NoSuchBucket"):
+        body = f"<Error><Code>{code}</Code><Message>The specified bucket does not exist</Message></Error>".encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_HEAD = do_GET  # noqa: N815 - http.server's name
+
+    def do_PUT(self):
+        self.server.created = self.path
+        self.do_GET(403, "AccessDenied")
+
+
 @pytest.fixture
 def server(monkeypatch):
     monkeypatch.setattr(system, "SERVICE_USER", "root")
@@ -61,6 +78,15 @@ def test_wrong_region_names_the_variable(server, monkeypatch):
     monkeypatch.setattr(restic, "OPEN_S", 10)
     with pytest.raises(system.BackupError, match=r"400 Bad Request.*one_backup_s3_region"):
         open_repository(replace(server.config, s3_region="us-east-1"), create=False)
+
+
+def test_missing_bucket_is_created(server, monkeypatch):
+    # restic 0.14 fails at once. 0.18 retries until it is stopped, which must not count as an unresponsive server.
+    monkeypatch.setattr(restic, "OPEN_S", 10)
+    server.RequestHandlerClass = MissingBucket
+    with pytest.raises(system.BackupError, match="restic init failed"):
+        open_repository(server.config, create=True)
+    assert server.created.rstrip("/") == "/backups"
 
 
 def test_timeout_keeps_the_commands_last_error():

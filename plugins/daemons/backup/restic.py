@@ -86,13 +86,22 @@ class Repository:
     def identify(self, create: bool = False) -> str:
         """Return the repository's ID, which survives a move to another location."""
         try:
-            return str(json.loads(run(self.command("cat", "config", "--no-lock"), timeout=OPEN_S))["id"][:SHORT])
+            return self._read_id()
         except BackupError as error:
             if not create or isinstance(error, UnresponsiveError) or "wrong password" in str(error):
                 raise
         # restic reports an unreachable repository like a missing one. It never initializes one that exists.
         run(self.command("init"))
         return self.identify()
+
+    def _read_id(self) -> str:
+        try:
+            return str(json.loads(run(self.command("cat", "config", "--no-lock"), timeout=OPEN_S))["id"][:SHORT])
+        except UnresponsiveError as error:
+            # restic 0.18 also retries while it asks for the region of a bucket that `restic init` has yet to create.
+            if "bucket does not exist" in str(error):
+                raise BackupError("the bucket does not exist") from None
+            raise
 
     def snapshots(self) -> list[Snapshot]:
         """List all snapshots, oldest first."""
