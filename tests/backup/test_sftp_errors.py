@@ -63,3 +63,12 @@ def test_a_stopped_server_is_tried_and_reported_once(server, tmp_path, monkeypat
 def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
     server.authorize((tmp_path / "key.pub").read_text())
     assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"
+
+
+def test_server_that_sends_no_exit_status_is_usable(tmp_path, monkeypatch):
+    # RFC 4254 only recommends the status. Without it, OpenSSH's client exits with 255 and prints nothing.
+    (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
+    (tmp_path / "ssh").chmod(0o700)
+    monkeypatch.setattr(system, "PATH", str(tmp_path))
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"

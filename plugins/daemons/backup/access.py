@@ -34,9 +34,10 @@ def explained_errors(config: Config) -> Iterator[None]:
 
 def _probe_sftp() -> str:
     try:
-        run(Command([*SSH, "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
+        run(Command([*SSH, "-o", "LogLevel=ERROR", "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
     except BackupError as error:
-        return str(error)
+        # ssh also fails, but silently, if a working server closes the unused session without exit status 0.
+        return "" if re.fullmatch(r"SFTP failed: exit status \d+", str(error)) else str(error)
     return ""
 
 
