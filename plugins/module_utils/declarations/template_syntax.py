@@ -10,15 +10,16 @@ import re
 from ..errors import InvalidValueError
 from .attributes import Attributes, Value, Vector
 
-_GAP = re.compile(r"(?:\s|#[^\n]*)*")
+_GAP = re.compile(r"(?:[\s\ufeff]|#[^\r\n]*)*")
 _NAME = re.compile(r"(\w+)[ \t]*=[ \t]*", re.ASCII)
-# The only escape sequence is a backslash before a double quote.
-_STRING = re.compile(r'"((?:\\"|[^"])*)"|([^\s=#,\[\]"]+)|(?=\r?\n|\Z)')
+# The only escape sequence is a backslash before a double quote. Single and typographic quotes would become part of
+# the value, so a bare value must not begin with one.
+_STRING = re.compile(r"""["]((?:\\"|[^"])*)"|(?!['\u2018-\u201f])([^\s=#,\[\]"]+)|(?=[\r\n]|\Z)""")
 
 
 def looks_like_template(text: str) -> bool:
     """Return whether a line of a string starts with NAME =."""
-    return re.search(r"^[\s\[]*\w+[ \t]*=", text, re.MULTILINE) is not None
+    return re.search(r"^[\s\ufeff\[]*\w+[ \t]*=", text, re.MULTILINE) is not None
 
 
 def parse_template(text: str) -> Attributes:
@@ -54,7 +55,7 @@ class _Parser:
 
     def read_string(self) -> str:
         """Read a quoted, bare or empty value."""
-        match = self._expect(_STRING, "a value, in double quotes if it has spaces")
+        match = self._expect(_STRING, "a value in plain double quotes")
         return (match[1] or match[2] or "").replace('\\"', '"')
 
     def read_vector(self) -> Vector:

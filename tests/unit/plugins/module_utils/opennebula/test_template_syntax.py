@@ -24,6 +24,8 @@ VALUES = st.one_of(STRINGS, st.dictionaries(NAMES, STRINGS, min_size=1))
     [
         TEXT,
         TEXT.replace("\n", "\r\n"),
+        f"\ufeff{TEXT}",
+        TEXT.replace("\n", " # comment\r"),
         # YAML joins the lines without a |.
         TEXT.replace("\n", " "),
         "# web\nname=web\ncpu=1 # one\nLOGO=\nmemory=2G\ndisk=[ # root\n image=debian\n]",
@@ -46,6 +48,8 @@ def test_vm_group_as_text():
         ("CPU = 1\nPASSWORD = my secret", "line 2"),
         ("NIC = [\n NETWORK = lan\n MODEL = virtio ]", "line 3 of its template text; write a comma or ]"),
         ("CPU = 1\nNIC = [ NETWORK = lan\n", "line 2"),
+        ("CPU = 1\nDISK = [ IMAGE = \u201cdebian\u201d ]", "line 2 of its template text; write a value in plain"),
+        ("CONTEXT = [ PASSWORD = 'secret' ]", "plain double quotes"),
         ("MEMORY = lots", "MEMORY of web is 'lots'"),
         ("secret", "web is not a mapping of attributes; write them below the name, as ATTRIBUTE: value"),
         (yaml.safe_load('CONTEXT: [ PASSWORD = "secret", NETWORK = "YES" ]'), "write CONTEXT: {KEY: value"),
