@@ -221,8 +221,8 @@ NEBULA_PACKAGES = tuple(
     for series in SERIES.values()
     for packages in (series.frontend_packages, series.web_packages, series.node_packages)
 )
-# The template that cloud-init uses on Debian and Ubuntu.
 ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
+# The template that cloud-init uses on Debian and Ubuntu.
 HOSTS_TEMPLATE = "/etc/cloud/templates/hosts.debian.tmpl"
 ONEADMIN = 9869
 SHARE_SECONDS = 5

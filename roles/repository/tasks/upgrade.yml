@@ -20,3 +20,9 @@
 - name: Migrate the configuration
   ansible.builtin.import_tasks: onecfg.yml
   when: __repository_needs_onecfg
+
+# A host in several groups gets here again, after other roles have edited the files. A retry would undo their changes.
+- name: Skip onecfg for the rest of this run
+  ansible.builtin.set_fact:
+    __repository_migrated: true
+  when: __repository_needs_onecfg

@@ -12,7 +12,8 @@ __repository_is_new_host: "{{ ansible_facts['packages'] | default({}) | select('
 __repository_needed: >-
   {{ __repository_is_new_host or ansible_facts['packages_outdated'] | default([]) | length > 0 }}
 # onecfg manages the files of hosts that have oned's package. preflight_facts looks for the marker.
-__repository_needs_onecfg: "{{ 'opennebula' in ansible_facts['packages_outdated'] and 'service' not in ansible_skip_tags }}"
+__repository_needs_onecfg: >-
+  {{ 'opennebula' in ansible_facts['packages_outdated'] and 'service' not in ansible_skip_tags and __repository_migrated is not defined }}
 __repository_onecfg_marker: /var/lib/nebula-ha-onecfg
 
 # The packages to preinstall for each group. Each role installs any that are missing here.

@@ -83,6 +83,12 @@ def test_update_runs_onecfg_and_reports_its_failure(tmp_path: Path) -> None:
     assert "fe1: OpenNebula was updated" not in output
 
 
+def test_host_in_several_groups_runs_onecfg_once(tmp_path: Path) -> None:
+    answers = {"all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]}}
+    calls = played(tmp_path, UPDATE * 2, {"fe1": {"outdated": ["opennebula"]}}, answers, entry="upgrade.yml")
+    assert list_onecfg_steps(calls, "fe1") == ["mark", "packages", "onecfg", "unmark", "packages"]
+
+
 def test_next_run_finishes_onecfg_after_an_interrupted_update(tmp_path: Path) -> None:
     answers = {"all": {"command": [POLICY], "repository_source": [{"written": []}]}}
     calls = played(tmp_path, UPDATE, {"fe1": {"due": True}, "fe2": {}}, answers, entry="main.yml")
