@@ -4,6 +4,7 @@
 import base64
 import getpass
 import os
+import ssl
 import subprocess
 import threading
 from functools import partial
@@ -40,19 +41,36 @@ end
 class ProxyHandler(Handler):
     """Responds in place of any remote server, and forwards nothing."""
 
-    def send_head(self):
+    def authorize(self):
         self.server.requests.append(self.path)
-        if self.headers.get("Proxy-Authorization") != f"Basic {base64.b64encode(LOGIN.encode()).decode()}":
-            self.send_error(407)
+        if self.headers.get("Proxy-Authorization") == f"Basic {base64.b64encode(LOGIN.encode()).decode()}":
+            return True
+        self.send_error(407)
+        return False
+
+    def send_head(self):
+        if not self.authorize():
             return None
         self.path = urlsplit(self.path).path
         return super().send_head()
+
+    def do_CONNECT(self):  # noqa: N802 - http.server's name
+        if self.authorize():
+            self.send_response(200)
+            self.end_headers()
+            with self.server.tls.wrap_socket(self.connection, server_side=True) as tunnel:
+                Handler(tunnel, self.client_address, self.server, directory=self.directory)
 
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
     directory = tmp_path_factory.mktemp("upstream")
     upstream(directory)
+    execute(
+        *("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1"),
+        *("-subj", "/CN=packages.test", "-addext", "subjectAltName=DNS:packages.test"),
+        *("-keyout", directory / "tls.key", "-out", directory / "tls.crt"),
+    )
     return directory
 
 
@@ -60,6 +78,8 @@ def files(tmp_path_factory):
 def proxy(files):
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(ProxyHandler, directory=str(files))) as server:
         server.requests = []
+        server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        server.tls.load_cert_chain(files / "tls.crt", files / "tls.key")
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
         thread.start()
         bare = f"http://127.0.0.1:{server.server_port}"
@@ -126,6 +146,40 @@ def test_client_uses_the_proxy_except_for_loopback(configure, root, files, proxy
             assert target.read_text() == (files / "repo/repo2.key").read_text()
             target.unlink()
     assert proxy.requests == [f"{REMOTE}/repo/repo2.key"]
+
+
+@pytest.mark.parametrize("client", ["apt", "curl"])
+def test_client_tunnels_https_with_the_login(configure, root, files, proxy, client):
+    configure(proxy=proxy.url)
+    url, target, certificate = "https://packages.test/repo/repo2.key", root / "key", files / "tls.crt"
+    # apt's unprivileged user cannot read pytest's directories.
+    options = ["-o", f"Acquire::https::CaInfo={certificate}", "-o", "APT::Sandbox::User=root"]
+    commands = {
+        "apt": ["/usr/lib/apt/apt-helper", "-c", root / APT_CONF, *options, "download-file", url, target],
+        "curl": ["curl", "--fail", "--cacert", certificate, "--output", target, url],
+    }
+    execute(*commands[client], HOME=str((root / CURLRC).parent))
+    assert target.read_text() == (files / "repo/repo2.key").read_text()
+    assert proxy.requests == ["packages.test:443"]
+
+
+def test_restic_tunnels_https_with_the_login(configure, root, files, proxy):
+    configure(proxy=proxy.url)
+    command = ["restic", "--no-cache", "--cacert", files / "tls.crt", "-r", "s3:https://packages.test/bucket"]
+    keys = {"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_DEFAULT_REGION": "us-east-1"}
+    with pytest.raises(subprocess.CalledProcessError) as caught:
+        execute(root / RUNNER[1:], *command, "cat", "config", RESTIC_PASSWORD="a", **keys)
+    assert "key does not exist" in caught.value.stderr
+    assert set(proxy.requests) == {"packages.test:443"}
+
+
+def test_preflight_tells_a_refused_tunnel_from_an_untrusted_certificate(run, proxy):
+    query = {"address": "https://packages.test/repo/6.10.4/Debian/12", "key": "https://packages.test/repo/repo2.key"}
+    for url, kind in ((proxy.bare, "proxy"), (proxy.url, "certificate")):
+        result = run("repository_offer", proxy=url, **query)
+        assert reason_kind(result["offer"]["key_problem"]) == kind
+        assert "p%40ss" not in str(result)
+        assert LOGIN not in result["offer"]["key_problem"]
 
 
 def test_exceptions_apply_to_the_hosts_of_apt_sources(configure, root, proxy):
