@@ -36,7 +36,7 @@ def share(tmp_path, monkeypatch):
     return tmp_path / "link"
 
 
-def test_the_share_works_only_while_it_is_mounted(share):
+def test_storage_check_passes_only_while_mounted(share):
     mounts = checks.MOUNTS.read_text()
     checks.MOUNTS.write_text(mounts.replace("/share ", "/share2 "))
     assert (checks.share_works(share, "node0"), list(share.iterdir())) == (False, [])
@@ -45,7 +45,7 @@ def test_the_share_works_only_while_it_is_mounted(share):
 
 
 @pytest.mark.parametrize(("error", "works"), [("ENOSPC", True), ("EACCES", True), ("EIO", False), ("ESTALE", False)])
-def test_a_full_share_is_not_lost(share, monkeypatch, error, works):
+def test_full_storage_does_not_count_as_lost(share, monkeypatch, error, works):
     monkeypatch.setattr(checks, "_write", raising(getattr(errno, error)))
     assert checks.share_works(share, "node0") is works
 
@@ -77,7 +77,7 @@ def test_storage_uptime_restarts_after_a_failure_or_a_hang(clock):
 
 
 @pytest.mark.parametrize(("error", "seconds"), [(errno.EIO, 10), (errno.EROFS, 10), (errno.ENOSPC, 0)])
-def test_a_disk_fails_by_io_errors_and_not_by_being_full(tmp_path, monkeypatch, clock, error, seconds):
+def test_disk_check_fails_on_io_errors_but_not_when_full(tmp_path, monkeypatch, clock, error, seconds):
     check = checks.DiskCheck(tmp_path / "alive")
     with monkeypatch.context() as patch:
         patch.setattr(checks, "_write", raising(error))

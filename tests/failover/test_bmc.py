@@ -62,7 +62,7 @@ def test_a_node_is_powered_off_and_on(request, kind):
         ("redfish_bmc", {"password": None, "kennwort": PASSWORD}, "unknown option kennwort"),
     ],
 )
-def test_the_real_error_is_reported(request, kind, change, cause):
+def test_fence_agent_error_is_reported_without_noise(request, kind, change, cause):
     with pytest.raises(BmcError, match=cause) as caught:
         PowerFence(request.getfixturevalue(kind) | change).is_on()
     assert not re.search(f"Warning|for usage|{PASSWORD}", str(caught.value))
@@ -89,7 +89,7 @@ def test_proxy_variables_are_ignored(redfish_bmc, monkeypatch, user):
     assert PowerFence(redfish_bmc, user=user).is_on()
 
 
-def test_any_password_is_hidden_wherever_the_noise_is():
+def test_password_is_masked_in_any_agent_output():
     chance = random.Random(1)
     for _ in range(200):
         password = "".join(chance.choices(string.ascii_letters + string.punctuation, k=12))

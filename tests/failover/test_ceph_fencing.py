@@ -158,7 +158,7 @@ def test_an_unexplained_writer_also_blocks_the_restart_on_the_returned_node(site
     assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
 
 
-def test_a_stale_lock_of_a_running_host_blocks_nothing(site, rack):
+def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, rack):
     rack.locks[DISK] = ["10.1.0.2:0/9"]
     fail_node0(site)
     site.poll(6)

@@ -162,14 +162,14 @@ def test_an_outcome_survives_restarts_and_log_rotation(running, agent_runs, end,
     assert running.outcomes() == {7: outcome}
 
 
-def test_a_report_between_updates_denies_no_vm(running):
+def test_unsettled_report_declares_no_vm_missing(running):
     running.start(8)
     running.end(7, "guest shutdown")
     report = running.domains.describe()
     assert (report.running, report.settled, report.lacks(9)) == ({7, 8}, False, False)
 
 
-def test_a_shutdown_that_is_logged_before_libvirt_removes_its_files_counts(running):
+def test_shutdown_logged_before_libvirt_cleanup_counts_as_stopped(running):
     running.log(7, end_lines("guest shutdown"))
     running.restart_agent()
     assert running.outcomes() == {7: "running"}
@@ -190,7 +190,7 @@ def test_a_power_loss_that_truncates_the_log_is_a_failure(running, restarted):
     assert running.outcomes() == {7: "failed"}
 
 
-def test_a_shutdown_after_a_log_rotation_counts(running):
+def test_shutdown_after_log_rotation_counts_as_stopped(running):
     running.log(7, "", "w")
     running.end(7, "guest shutdown")
     assert running.outcomes() == {7: "stopped"}
@@ -218,7 +218,7 @@ def test_a_qemu_that_outlives_its_domain_still_runs(running, monkeypatch):
     assert running.outcomes() == {7: "failed"}
 
 
-def test_the_oldest_ended_vms_are_pruned_for_good(running, monkeypatch):
+def test_oldest_ended_vms_are_pruned_permanently(running, monkeypatch):
     monkeypatch.setattr(domains, "MAX_RECORDS", 3)
     for vm in (4, 3, 2, 1):
         running.start(vm)

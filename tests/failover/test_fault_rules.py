@@ -113,7 +113,7 @@ def test_watchdog_fences_by_revocation_and_expiry() -> None:
     assert steps(leased(DEAD, revoked=True, expired=True)) == [(Action.EXPIRE, "node1")]
 
 
-def test_bmc_goes_before_the_watchdog_and_ceph_only_for_vms_in_ceph() -> None:
+def test_bmc_is_preferred_to_the_watchdog_and_blocklisting_needs_ceph_disks() -> None:
     assert steps(replace(leased(DEAD), bmcs=DEAD.bmcs)) == FENCE
     state = replace(leased(DEAD), ceph=True)
     assert steps(state) == [(Action.REVOKE, "node1")]
@@ -148,7 +148,7 @@ def test_vm_that_its_guest_shut_down_does_not_fail_over() -> None:
     assert (step.action, step.waiting) == (Action.START, ())
 
 
-def test_priority_decides_who_gets_scarce_capacity() -> None:
+def test_higher_priority_vm_gets_scarce_capacity() -> None:
     state = silence(cloud(vm(1, state=UNKNOWN), vm(2, state=UNKNOWN, priority=1)), OFF)
     state = replace(state, nodes=[NODES[0], replace(NODES[1], memory=GIB)])
     assert steps(state) == [(Action.MOVE, "vm2")]

@@ -23,7 +23,8 @@ from tests.programs import DAEMONS
 OWN = "10.1.0.1"
 FRONTENDS = {"192.0.2.11", "192.0.2.12", "192.0.2.13"}
 MONITORS = {OWN, "10.1.0.2", "10.1.0.3"}
-# Stands in for qemu: maps the libraries named on its standard input, as qemu does for a disk, even a hot-plugged one.
+# A qemu test double. It maps the libraries named on its standard input, as qemu does for a disk, even a hot-plugged
+# one.
 QEMU = """
 import mmap, sys, time
 libraries = [mmap.mmap(file.fileno(), 0) for file in (open(name, "r+b") for name in input().split())]
@@ -157,7 +158,7 @@ def test_with_a_wrong_key_vms_resume_after_the_leader_had_time_to_clean_up(node,
 
 
 @pytest.mark.parametrize(("trouble", "wanted"), [("blocklisted", MINE), ("wrong_key", ALL)])
-def test_a_stalled_node_freezes_first_and_then_asks_ceph(node, guests, capsys, trouble, wanted):
+def test_stalled_node_freezes_its_vms_before_querying_ceph(node, guests, capsys, trouble, wanted):
     setattr(node, trouble, True)
     turns(node, begin(), 1, 30.0)
     assert capsys.readouterr().err.startswith("<5>This node stalled: freezing one-1, one-2.")

@@ -142,14 +142,14 @@ def test_a_hung_node_is_unresponsive_although_it_answers_pings(rig):
         (WORKS, HANGS, False),
     ],
 )
-def test_a_broken_service_or_filtered_pings_are_no_failure(rig, agent, sshd, pings):
+def test_broken_service_or_filtered_pings_are_not_a_node_failure(rig, agent, sshd, pings):
     rig.start(agent, sshd)
     rig.pings = pings
     assert not any(one.unresponsive for one in rig.watch(24, 4 if agent == HANGS else 1))
     assert rig.logins <= (6 if agent == HANGS or not pings else 0)
 
 
-def test_refused_connections_alone_are_no_sign_of_life(rig):
+def test_refused_connections_without_pings_count_as_unresponsive(rig):
     rig.pings = False
     seen = rig.watch(8)[-1]
     assert (seen.unresponsive, seen.hung) == ({NODE: 8}, set())
@@ -174,7 +174,7 @@ def test_a_slow_agent_is_not_hung_but_its_report_expires(rig, monkeypatch):
     assert (seen[-1].reports, set(seen[-1].last_reports)) == ({}, {NODE})
 
 
-def test_a_fenced_node_loses_its_signs_of_life_at_once(rig):
+def test_fenced_node_counts_as_unresponsive_at_once(rig):
     rig.start()
     rig.watch(2, 1)
     rig.pings = False

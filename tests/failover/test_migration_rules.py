@@ -26,7 +26,7 @@ def test_broken_group_rule_is_repaired_by_one_migration() -> None:
     assert steps(replace(TOGETHER, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
 
 
-def test_no_group_is_repaired_in_doubt() -> None:
+def test_group_repair_is_skipped_unless_the_cluster_is_stable() -> None:
     fresh = {**TOGETHER.reports, "node2": report(5.0), "node3": report(5.0)}
     assert steps(TOGETHER, Policy()) == []
     assert steps(replace(TOGETHER, paused=True)) == []

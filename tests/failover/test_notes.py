@@ -35,7 +35,7 @@ def noted(note, *history):
         ("running 0", (BACKED_UP, COPY, record(MONITOR)), False),
     ],
 )
-def test_a_note_holds_until_the_vm_has_run(note, history, due):
+def test_desired_state_note_applies_until_the_vm_has_run(note, history, due):
     guest = noted(note, *history)
     assert should_run(guest, cloud(guest)) == due
 
@@ -81,7 +81,7 @@ def test_a_vm_whose_stop_failed_on_a_dead_node_ends_up_off_on_another(site, monk
 
 
 @pytest.mark.parametrize("dead_for", [0, 1])
-def test_a_stop_that_the_vm_has_outlived_does_not_prevent_its_failover(site, dead_for):
+def test_failed_stop_that_the_vm_survived_does_not_prevent_failover(site, dead_for):
     site.poll(1)
     site.fail_node0()
     fail_stop(site, "SHUTDOWN")
@@ -92,7 +92,7 @@ def test_a_stop_that_the_vm_has_outlived_does_not_prevent_its_failover(site, dea
     site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
 
 
-def test_a_failed_claim_is_no_stop(site, monkeypatch):
+def test_managers_failed_poweroff_is_not_a_user_stop(site, monkeypatch):
     monkeypatch.setattr(site.cloud, "power_off", lambda *_arguments: fail_stop(site))
     site.cloud.gone[7] = "failed"
     site.poll(2)

@@ -30,7 +30,7 @@ RBD = "<TM_MAD>ceph</TM_MAD><TYPE>RBD</TYPE><SOURCE>one/one-4</SOURCE>"
 SWAP, FILE = "<TM_MAD>shared</TM_MAD><TYPE>swap</TYPE>", "<TM_MAD>shared</TM_MAD><TYPE>FILE</TYPE>"
 
 
-def test_the_configuration_names_the_cluster(site):
+def test_own_ceph_and_cephfs_are_read_from_the_configuration(site):
     assert (site.config.own_ceph, site.config.cephfs) == (False, False)
     path = site.directory / "config"
     path.write_text(json.dumps(json.loads(path.read_text()) | {"own_ceph": True, "cephfs": True}))
@@ -116,7 +116,7 @@ def test_a_ceph_without_quorum_does_not_keep_the_node_off(site, rack, monkeypatc
         ((1,), (2, 3), 5, False),
     ],
 )
-def test_a_blocklisted_leader_needs_a_quorum_and_a_successor(listed, followers, servers, due):
+def test_blocklisted_leader_steps_down_only_with_quorum_and_a_successor(listed, followers, servers, due):
     blocklist = Blocklist(tuple(f"192.0.2.{n}" for n in listed))
     others = {f"fe{n}": [f"192.0.2.{n}"] for n in followers}
     assert step_down.should_step_down(blocklist, ["192.0.2.1"], others, servers) is due
@@ -143,7 +143,7 @@ def count_kills(site, rack, monkeypatch):
     return poll
 
 
-def test_a_leader_steps_down_after_three_polls_in_a_row(rack, count_kills):
+def test_blocklisted_leader_steps_down_after_three_consecutive_polls(rack, count_kills):
     rack.blocklist = {"192.0.2.11"}
     assert count_kills(2) == 0
     rack.blocklist = {VIP, "192.0.2.11:0/7"}
@@ -152,7 +152,7 @@ def test_a_leader_steps_down_after_three_polls_in_a_row(rack, count_kills):
     assert [count_kills(1) for _time in range(4)] == [0, 0, 1, 1]
 
 
-def test_a_follower_is_left_alone(site, rack, count_kills):
+def test_blocklisted_follower_is_not_killed(site, rack, count_kills):
     rack.blocklist = {"192.0.2.11"}
     site.config.leads.unlink()
     assert count_kills(3) == 0

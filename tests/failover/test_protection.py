@@ -74,18 +74,18 @@ def reporting(**first):
         (cloud(vm(), count=3, unresponsive={"node2": 8}, marks={"node2": "off"}), ""),
     ],
 )
-def test_the_cause_of_an_unprotected_vm(state, cause):
+def test_unprotected_vm_is_reported_with_its_cause(state, cause):
     found = evaluate(state, ACT, SETUP).vms[0]
     assert (found.state, found.cause) == ("unprotected" if cause else "protected", cause)
 
 
-def test_settings_decide_protection():
+def test_protection_depends_on_mode_witness_and_shared_storage():
     assert evaluate(cloud(vm()), Policy(), SETUP).vms[0].cause == "report"
     assert evaluate(cloud(vm()), ACT, replace(SETUP, witness=False)).vms[0].cause == "no_witness"
     assert not evaluate(cloud(vm(tpm=True, system_driver="ceph")), ACT, replace(SETUP, share=True)).vms[0].cause
 
 
-def test_only_an_armed_watchdog_fences():
+def test_only_an_armed_watchdog_counts_as_fencing():
     state, setup = cloud(vm(), leases={"node0": Lease("a", 30), "node1": Lease("b", 30)}, **NO_BMC), SETUP
     setup = replace(setup, watchdog=True)
     assert evaluate(state, ACT, setup).vms[0].fencing == ["watchdog"]
@@ -112,7 +112,7 @@ def test_the_summary_names_the_nodes_that_lack_spare_capacity():
         (cloud(vm(), reports=reporting(failed={1}), marks={"node0": "off"}), "which is fenced", []),
     ],
 )
-def test_a_vm_that_is_down(state, reason, problems):
+def test_down_vm_is_reported_with_its_reason(state, reason, problems):
     found = evaluate(state, ACT, SETUP)
     assert [(one.state, one.managed, reason in one.reason) for one in found.vms] == [("down", True, True)]
     assert [one.kind for one in found.nodes] == problems
@@ -159,7 +159,7 @@ def test_status_calls_a_vm_down_only_if_two_reports_lack_it(monkeypatch, capsys)
         (Reply.UNREACHABLE, Reply.UNREACHABLE, True, False),
     ],
 )
-def test_a_node_without_a_report(monkeypatch, agent, sshd, pinged, unresponsive):
+def test_node_without_a_report_is_classified_by_ping_and_ports(monkeypatch, agent, sshd, pinged, unresponsive):
     monkeypatch.setattr(status, "find_reachable", lambda addresses: frozenset(addresses if pinged else ()))
     monkeypatch.setattr(status, "knock", lambda _address, port: sshd if port == status.SSH_PORT else agent)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda name: Report() if name == "node1" else None))

@@ -70,7 +70,7 @@ def test_a_manager_without_the_key_accepts_no_report():
             manager.receive(Report)
 
 
-def test_an_order_is_valid_once_and_on_one_connection():
+def test_replayed_message_is_rejected():
     with connected() as (manager, agent, near, far), connected() as (_manager, other_agent, other_near, _far):
         manager.send(Order(confirmed=1.0))
         line = far.recv(4096, socket.MSG_PEEK)

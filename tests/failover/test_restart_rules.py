@@ -117,7 +117,7 @@ def test_stable_run_or_user_stop_resets_the_count() -> None:
         assert steps(cloud(off(1, CLAIMED, *crashes(5), *since))) == [(Action.RESUME, "vm1")]
 
 
-def test_interrupted_start_is_retried_only_if_it_is_the_managers() -> None:
+def test_only_the_managers_own_interrupted_start_is_retried() -> None:
     retry = [(Action.RETRY, "vm1")]
     for before, expected in ((CLAIMED, retry), (record(MONITOR), retry), (record(POWEROFF_HARD, USER), [])):
         state = replace(CRASHED, guests=[vm(1, before, RESUMED, state=BOOT_POWEROFF)])
@@ -126,7 +126,7 @@ def test_interrupted_start_is_retried_only_if_it_is_the_managers() -> None:
 
 
 @pytest.mark.parametrize("crash", [CLAIMED, record(MONITOR)])
-def test_failed_resumes_count_although_they_name_the_owner(crash: HistoryRecord) -> None:
+def test_failed_resumes_count_although_recorded_under_the_owner(crash: HistoryRecord) -> None:
     assert steps(replace(CRASHED, guests=[off(1, crash, RESUMED)])) == [(Action.RESUME, "vm1")]
     assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
 
@@ -204,7 +204,7 @@ def test_upgrade_restarts_the_vms_in_a_mark_of_the_previous_release() -> None:
     )
 
 
-def test_a_vm_that_opted_out_returns_from_two_shutdowns_in_a_row():
+def test_opted_out_vm_is_resumed_after_two_consecutive_cloud_shutdowns():
     """Both ended with a hard poweroff, so the history looks like that of two crashes."""
     history = record(POWEROFF_HARD, MANAGER, ago=400), record(POWEROFF_HARD, MANAGER, ran=120, ago=100)
     assert steps(cloud(off(1, *history, user_template={FAILOVER_ATTRIBUTE: "NO"}))) == [(Action.RESUME, "vm1")]

@@ -182,7 +182,7 @@ def test_a_revoked_token_is_replaced(site):
     assert site.cloud.commands == [CLAIM, START]
 
 
-def test_an_idle_manager_reads_little(site):
+def test_idle_manager_makes_few_api_calls(site):
     site.poll()
     site.cloud.calls.clear()
     site.poll(60, interval=1)
@@ -204,7 +204,7 @@ def test_a_rejected_start_is_published_until_the_vm_runs(site):
 
 
 @pytest.mark.parametrize(("followers", "needed"), [({"fe2", "fe3"}, set()), ({"fe2"}, {"fe1", "fe2"})])
-def test_the_front_ends_that_the_quorum_depends_on(site, monkeypatch, followers, needed):
+def test_front_ends_needed_for_quorum_are_identified(site, monkeypatch, followers, needed):
     def raft_status(client):
         follows = any(f"//{name}:" in client.endpoint for name in followers)
         return RaftStatus(0, ServerState.FOLLOWER if follows else ServerState.CANDIDATE, 1, 0, 0, 0, 0, 0)

@@ -157,7 +157,7 @@ def test_interrupted_blocklisting_is_finished_or_undone() -> None:
 
 
 def test_paused_vm_on_working_node_is_resumed() -> None:
-    """Not on an unresponsive node, nor in report mode."""
+    """VMs are not resumed on an unresponsive node, or in report mode."""
     hangs = replace(GUESTS[0], state=UNKNOWN)
     state = ClusterState(NODES, [hangs, *GUESTS[1:]], hung=frozenset({0}))
     found = decide(state, ACTS)
@@ -205,7 +205,7 @@ def test_unresponsive_or_blocklisted_node_is_no_target() -> None:
 
 
 def test_no_vm_leaves_a_fenced_node_that_responds() -> None:
-    """Somebody has switched it on."""
+    """Somebody has powered the node on."""
     step = only(decide(replace(FENCED, unresponsive={}), ACTS))
     assert (step.action, step.waiting) == (Action.START, (0, 1, 2))
 

@@ -76,7 +76,7 @@ def test_the_fenced_directory_lists_a_node_only_while_it_is_fenced(site, end):
 
 @pytest.mark.parametrize(("owner", "afterwards"), [(ADA, ADA), (0, 0), (99, 0)])
 def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
-    """Also when its start is retried. The lock of a deleted user becomes oneadmin's."""
+    """This also holds when the start is retried. The lock of a deleted user passes to oneadmin."""
     site.cloud.locks, site.cloud.locked = {7: (2, owner)}, 1
     site.fail_node0()
     site.poll()
@@ -130,7 +130,7 @@ def test_a_follower_does_nothing(site):
     assert (site.cloud.calls, site.bmc_log) == ([], [])
 
 
-def test_a_node_that_another_leader_released_may_boot(site):
+def test_node_released_by_another_leader_gets_time_to_boot(site):
     site.cloud.marks, site.cloud.capacity = {0: "on 7"}, 1000
     site.without_agent = {"node0"}
     site.poll(2)
@@ -273,7 +273,7 @@ def test_a_paused_vm_is_resumed_after_a_minute(site, monkeypatch):
 
 
 def test_a_returned_node_gets_time_to_finish_its_probes(site, monkeypatch):
-    """Under load, they take longer than the interval between forced probes."""
+    """Under load, the probes take longer than the interval between forced probes."""
     site.cloud.marks, site.cloud.nodes[0].probes = {0: "on"}, [INIT]
     monkeypatch.setattr(site.cloud, "_host_status", lambda number, _status: number)
     site.poll(12)

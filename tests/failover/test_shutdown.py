@@ -120,7 +120,7 @@ def test_vms_stop_by_priority_as_the_manager_and_a_repetition_sends_nothing(zone
     assert pause.is_shutdown(zone.pause)
 
 
-def test_a_deaf_guest_leaves_time_for_higher_priorities_and_is_powered_off_hard(zone: Zone) -> None:
+def test_guest_that_ignores_shutdown_is_powered_off_hard_without_blocking_others(zone: Zone) -> None:
     zone.add(1)
     zone.add(2, priority=1)
     zone.deaf = {1}
@@ -196,7 +196,7 @@ def test_a_shutdown_ends_when_a_quorum_has_booted(
     assert pause.has_ended("shutdown 99999999999 fe1=a fe2=b fe3=c") is ended
 
 
-def test_a_boot_keeps_its_identity() -> None:
+def test_boot_id_is_stable() -> None:
     first, second = pause.read_own_boot(), pause.read_own_boot()
     assert (len(first), first) == (12, second)
 
@@ -215,7 +215,7 @@ def test_a_timed_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
 
 
 @pytest.mark.parametrize("earlier", ["operator 1", "shutdown 1 fe1=a"])
-def test_a_timed_pause_leaves_any_other_as_it_is(zone: Zone, earlier: str) -> None:
+def test_timed_pause_does_not_replace_another_pause(zone: Zone, earlier: str) -> None:
     oned: Any = zone
     zone.pause = earlier
     commands.pause_ha(zone.config, oned, False, 600)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Watchdog fencing in a simulated cloud. The world itself fails a test if a node with a VM is taken for reset."""
+"""Watchdog fencing in a simulated cloud. The simulation fails a test if a node with a VM is considered reset."""
 
 from __future__ import annotations
 

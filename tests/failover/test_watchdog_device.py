@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The choice and use of a watchdog device. Files stand in for sysfs, and no real device is opened."""
+"""The choice and use of a watchdog device. Files simulate sysfs, and no real device is opened."""
 
 from __future__ import annotations
 
