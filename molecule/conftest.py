@@ -1,4 +1,4 @@
-"""What the scenarios' tests share: the machines, the zone, and a place for figures."""
+"""Fixtures that the scenarios share: the hosts, the zone, and a list for measurements."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ FIGURES: list[str] = []
 
 
 class Cloud(NamedTuple):
-    """The address that the balancers share, what is behind it, and the certificate that vouches for it."""
+    """The VIP, its web and API URLs, and the path of the CA certificate."""
 
     address: str
     web: str
@@ -47,14 +47,14 @@ class Cloud(NamedTuple):
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Print the figures below the results: a pass alone does not say how near the limit it was."""
+    """Print the measurements below the results, because a pass does not show how close it was to the limit."""
     for line in FIGURES:
         terminalreporter.write_line(line)
 
 
 @pytest.fixture(scope="session")
 def figures() -> list[str]:
-    """Lines for the end of the run."""
+    """Measurements to print at the end of the run."""
     return FIGURES
 
 
@@ -66,13 +66,13 @@ def inventory() -> Path:
 
 @pytest.fixture(scope="session")
 def lab(inventory: Path) -> Lab:
-    """The machines as the lab itself reads them: testinfra does not render the templates of an inventory."""
+    """The hosts as the lab reads them, because testinfra does not render an inventory's templates."""
     return read_lab(inventory)
 
 
 @pytest.fixture(scope="session")
 def machines(lab: Lab) -> dict[str, Host]:
-    """All machines by name, reached as their user, with sudo."""
+    """All hosts by name, connected as the lab user with sudo."""
     must_be_next_door(str(lab.hosts[0].address))
     options = shlex.join(["-F", "none", *access.ssh_options(lab)])
     options += f" -o ControlMaster=auto -o ControlPersist=60 -o ControlPath={lab.masters}/%C"
@@ -92,20 +92,20 @@ def frontends(lab: Lab, machines: Mapping[str, Host]) -> dict[str, Host]:
 
 @pytest.fixture(scope="session")
 def cloud(lab: Lab, inventory: Path) -> Cloud:
-    """How users reach it."""
+    """The addresses at which users reach the cloud."""
     web = f"https://{lab.floating}"
     return Cloud(str(lab.floating), web, f"{web}:2633/RPC2", str(inventory / "group_vars/all/ca.crt"))
 
 
 @pytest.fixture(scope="session")
 def endpoints(lab: Lab) -> dict[str, str]:
-    """Where each front-end's oned answers."""
+    """Each front-end's XML-RPC endpoint."""
     return {host.name: f"http://{host.address}:2633/RPC2" for host in lab.of("frontends")}
 
 
 @pytest.fixture(scope="session")
 def variables(inventory: Path) -> dict[str, Any]:
-    """The variables of the zone: the collection's defaults, and the inventory's own values over them."""
+    """The cloud's variables: the collection's defaults, overridden by the inventory."""
     defaults: dict[str, Any] = yaml.safe_load((ROOT / "roles" / "one" / "defaults" / "main.yml").read_text())
     for path in sorted((inventory / "group_vars" / "all").glob("*.yml")):
         if path.name != "vault.yml":
@@ -133,7 +133,7 @@ def session(frontends: Mapping[str, Host]) -> str:
 
 @pytest.fixture(scope="session")
 def auth_file(session: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """The credentials as a file that only we can read, for programs."""
+    """The credentials in a private file, for client programs."""
     path = tmp_path_factory.mktemp("auth") / "one_auth"
     path.touch(mode=0o600)
     path.write_text(session)
@@ -150,14 +150,14 @@ def zone(
     auth_file: Path,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Zone:
-    """The front-ends, for those who break and mend them."""
+    """The front-ends, for tests that break and repair them."""
     members = {name: Frontend(lab.host(name), machine) for name, machine in frontends.items()}
     return Zone(members, session, tmp_path_factory.mktemp("zone"), cloud, auth_file)
 
 
 @pytest.fixture(scope="module")
 def user(zone: Zone, tmp_path_factory: pytest.TempPathFactory) -> Zone:
-    """A zone whose clients write as a user: their password stays when oneadmin gets another."""
+    """The zone with an ordinary user's credentials, which stay valid when oneadmin's password changes."""
     password = secrets.token_hex(16)
     names = list(zone.frontends)
     assert ask.wait_until_whole(zone.endpoints(names), zone.session, 90) == []
@@ -170,7 +170,7 @@ def user(zone: Zone, tmp_path_factory: pytest.TempPathFactory) -> Zone:
 
 @pytest.fixture(scope="session")
 def write(session: str) -> Any:
-    """A harmless write: a document of a new name; gives the name."""
+    """Provide a harmless write: a function that creates a uniquely named document and returns its name."""
 
     def allocate(endpoint: str, prefix: str = "probe") -> str:
         name = f"{prefix}-{time.time_ns()}"
@@ -182,7 +182,7 @@ def write(session: str) -> Any:
 
 @pytest.fixture(scope="module")
 def visit(tmp_path_factory: pytest.TempPathFactory, cloud: Any) -> Iterator[Callable[[str | None], Visitor]]:
-    """Start browsers, and end them."""
+    """Provide a function that starts a browser. All browsers are closed afterwards."""
     visitors = []
 
     def start(ca: str | None) -> Visitor:
@@ -196,7 +196,7 @@ def visit(tmp_path_factory: pytest.TempPathFactory, cloud: Any) -> Iterator[Call
 
 @pytest.fixture(scope="module")
 def visitor(visit: Callable[[str | None], Visitor], cloud: Any) -> Visitor:
-    """Somebody who trusts the cloud's CA."""
+    """A browser that trusts the cloud's CA."""
     return visit(cloud.ca)
 
 

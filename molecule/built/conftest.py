@@ -13,13 +13,13 @@ from tests.drift.play import ROOT, Run, run
 
 @pytest.fixture(scope="session")
 def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A collections folder with the built nebula.ha and the locked dependencies, and without this checkout."""
+    """A collections directory with the built nebula.ha and its locked dependencies, but not this checkout."""
     folder = tmp_path_factory.mktemp("built")
     galaxy = ["ansible-galaxy", "collection"]
     subprocess.run([*galaxy, "build", f"--output-path={folder}"], cwd=ROOT, check=True, capture_output=True)
     tarball = next(folder.glob("nebula-ha-*.tar.gz"))
     tree = folder / "collections"
-    # The dependencies are at hand, not at Galaxy.
+    # Link the local dependencies instead of fetching them from Galaxy.
     command = [*galaxy, "install", "--force", "--offline", "--no-deps", f"--collections-path={tree}", str(tarball)]
     subprocess.run(command, cwd=folder, check=True, capture_output=True)
     for path in (ROOT / ".cache" / "collections" / "ansible_collections").iterdir():
@@ -30,7 +30,7 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def site(installed: Path, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
-    """Run the installed collection over the zone, from an empty folder."""
+    """Provide a function that runs the installed collection's site playbook from an empty directory."""
     # The snapshot may be from an earlier commit, whose differences would be blamed on the tarball.
     run("playbooks/site.yml", inventory).must_succeed()
     empty = tmp_path_factory.mktemp("empty")

@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own."""
+"""Fixtures of the scenario `ceph`, which has its own inventory."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.guests.cloud import DISK, IMAGE, TEMPLATE, Site, provide, resources
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """A cloud with a Ceph."""
+    """A cloud with an external Ceph cluster."""
     return Path(__file__).resolve().parent / "inventory"
 
 

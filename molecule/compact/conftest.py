@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own."""
+"""Fixtures of the scenario `compact`, which has its own inventory."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ import pytest
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """inventories/compact with what a lab adds to it."""
+    """inventories/compact with the lab's settings."""
     return Path(__file__).resolve().parent / "inventory"

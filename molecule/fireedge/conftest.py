@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own."""
+"""Fixtures of the scenario `fireedge`, which has its own inventory."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ import pytest
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """Three machines that carry everything, and two balancers."""
+    """Three front-ends that are also web hosts and caches, and two balancers."""
     return Path(__file__).resolve().parent / "inventory"

@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own, and are asked before there is a zone."""
+"""Fixtures of the scenario `killed`, which has its own inventory and needs credentials before a zone exists."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def inventory() -> Path:
 
 @pytest.fixture(scope="session")
 def session(inventory: Path) -> str:
-    """Oneadmin's credentials as they will be."""
+    """Oneadmin's future credentials, from the vault."""
     loader = DataLoader()
     loader.set_vault_secrets([("default", VaultSecret((inventory / ".vault-password").read_bytes().strip()))])
     secrets = loader.load_from_file(str(inventory / "group_vars/all/vault.yml"))

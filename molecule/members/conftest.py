@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own."""
+"""Fixtures of the scenario `members`, which has its own inventory."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ import pytest
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """Balancers and bare machines."""
+    """Balancers and fresh hosts."""
     return Path(__file__).resolve().parent / "inventory"

@@ -1,4 +1,4 @@
-"""The machines of this scenario stand in an inventory of their own."""
+"""Fixtures of the scenario `takeover`, which has its own inventories."""
 
 from __future__ import annotations
 
@@ -11,5 +11,5 @@ from lab.molecule import earlier
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """The one that the earlier release was given."""
+    """The inventory with which the earlier release was deployed."""
     return Path(__file__).resolve().parent / f"format{earlier.selected_format()}" / "inventory"

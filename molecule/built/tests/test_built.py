@@ -1,4 +1,4 @@
-"""What is in the tarball is enough: `nebula.ha.site` finds nothing to change on the zone that the checkout made."""
+"""The tarball is complete: its `nebula.ha.site` changes nothing in a cloud that the checkout deployed."""
 
 from __future__ import annotations
 
@@ -19,8 +19,7 @@ def second(site: Callable[[], Run]) -> Run:
     return site()
 
 
-def test_the_tarball_holds_what_a_user_runs_and_nothing_of_ours(installed: Path) -> None:
-    """No lab, no tests, no secrets."""
+def test_tarball_has_user_files_but_no_lab_tests_or_secrets(installed: Path) -> None:
     files = json.loads((installed / "ansible_collections/nebula/ha/FILES.json").read_text())["files"]
     names = {entry["name"] for entry in files}
     assert {"playbooks/site.yml", "playbooks/preflight.yml", "playbooks/health.yml", "inventories/example"} <= names
@@ -28,14 +27,12 @@ def test_the_tarball_holds_what_a_user_runs_and_nothing_of_ours(installed: Path)
     assert not {name for name in names if Path(name).name in ("vault.yml", ".vault-password")}
 
 
-def test_the_built_collection_finds_nothing_to_change(second: Run, endpoints: Mapping[str, str]) -> None:
-    """On every front-end."""
+def test_built_collection_changes_nothing(second: Run, endpoints: Mapping[str, str]) -> None:
     second.must_succeed()
     assert {name: second.changed[name] for name in endpoints} == dict.fromkeys(endpoints, 0), second.changes
 
 
-def test_the_zone_is_whole(second: Run, endpoints: Mapping[str, str], session: str) -> None:
-    """And none the worse for it."""
+def test_zone_is_healthy_after_the_run(second: Run, endpoints: Mapping[str, str], session: str) -> None:
     assert ask.wait_until_whole(list(endpoints.values()), session, 30) == []
 
 

@@ -1,4 +1,4 @@
-"""A node without a board dies, or is cut off: its virtual machines run elsewhere, and nothing writes twice."""
+"""A node without a BMC dies or is cut off: its VMs restart elsewhere, and no disk has two writers."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from tests.guests.client import ask, parse
 from tests.guests.cloud import Guest, Site
 from tests.zone.ask import wait_for
 
-# In none of them somebody switches the node off: it may write as soon as it is back.
+# Nothing fences the node by power in these faults, so it could write as soon as it is back.
 FAULTS = bench.faults("ceph", trial.FAULTS)
-# As many emulated ones as two processors start within the limit.
+# As many emulated VMs as two CPUs can start within the limit.
 MANY = 3
-# Between two links that fail or come back: longer than one look of the failover takes.
+# Seconds between two link changes: longer than one poll of the HA manager.
 APART_S = 3.0
 
 
 @pytest.fixture(scope="module")
 def guest(site: Site) -> Guest:
-    """A virtual machine with its disk in Ceph."""
+    """A VM with its disk in Ceph."""
     return site.kept()
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_virtual_machine_survives_its_node(site: Site, guest: Guest, fault: str, figures: list[str]) -> None:
-    """And when the node is back, nothing is left there of it."""
+def test_vm_survives_the_failure_of_its_node(site: Site, guest: Guest, fault: str, figures: list[str]) -> None:
+    """No stale copy of the VM remains on the node after it returns."""
     here = site.running(guest.name)
     done = trial.try_one(site, here, fault)
     figures.append(f"Ceph, {fault}: back after {done.seconds:.1f} s, {done.records} records answered")
@@ -48,8 +48,8 @@ def is_frozen(site: Site, guest: Guest) -> bool:
     return "State:\tT" in Path(f"/proc/{process.pid}/status").read_text()
 
 
-def test_two_of_four_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> None:
-    """As when a switch fails. What ran there was stopped meanwhile, and goes on."""
+def test_two_of_four_unresponsive_nodes_are_only_reported(site: Site, guest: Guest) -> None:
+    """As when a switch fails. The guard freezes their VMs during the outage and resumes them afterwards."""
     here = site.running(guest.name)
     other = next(node.name for node in site.lab.of(NODE) if node.name != here.node)
 
@@ -72,18 +72,18 @@ def test_two_of_four_silent_nodes_are_only_told_of(site: Site, guest: Guest) -> 
 
 
 def boot(guest: Guest) -> str:
-    """Which start of it answers; nothing if none does."""
+    """Return the boot ID of the responding VM, or an empty string without a response."""
     told = ask(guest.address, "record").strip()
     return parse(told).boot if told else ""
 
 
 def restarted(guest: Guest, before: str) -> bool:
-    """Wait for an answer of another start."""
+    """Wait for a response with a different boot ID."""
     return wait_for(lambda: boot(guest) not in ("", before), bool, 2 * trial.BACK_WITHIN)
 
 
-def test_what_nodes_lost_with_their_power_starts_when_they_are_back(site: Site, guest: Guest) -> None:
-    """Two at once, so that neither was shut out."""
+def test_vms_restart_when_two_unfenced_nodes_regain_power(site: Site, guest: Guest) -> None:
+    """Two nodes fail at once, so neither is blocklisted."""
     site.whole()
     here, before = site.running(guest.name), wait_for(lambda: boot(guest), bool, 30)
     for node in (site.lab.host(here.node), next(node for node in site.lab.of(NODE) if node.name != here.node)):
@@ -94,8 +94,7 @@ def test_what_nodes_lost_with_their_power_starts_when_they_are_back(site: Site, 
     assert site.running(guest.name).node == here.node
 
 
-def test_all_virtual_machines_of_a_node_survive_it(site: Site, guest: Guest, figures: list[str]) -> None:
-    """The last of them within the limit, too."""
+def test_all_vms_of_a_failed_node_restart_within_the_limit(site: Site, guest: Guest, figures: list[str]) -> None:
     site.whole()
     here = site.running(guest.name)
     many = [here, *(site.move(site.start(f"many-{number}"), here.node) for number in range(1, MANY))]

@@ -1,4 +1,4 @@
-"""`--check --diff` on machines that have nothing yet."""
+"""`--check --diff` on fresh hosts."""
 
 from __future__ import annotations
 
@@ -13,23 +13,22 @@ from tests.drift.play import Run, run
 
 @pytest.fixture(scope="module")
 def before(frontends: dict[str, Host]) -> dict[str, dict[str, str]]:
-    """The bare machines."""
+    """The fingerprints of the fresh hosts."""
     return {name: fingerprint(host) for name, host in frontends.items()}
 
 
 @pytest.fixture(scope="module")
 def predicted(inventory: Path, before: object) -> Run:
-    """What the first run would do."""
+    """The first run in check mode."""
     return run("playbooks/site.yml", inventory, "--check", "--diff")
 
 
-def test_it_does_not_fail(predicted: Run) -> None:
-    """Whoever looks before they leap must be able to."""
+def test_check_mode_succeeds_on_fresh_hosts(predicted: Run) -> None:
     predicted.must_succeed()
 
 
-def test_it_predicts_the_deployment_of_every_host(predicted: Run, frontends: dict[str, Host]) -> None:
-    """Database and OpenNebula are announced, and files are shown with their diffs."""
+def test_check_mode_predicts_the_deployment_of_every_host(predicted: Run, frontends: dict[str, Host]) -> None:
+    """The prediction covers MariaDB and OpenNebula, and includes file diffs."""
     for name in frontends:
         words = " ".join(f"{change.task} {change.action} {change.message}" for change in predicted.of(name))
         assert predicted.changed[name] > 5
@@ -38,7 +37,8 @@ def test_it_predicts_the_deployment_of_every_host(predicted: Run, frontends: dic
         assert any(change.diffs for change in predicted.of(name))
 
 
-def test_it_touches_nothing(predicted: Run, before: dict[str, dict[str, str]], frontends: dict[str, Host]) -> None:
-    """A prediction is not a deed."""
+def test_check_mode_changes_nothing(
+    predicted: Run, before: dict[str, dict[str, str]], frontends: dict[str, Host]
+) -> None:
     for name, host in frontends.items():
         assert differences(before[name], fingerprint(host)) == {}

@@ -1,4 +1,4 @@
-"""Three machines that carry everything: what shares a machine does not meet, and the cloud survives the loss of one."""
+"""Three hosts with all roles: colocated services do not conflict, and the cloud survives the loss of one host."""
 
 from __future__ import annotations
 
@@ -16,32 +16,30 @@ from tests.client.web import Browser
 from tests.faults.strikes import kill_machine
 from tests.zone import ask, database
 
-# The sessions' cache dies with the machine, and a login anew waits for the election as a write does. Who only reads, at
-# the port for that, waits for the address alone.
+# The session cache dies with the host, and a new login waits for the election like a write. Requests to the read port
+# wait only for the VIP to move.
 LIMITS = {"write": 12.0, "read": 5.0, "page": 12.0}
 
 
-def test_the_zone_is_whole(endpoints: Mapping[str, str], session: str) -> None:
-    """All three, in step."""
+def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
     assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
 
 
-def test_a_person_logs_in_through_the_floating_address(cloud: Any, session: str) -> None:
-    """By TLS that the cloud's CA vouches for."""
+def test_login_through_the_vip_succeeds(cloud: Any, session: str) -> None:
+    """The TLS certificate is verified against the cloud's CA."""
     browser = Browser(cloud.web, session, cloud.ca, 5)
     assert browser.login().outcome == "acknowledged"
     assert browser.page().outcome == "acknowledged"
 
 
 def test_both_nodes_are_monitored(endpoints: Mapping[str, str], session: str) -> None:
-    """Not only listed."""
     pool = ask.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
     assert ask.states(str(pool)) == {"node1": "2", "node2": "2"}
 
 
 @pytest.mark.parametrize("port", [2633, 9869, 11211])
-def test_services_leave_the_floating_address_to_the_balancer(machines: Mapping[str, Machine], port: int) -> None:
-    """On a front-end that is a balancer nothing of the zone listens on every address."""
+def test_services_on_a_balancer_do_not_bind_all_addresses(machines: Mapping[str, Machine], port: int) -> None:
+    """On a front-end that is also a balancer, the VIP is left to HAProxy."""
     for name in ("one1", "one2"):
         listening = machines[name].check_output("ss --listening --tcp --numeric --no-header 'sport = %s'", str(port))
         own = {line.split()[3].rsplit(":", 1)[0] for line in listening.splitlines()}
@@ -50,16 +48,13 @@ def test_services_leave_the_floating_address_to_the_balancer(machines: Mapping[s
         assert not own & everywhere, (name, own)
 
 
-def test_programs_of_the_machine_find_their_oned(
-    machines: Mapping[str, Machine], frontends: Mapping[str, Machine]
-) -> None:
-    """The command line asks localhost, and gets this very server."""
+def test_cli_reaches_oned_through_localhost(machines: Mapping[str, Machine], frontends: Mapping[str, Machine]) -> None:
     for name in frontends:
         shown = machines[name].check_output("sudo -u oneadmin onezone show 0")
         assert "leader" in shown
 
 
-def test_one_machine_of_three_may_die(
+def test_cloud_survives_the_loss_of_the_vip_holder(
     lab: Lab,
     cloud: Any,
     endpoints: Mapping[str, str],
@@ -70,7 +65,7 @@ def test_one_machine_of_three_may_die(
     tmp_path: Path,
     figures: list[str],
 ) -> None:
-    """The one that holds the address, with its oned, its Sunstone and its cache."""
+    """The host dies together with its oned, its Sunstone and its cache."""
     holder = rpc.request("GET", cloud.web, 5, ca=cloud.ca).headers[rpc.BALANCED_BY]
     strike = kill_machine(lab, lab.host(holder))
     try:

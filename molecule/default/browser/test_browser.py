@@ -1,4 +1,4 @@
-"""What a person sees in a browser: the web interface at the floating address, and the health page as a file."""
+"""Browser tests of the web interface at the VIP, and of the health report as an HTML file."""
 
 from __future__ import annotations
 
@@ -20,7 +20,9 @@ PHONE = 390  # pixels
 
 @pytest.fixture(scope="module")
 def page(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The page of a healthy cloud: while a browser is at work beside it, a slow machine may miss a check."""
+    """The HTML report of a healthy cloud. It is retried, because a running browser can make a slow host miss
+    a check.
+    """
     path = tmp_path_factory.mktemp("health") / "cloud.html"
     wait_for(
         lambda: run("playbooks/health.yml", inventory, "-e", f"health_report={path}"),
@@ -32,24 +34,25 @@ def page(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def reader(visit: Callable[[str | None], Visitor], page: Path) -> Visitor:
-    """Somebody who opens the file."""
+    """A browser that has opened the report."""
     visitor = visit(None)
     visitor.driver.get(page.as_uri())
     return visitor
 
 
 class TestWebInterface:
-    """The login at the floating address."""
+    """The login at the VIP."""
 
-    def test_who_does_not_trust_the_ca_is_warned(self, visit: Callable[[str | None], Visitor], cloud: Any) -> None:
-        """So that the trust of the other tests means something."""
+    def test_browser_without_the_ca_shows_a_warning(self, visit: Callable[[str | None], Visitor], cloud: Any) -> None:
+        """This shows that the other tests really verify the certificate."""
         stranger = visit(None)
         stranger.driver.get(cloud.web)
         assert stranger.driver.title == "Privacy error"
         assert stranger.driver.find_elements(*FINDS_LOGIN) == []
 
-    def test_a_wrong_password_stays_at_the_login(self, visitor: Visitor, cloud: Any, session: str) -> None:
-        """With a message; and the page behind it is still closed."""
+    def test_wrong_password_shows_an_error_and_grants_no_access(
+        self, visitor: Visitor, cloud: Any, session: str
+    ) -> None:
         visitor.driver.get(cloud.web)
         assert visitor.errors() == []
         visitor.log_in(session.partition(":")[0], "not the password")
@@ -59,8 +62,8 @@ class TestWebInterface:
         visitor.driver.get(cloud.web)
         visitor.wait_for(*FINDS_LOGIN)
 
-    def test_a_person_logs_in_and_out(self, visitor: Visitor, cloud: Any, session: str, lab: Lab, series: Any) -> None:
-        """The page behind the login shows the user and the nodes; the console is clean, and no other host is asked."""
+    def test_login_and_logout_succeed(self, visitor: Visitor, cloud: Any, session: str, lab: Lab, series: Any) -> None:
+        """The page shows the user and the nodes, the console has no errors, and no other host is contacted."""
         user, _, password = session.partition(":")
         visitor.driver.get(cloud.web)
         visitor.errors(), visitor.asked()
@@ -85,8 +88,8 @@ class TestWebInterface:
 class TestHealthPage:
     """The page that `health.yml -e health_report=cloud.html` writes."""
 
-    def test_every_machine_has_its_verdict(self, reader: Visitor, lab: Lab) -> None:
-        """In the table, and in the picture by name; machines of no group of the collection have none."""
+    def test_report_shows_the_status_of_every_host(self, reader: Visitor, lab: Lab) -> None:
+        """Each host is in the table and the diagram. Hosts outside the collection's groups are not listed."""
         groups = {"frontends", "sunstones", "balancers", "caches", "nodes"}
         wanted = {host.name: "healthy" for host in lab.hosts if host.groups & groups}
         assert len(wanted) == 9
@@ -94,15 +97,15 @@ class TestHealthPage:
         drawn = reader.driver.find_element(By.CSS_SELECTOR, "figure svg").text.split()
         assert set(wanted) - set(drawn) == set()
 
-    def test_nothing_is_complained_of_and_nobody_asked(self, reader: Visitor, page: Path) -> None:
-        """One file, opened once; what is in it as data is no request."""
+    def test_report_loads_without_errors_or_external_requests(self, reader: Visitor, page: Path) -> None:
+        """The file is loaded once. Embedded data URLs do not count as requests."""
         reader.asked()
         reader.driver.refresh()
         assert reader.errors() == []
         assert [url for url in reader.asked() if not url.startswith("data:")] == [page.as_uri()]
 
-    def test_it_fits_a_phone(self, reader: Visitor, lab: Lab) -> None:
-        """The page is not scrolled sideways, and says the same."""
+    def test_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
+        """It needs no horizontal scrolling, and shows the same statuses."""
         before = verdicts(reader)
         screen: Mapping[str, object] = {"width": PHONE, "height": 844, "deviceScaleFactor": 2, "mobile": False}
         reader.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", dict(screen))
@@ -112,7 +115,7 @@ class TestHealthPage:
 
 
 def verdicts(reader: Visitor) -> dict[str, str]:
-    """Read machine and verdict from the table, as far as a person sees them."""
+    """Return each host's status from the visible text of the table."""
     rows = reader.driver.find_elements(By.CSS_SELECTOR, "tr:has(td[data-is=Host])")
     return {
         row.find_element(By.CSS_SELECTOR, "td[data-is=Host]").text: row.find_element(

@@ -1,4 +1,4 @@
-"""The whole cloud as the first run left it, looked at by other means than the collection's own code."""
+"""The whole cloud after the first run, verified independently of the collection's code."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ DATASTORES = "/var/lib/one/datastores"
 ONEADMIN = 9869
 SUNSTONE, MEMCACHED, STATISTICS, SESSIONS_TABLE, AGENT = 9869, 11211, 8404, 11212, 2640
 LEADERS_OWN = {"opennebula-flow": 2474, "opennebula-gate": 5030}
-# An HTTP status, whichever, of a service on an address of a machine; else what hindered it.
+# Prints the HTTP status of a service at a port and address, or the name of the connection error.
 HTTP_STATUS = """
 import http.client, sys
 connection = http.client.HTTPConnection(sys.argv[2], int(sys.argv[1]), timeout=5)
@@ -45,7 +45,7 @@ print(connection.makefile().read())
 
 @pytest.fixture(scope="module")
 def pools(endpoints: Mapping[str, str], session: str) -> Any:
-    """Give a pool's document, as any server has it."""
+    """Provide a function that fetches a pool's document from any server."""
 
     def fetch(pool: str) -> str:
         return str(ask.ask(next(iter(endpoints.values())), session, f"one.{pool}.info"))
@@ -55,23 +55,23 @@ def pools(endpoints: Mapping[str, str], session: str) -> Any:
 
 @pytest.fixture(scope="module")
 def mounting(lab: Lab, machines: Mapping[str, Host]) -> dict[str, Host]:
-    """The machines that have the share."""
+    """The hosts that mount the shared storage."""
     return {name: machines[name] for name in names(lab, "frontends", "nodes")}
 
 
 def names(lab: Lab, *groups: str) -> list[str]:
-    """Name the machines of these groups."""
+    """Return the names of the hosts in these groups."""
     return [host.name for group in groups for host in lab.of(group)]
 
 
 def listening(host: Host, port: int) -> set[str]:
-    """Give the addresses at which a machine listens on this TCP port."""
+    """Return the addresses on which a host listens on this TCP port."""
     lines = host.check_output(f"ss --no-header --listening --tcp --numeric 'sport = :{port}'").splitlines()
     return {line.split()[3].rpartition(":")[0] for line in lines}
 
 
 def reachable(address: object, port: int) -> bool:
-    """Whether a stranger on the network gets a connection."""
+    """Return whether a client outside the cloud can connect."""
     try:
         socket.create_connection((str(address), port), timeout=3).close()
     except OSError:
@@ -80,7 +80,7 @@ def reachable(address: object, port: int) -> bool:
 
 
 def answers(host: Host, port: int, address: object = "127.0.0.1") -> bool:
-    """Whether a service of HTTP answers the machine itself."""
+    """Return whether an HTTP service responds to a request from the host itself."""
     return str(host.check_output("python3 -c %s %s %s", HTTP_STATUS, str(port), str(address))).isdigit()
 
 
@@ -90,18 +90,16 @@ def as_oneadmin(host: Host, command: str, *arguments: str) -> Any:
 
 
 class TestNodes:
-    """The nodes are part of the zone, and whoever has to reach them does."""
+    """The nodes are registered in the zone, and reachable from the front-ends."""
 
-    def test_both_are_monitored(self, lab: Lab, pools: Any) -> None:
-        """MONITORED is state 2; a host that is only listed is not used."""
+    def test_both_nodes_are_monitored(self, lab: Lab, pools: Any) -> None:
+        """MONITORED is state 2. A host that is only registered gets no VMs."""
         wanted = dict.fromkeys(names(lab, "nodes"), "2")
         assert len(wanted) == 2
         assert ask.wait_for(lambda: ask.states(pools("hostpool")), lambda found: found == wanted, 60) == wanted
 
-    def test_oneadmin_gets_from_every_frontend_to_every_node_and_back(
-        self, lab: Lab, machines: Mapping[str, Host]
-    ) -> None:
-        """By name, with a host key that is known beforehand, over a connection that nobody made before."""
+    def test_oneadmin_ssh_works_between_front_ends_and_nodes(self, lab: Lab, machines: Mapping[str, Host]) -> None:
+        """In both directions, by name, with a known host key, and over a new connection."""
         fresh = "-n -o BatchMode=yes -o StrictHostKeyChecking=yes -o ControlPath=none -o ConnectTimeout=10"
         ways = [(one, other) for one in names(lab, "frontends") for other in names(lab, "nodes")]
         answers = {
@@ -118,15 +116,14 @@ class TestNodes:
 
 
 class TestShare:
-    """Images lie on the share, and nowhere else."""
+    """Images are stored only on the shared storage."""
 
-    def test_the_zones_datastores_use_it(self, pools: Any) -> None:
-        """In the zone's own words."""
+    def test_datastores_use_the_shared_driver(self, pools: Any) -> None:
         pool = ET.fromstring(pools("datastorepool"))
         assert {one.findtext("ID"): one.findtext("TM_MAD") for one in pool} == dict.fromkeys("012", "shared")
 
-    def test_it_is_mounted_and_belongs_to_oneadmin(self, mounting: Mapping[str, Host], lab: Lab) -> None:
-        """From the source that the inventory names."""
+    def test_storage_is_mounted_and_owned_by_oneadmin(self, mounting: Mapping[str, Host], lab: Lab) -> None:
+        """The source is the one in the inventory."""
         source = f"{lab.of('share_servers')[0].address}:/one"
         for name, host in mounting.items():
             mounted = host.check_output("findmnt --noheadings --output SOURCE,FSTYPE --mountpoint %s", DATASTORES)
@@ -134,8 +131,7 @@ class TestShare:
             folder = host.file(DATASTORES)
             assert (folder.uid, folder.gid, folder.mode & 0o002) == (ONEADMIN, ONEADMIN, 0), name
 
-    def test_it_is_one(self, mounting: Mapping[str, Host]) -> None:
-        """What oneadmin writes on one machine all others read."""
+    def test_file_written_on_one_host_is_readable_on_all(self, mounting: Mapping[str, Host]) -> None:
         probe, word = f"{DATASTORES}/.probe-{uuid.uuid4()}", str(uuid.uuid4())
         first = next(iter(mounting.values()))
         try:
@@ -145,8 +141,8 @@ class TestShare:
         finally:
             first.check_output("rm -f %s", probe)
 
-    def test_oneadmin_cannot_write_beneath_it(self, mounting: Mapping[str, Host]) -> None:
-        """Seen through a second mount of the machine's disk alone, in a mount table of our own."""
+    def test_oneadmin_cannot_write_to_the_bare_mount_point(self, mounting: Mapping[str, Host]) -> None:
+        """The directory is reached through a bind mount of the root file system, in a private mount namespace."""
         beneath, probe = f"/mnt{DATASTORES}", f"/mnt{DATASTORES}/.probe-{uuid.uuid4()}"
         look = f"mount --bind / /mnt && ! mountpoint -q {beneath} && runuser -u oneadmin -- touch {probe}"
         for name, host in mounting.items():
@@ -155,10 +151,10 @@ class TestShare:
 
 
 class TestAddress:
-    """What users meet at the floating address."""
+    """The services at the VIP."""
 
-    def test_exactly_one_balancer_holds_it(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
-        """By ARP, by the machines' own word, and by who serves."""
+    def test_exactly_one_balancer_holds_the_vip(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
+        """ARP, the hosts' address lists and the response header must agree."""
         (holder,) = holders(lab, ip_address(cloud.address), 2.0).values()
         having = [
             name
@@ -169,8 +165,8 @@ class TestAddress:
 
     @pytest.mark.filterwarnings("ignore:ssl.TLSVersion:DeprecationWarning")
     @pytest.mark.parametrize("port", [443, 2633, 2643, 2474])
-    def test_tls_is_new_and_vouched_for(self, cloud: Any, port: int) -> None:
-        """The certificate by the cloud's CA and for this address; nothing older than 1.2, in the server's own words."""
+    def test_tls_is_1_2_or_later_and_signed_by_the_ca(self, cloud: Any, port: int) -> None:
+        """The certificate must be valid for the VIP, and the server itself must reject older protocol versions."""
 
         def speak(context: ssl.SSLContext) -> str | None:
             with (
@@ -193,39 +189,38 @@ class TestAddress:
             else:
                 assert speak(context) == "TLSv1.2"
 
-    def test_keys_are_roots_alone(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """Wherever below /etc a private key of ours lies: ssh's own are sshd's business."""
+    def test_private_keys_are_readable_only_by_root(self, lab: Lab, machines: Mapping[str, Host]) -> None:
+        """This covers the keys under /etc, except those in the directories ssh and ssl."""
         for name in names(lab, "balancers"):
             command = "grep -rlF 'PRIVATE KEY' /etc --exclude-dir=ssh --exclude-dir=ssl | xargs -r stat -c '%a %U %n'"
             found = machines[name].check_output(command).splitlines()
             assert found, f"{name}: no private key below /etc"
             assert [line for line in found if not line.startswith("600 root ")] == [], name
 
-    def test_http_is_sent_to_https(self, cloud: Any) -> None:
-        """For good, and to the same page."""
+    def test_http_redirects_to_https(self, cloud: Any) -> None:
+        """The redirect is permanent and keeps the path and query."""
         answer = request("GET", f"http://{cloud.address}/some?page=1", 5)
         assert (answer.status, answer.headers["Location"]) == (301, f"{cloud.web}/some?page=1")
 
-    def test_browsers_keep_to_https(self, cloud: Any) -> None:
-        """For half a year at least."""
+    def test_hsts_lasts_at_least_half_a_year(self, cloud: Any) -> None:
         policy = request("GET", cloud.web, 5, ca=cloud.ca).headers["Strict-Transport-Security"]
         assert int(re.findall(r"max-age=(\d+)", policy)[0]) >= 180 * 24 * 3600
 
-    def test_a_client_that_does_not_know_the_ca_is_warned(self, cloud: Any) -> None:
-        """The client of these tests looks at the certificate, too."""
+    def test_client_without_the_ca_fails_verification(self, cloud: Any) -> None:
+        """This shows that the tests' client really verifies the certificate."""
         with pytest.raises(NotReachedError, match="CERTIFICATE_VERIFY_FAILED"):
             request("GET", cloud.web, 5, ca="/etc/ssl/certs/ca-certificates.crt")
 
 
 class TestSessions:
-    """A login is kept in one cache."""
+    """A login is stored in one cache."""
 
     def numbers(self, host: Host, address: object) -> dict[str, int]:
-        """Ask a cache, from where the web machines ask."""
+        """Return a cache's counters, queried from a web host."""
         told = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
         return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", told)}
 
-    def test_a_login_is_one_item_of_one_cache(
+    def test_login_is_stored_as_one_item_in_one_cache(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
     ) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
@@ -251,47 +246,48 @@ class TestSessions:
 
 
 class TestListeners:
-    """Nobody listens where nobody should."""
+    """Services listen only on the intended addresses."""
 
-    def test_caches_and_web_machines_on_their_own_address_only(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """Not on all: a machine may have a network that faces the world."""
+    def test_caches_and_web_hosts_bind_only_their_own_address(self, lab: Lab, machines: Mapping[str, Host]) -> None:
+        """They must not bind all addresses, because a host may have a public network."""
         for group, port in (("caches", MEMCACHED), ("sunstones", SUNSTONE)):
             for host in lab.of(group):
                 assert listening(machines[host.name], port) == {str(host.address)}, f"{host.name}, port {port}"
 
-    def test_what_web_machines_ask_is_on_their_loopback(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """A cache that anybody may ask gives away sessions."""
+    def test_web_hosts_proxies_listen_only_on_loopback(self, lab: Lab, machines: Mapping[str, Host]) -> None:
+        """An openly reachable cache would expose sessions."""
         for host in lab.of("sunstones"):
             for port in (MEMCACHED, 12633, 2474):
-                # The leader's OneFlow listens beside it.
+                # The leader's OneFlow also listens on this port, at the host's address.
                 own = {str(host.address)} if port == 2474 and host in lab.of("frontends") else set()
                 listens = listening(machines[host.name], port)
                 assert listens - own == {"127.0.0.1"}, f"{host.name}, port {port}"
                 assert reachable(host.address, port) == bool(listens & own), f"{host.name}, port {port}"
 
-    def test_statistics_are_the_operators(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
-        """Reached through ssh, and not from outside at any address."""
+    def test_haproxy_statistics_listen_only_on_loopback(
+        self, lab: Lab, machines: Mapping[str, Host], cloud: Any
+    ) -> None:
+        """Operators reach them through SSH."""
         for host in lab.of("balancers"):
             assert listening(machines[host.name], STATISTICS) == {"127.0.0.1"}, host.name
             assert answers(machines[host.name], STATISTICS), host.name
             assert not reachable(host.address, STATISTICS)
         assert not reachable(cloud.address, STATISTICS)
 
-    def test_behind_the_floating_address_is_nothing_else(self, cloud: Any) -> None:
-        """Its ports answer; those of what is behind it do not."""
+    def test_vip_exposes_only_the_public_ports(self, cloud: Any) -> None:
         assert [port for port in (80, 443, 2633, 2643, 2474, 5030) if not reachable(cloud.address, port)] == []
         closed = (SUNSTONE, MEMCACHED, STATISTICS, SESSIONS_TABLE, 3306, AGENT)
         assert [port for port in closed if reachable(cloud.address, port)] == []
 
 
 class TestLeadersServices:
-    """OneFlow and OneGate run with the leader."""
+    """OneFlow and OneGate run on the leader."""
 
     @pytest.mark.parametrize("unit", LEADERS_OWN)
-    def test_it_runs_and_answers_there_only(
+    def test_service_runs_and_responds_only_on_the_leader(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str, unit: str
     ) -> None:
-        """Two of them would act twice. Where the balancers reach it, and on no other address."""
+        """Two instances would act twice. The service listens on the address that the balancers use, not on all."""
         leading = leader(ask.servers(list(endpoints.values()), session))
         where = {name: (endpoint == leading,) * 2 for name, endpoint in endpoints.items()}
         assert sum(runs for runs, _answers in where.values()) == 1

@@ -1,4 +1,4 @@
-"""Who reaches which port: asked from the machines themselves, and from one that is nobody's."""
+"""Which hosts reach which ports, tested from the cloud's hosts and from one outside the cloud."""
 
 from __future__ import annotations
 
@@ -14,8 +14,7 @@ from lab.hosts.plan import Lab
 from plugins.module_utils.network import ports
 from tests.listeners import list_listeners
 
-# Asks each place once, all at the same time, and says of each what became of it. Who is refused hears it at once: the
-# time is for busy machines.
+# Connects to all targets in parallel and prints each result. A refusal is immediate; the timeout is for busy hosts.
 ASK = """
 import json, socket, sys
 from concurrent.futures import ThreadPoolExecutor
@@ -33,7 +32,7 @@ Place = tuple[str, int]
 
 
 def asked(host: Host, places: Iterable[Place]) -> dict[Place, str]:
-    """Connect from a machine to each place."""
+    """Connect from a host to each address and port, and return the results."""
     wanted = sorted(set(places))
     answers = json.loads(host.check_output("python3 -c %s %s", ASK, json.dumps(wanted)))
     return dict(zip(wanted, answers, strict=True))
@@ -41,7 +40,7 @@ def asked(host: Host, places: Iterable[Place]) -> dict[Place, str]:
 
 @pytest.fixture(scope="module")
 def reached(lab: Lab, machines: Mapping[str, Host]) -> dict[str, dict[Place, str]]:
-    """By machine, what becomes of a connection to each place of the cloud where somebody listens."""
+    """By source host, the result of a connection to each listening socket in the cloud."""
     places = {place for name in cloud_of(lab) for place in listened(lab, machines[name], name)}
     names = [*cloud_of(lab), stranger(lab)]
     with ThreadPoolExecutor(len(names)) as lanes:
@@ -49,24 +48,24 @@ def reached(lab: Lab, machines: Mapping[str, Host]) -> dict[str, dict[Place, str
 
 
 def cloud_of(lab: Lab) -> list[str]:
-    """Name the machines that carry a part of the cloud."""
+    """Return the names of the hosts that belong to the cloud."""
     return [host.name for host in lab.hosts if host.groups & set(ports.GROUPS)]
 
 
 def stranger(lab: Lab) -> str:
-    """Name a machine of the same network that no group of the collection has."""
+    """Return a host on the same network that is in none of the collection's groups."""
     return next(host.name for host in lab.hosts if not host.groups & set(ports.GROUPS))
 
 
 def listened(lab: Lab, host: Host, name: str) -> set[Place]:
-    """Where services of a machine can be reached from outside: its own address, and the floating one."""
+    """Return a host's TCP listeners on its own address and on the VIP."""
     own = str(lab.host(name).address)
     found = {(item.address or own, item.port) for item in list_listeners(host) if item.protocol == "tcp"}
     return {place for place in found if place[0] in (own, str(lab.floating))}
 
 
 def at(reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: int) -> dict[tuple[str, str], str]:
-    """What each machine gets at this port of each other machine of a group."""
+    """Return each host's connection result for this port on every other host of a group."""
     return {
         (name, host.name): answers[str(host.address), port]
         for name, answers in reached.items()
@@ -83,10 +82,10 @@ def at(reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: i
         ("sunstones", 9869, {"balancers"}),
     ],
 )
-def test_who_gets_in(
+def test_port_admits_only_its_source_groups(
     reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: int, sources: set[str]
 ) -> None:
-    """Machines of these groups; all others are refused, and know it at once."""
+    """All other hosts are refused at once."""
     found = at(reached, lab, group, port)
     assert len(found) >= 2 * (len(cloud_of(lab)) - 1)
     for (source, target), answer in found.items():
@@ -95,7 +94,7 @@ def test_who_gets_in(
 
 
 def test_ssh_is_open_to_everybody(reached: Mapping[str, Mapping[Place, str]], lab: Lab) -> None:
-    """The operator may come from anywhere."""
+    """The operator may connect from anywhere."""
     ways = [
         (source, answers[str(lab.host(name).address), 22])
         for source, answers in reached.items()
@@ -106,7 +105,7 @@ def test_ssh_is_open_to_everybody(reached: Mapping[str, Mapping[Place, str]], la
 
 
 def of_users(lab: Lab, name: str) -> set[Place]:
-    """The places of a machine that the table of ports gives to users, and ssh."""
+    """Return a host's sockets that the port table opens to users, including SSH."""
     host = lab.host(name)
     own, floating = str(host.address), str(lab.floating or "")
     return {
@@ -116,10 +115,10 @@ def of_users(lab: Lab, name: str) -> set[Place]:
     }
 
 
-def test_a_stranger_reaches_what_is_for_users_and_nothing_else(
+def test_outside_host_reaches_only_the_public_ports(
     reached: Mapping[str, Mapping[Place, str]], lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """Whatever listens, in the table of ports or not."""
+    """This covers every listening socket, whether it is in the port table or not."""
     open_to_all = {place for name in cloud_of(lab) for place in of_users(lab, name)}
     of_stranger = reached[stranger(lab)]
     wrong = {place: answer for place, answer in of_stranger.items() if (answer == "open") != (place in open_to_all)}
@@ -128,13 +127,13 @@ def test_a_stranger_reaches_what_is_for_users_and_nothing_else(
     assert {"open", "ConnectionRefusedError"} == set(of_stranger.values())
 
 
-def test_every_group_reaches_what_the_table_gives_it(
+def test_every_group_reaches_the_ports_that_the_table_allows(
     table: tuple[ports.Port, ...],
     reached: Mapping[str, Mapping[Place, str]],
     lab: Lab,
     machines: Mapping[str, Host],
 ) -> None:
-    """Each port on which a machine listens for others of the cloud, from every one of them."""
+    """Each internal port that a host listens on is tested from every allowed source."""
     ways = 0
     for name in cloud_of(lab):
         host = lab.host(name)
@@ -150,8 +149,8 @@ def test_every_group_reaches_what_the_table_gives_it(
     assert ways >= 30
 
 
-def test_the_system_may_load_rules_of_its_own(lab: Lab, machines: Mapping[str, Host]) -> None:
-    """They begin with an empty kernel: started, reloaded, restarted and stopped, they take ours nowhere."""
+def test_rules_survive_the_systems_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
+    """That service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
     cache = lab.of("caches")[-1]
     machine, place = machines[cache.name], (str(cache.address), 11211)
 

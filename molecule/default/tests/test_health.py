@@ -1,4 +1,4 @@
-"""What health.yml says where only some machines are asked."""
+"""The report of health.yml when only some hosts are checked."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from lab.hosts.plan import Lab
 from tests.drift.play import run
 
 
-def test_a_report_without_front_ends_is_about_those_asked(inventory: Path, lab: Lab) -> None:
+def test_report_without_front_ends_covers_only_the_checked_hosts(inventory: Path, lab: Lab) -> None:
     asked = [host for host in lab.hosts if "balancers" in host.groups]
     done = run("playbooks/health.yml", inventory, "--limit", "balancers").must_succeed()
     assert f"covers only the {len(asked)} of " in " ".join(done.said)

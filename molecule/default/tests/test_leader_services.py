@@ -1,4 +1,4 @@
-"""OneFlow, OneGate, hooks and showback run once: where the leader is, whatever happens on the other machines."""
+"""OneFlow, OneGate, hooks and showback run only on the leader, whatever happens on the other hosts."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ from tests.zone.raft import leader
 UNITS = ("opennebula-flow.service", "opennebula-gate.service", "opennebula-hem.service", "opennebula-showback.timer")
 ENDED = {"inactive", "failed"}
 LEADS = "/run/nebula-health-agent/leads"
-FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a bar
-# One of these units that hangs is ended after 5 s, and holds up oned no longer. Oned's own bound is 15 s.
+FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a stricter limit
+# A hanging unit is killed after 5 s, so it delays oned's stop no longer than that. Oned's own limit is 15 s.
 STOP_WITHIN = 12.0
 DROP_INS = "/run/systemd/system/opennebula-flow.service.d"
-# Every look of the program that starts and stops them has been made after this.
+# Long enough for two periodic runs of the program that starts and stops the units.
 TWO_LOOKS = 60.0
 
-# How a machine's units are: those that run.
+# The running units, by host.
 Places = Mapping[str, frozenset[str]]
 
 
 @pytest.fixture
 def where(frontends: Mapping[str, Host]) -> Callable[[], dict[str, frozenset[str]]]:
-    """Give the units that run, by machine; one that is starting or stopping counts."""
+    """Provide a function that returns each host's running units, including those that are starting or stopping."""
 
     def look() -> dict[str, frozenset[str]]:
         command = "systemctl show --property ActiveState --value " + " ".join(UNITS)
@@ -44,7 +44,7 @@ def where(frontends: Mapping[str, Host]) -> Callable[[], dict[str, frozenset[str
 
 @pytest.fixture
 def leading(endpoints: Mapping[str, str], session: str) -> Callable[[], str | None]:
-    """Name the leader, in the servers' own words."""
+    """Provide a function that returns the leader's name, as the servers report it."""
 
     def name() -> str | None:
         found = leader(ask.servers(list(endpoints.values()), session))
@@ -54,12 +54,12 @@ def leading(endpoints: Mapping[str, str], session: str) -> Callable[[], str | No
 
 
 def on(frontends: Mapping[str, Host], leader_is: str) -> dict[str, frozenset[str]]:
-    """Give how it should be."""
+    """Return the expected running units for this leader."""
     return {name: frozenset(UNITS if name == leader_is else ()) for name in frontends}
 
 
 def a_follower(frontends: Mapping[str, Host], leading: Callable[[], str | None]) -> tuple[str, str]:
-    """Name the leader, and a server that is not."""
+    """Return the names of the leader and of one follower."""
     name = leading()
     assert name
     return name, next(other for other in frontends if other != name)
@@ -71,10 +71,10 @@ def override_oneflow(host: Host, *settings: str) -> None:
     host.check_output(f"mkdir -p {DROP_INS} && echo %s > {DROP_INS}/test.conf && systemctl daemon-reload", content)
 
 
-def test_all_run_on_the_leader_and_none_elsewhere(
+def test_services_run_only_on_the_leader(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """And the agent's file is there alone."""
+    """The agent's leader marker also exists only there."""
     name, _ = a_follower(frontends, leading)
     wanted = on(frontends, name)
     assert ask.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
@@ -82,20 +82,20 @@ def test_all_run_on_the_leader_and_none_elsewhere(
 
 
 @pytest.mark.parametrize("unit", [*UNITS, "opennebula-showback.service"])
-def test_a_person_cannot_start_one_on_a_follower(
+def test_manual_start_on_a_follower_has_no_effect(
     frontends: Mapping[str, Host], leading: Callable[[], str | None], unit: str
 ) -> None:
-    """The start succeeds and does nothing: systemd says that its condition is not met."""
+    """The command succeeds, but systemd reports that the unit's condition is not met."""
     _, follower = a_follower(frontends, leading)
     frontends[follower].check_output("systemctl start %s", unit)
     told = frontends[follower].check_output("systemctl show --property ActiveState,ConditionResult %s", unit)
     assert sorted(told.split()) == ["ActiveState=inactive", "ConditionResult=no"]
 
 
-def test_hooks_do_not_come_with_a_followers_oned(
+def test_restart_of_a_followers_oned_starts_no_leader_service(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """Its unit wants the hook manager and the timer, at a restart as at a boot."""
+    """Oned's unit wants the hook manager and the timer, both at a restart and at boot."""
     name, follower = a_follower(frontends, leading)
     wants = frontends[follower].check_output("systemctl show --property Wants --value opennebula").split()
     assert {"opennebula-hem.service", "opennebula-showback.timer"} <= set(wants)
@@ -108,17 +108,17 @@ def test_hooks_do_not_come_with_a_followers_oned(
     assert leading() == name
 
 
-def test_a_boot_starts_none_of_them(frontends: Mapping[str, Host]) -> None:
-    """One alone starts them."""
+def test_leader_services_are_not_enabled_at_boot(frontends: Mapping[str, Host]) -> None:
+    """Only the program leader_services starts them."""
     for name, host in frontends.items():
         for unit in UNITS:
             assert host.run("systemctl is-enabled %s", unit).stdout.strip() in {"disabled", "static"}, f"{name}: {unit}"
 
 
-def test_what_ended_on_the_leader_is_started_again(
+def test_stopped_service_on_the_leader_is_restarted(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """Without an event that tells of it."""
+    """No event announces the stop, so the periodic run must notice it."""
     name, _ = a_follower(frontends, leading)
     frontends[name].check_output("systemctl stop opennebula-hem opennebula-showback.timer")
     wanted = on(frontends, name)
@@ -144,7 +144,7 @@ def test_site_reports_a_crash_of_oneflow_with_its_journal(
     assert where() == on(frontends, name)
 
 
-def test_they_follow_the_leader_and_hold_up_no_oned(
+def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
     frontends: Mapping[str, Host],
     endpoints: Mapping[str, str],
     session: str,
@@ -152,7 +152,7 @@ def test_they_follow_the_leader_and_hold_up_no_oned(
     leading: Callable[[], str | None],
     figures: list[str],
 ) -> None:
-    """The leader's oned is stopped, and its OneFlow does not hear that it should end: nobody waits long for that."""
+    """The leader's oned is stopped while its OneFlow ignores the stop signal."""
     old, _ = a_follower(frontends, leading)
     override_oneflow(frontends[old], "KillSignal=SIGCONT")
     try:

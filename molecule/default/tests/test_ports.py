@@ -28,7 +28,7 @@ def claimed(table: tuple[ports.Port, ...], lab: Lab, name: str) -> list[ports.Cl
     return ports.claims(table, host.groups, str(host.address), str(lab.floating or ""), {})
 
 
-def test_nothing_listens_that_the_table_does_not_have(
+def test_every_listener_is_in_the_port_table(
     table: tuple[ports.Port, ...], lab: Lab, listeners: Mapping[str, set[Listener]]
 ) -> None:
     """The firewall leaves a port that is missing from the table open to everyone."""
@@ -41,7 +41,7 @@ def test_nothing_listens_that_the_table_does_not_have(
     assert unknown == []
 
 
-def test_what_the_table_has_is_there(
+def test_every_port_in_the_table_has_a_listener(
     table: tuple[ports.Port, ...], lab: Lab, listeners: Mapping[str, set[Listener]], variables: Mapping[str, Any]
 ) -> None:
     """Each row is open on at least one host: some services run on the leader only."""

@@ -1,4 +1,4 @@
-"""What a virtual machine needs is there as it is declared, on every front-end."""
+"""The declared networks, images and templates exist on every front-end."""
 
 from __future__ import annotations
 
@@ -36,14 +36,16 @@ def image_file(lab: Lab) -> None:
 
 
 def declare(inventory: Path, *options: str, **changed: Any) -> Run:
-    """Run the role with these."""
+    """Run the role resources with the default declaration and these overrides."""
     declared = json.dumps({**DECLARED, **changed})
     return run("molecule/default/resources.yml", inventory, "--extra-vars", declared, *options).must_succeed()
 
 
 @pytest.mark.usefixtures("image_file")
-def test_what_is_declared_is_made_once_and_kept_so(inventory: Path, endpoints: Mapping[str, str], session: str) -> None:
-    """Check mode says it before, and writes nothing."""
+def test_declared_resources_are_created_once_and_updated(
+    inventory: Path, endpoints: Mapping[str, str], session: str
+) -> None:
+    """Check mode predicts the change and writes nothing."""
     assert sum(declare(inventory, "--check").changed.values()) == 1
     assert sum(declare(inventory).changed.values()) == 1
     assert sum(declare(inventory).changed.values()) == 0

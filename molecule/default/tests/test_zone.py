@@ -1,4 +1,4 @@
-"""The zone as the first run left it."""
+"""The zone after the first run."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def files(frontends: Mapping[str, Host]) -> dict[str, str]:
 
 
 def raft_block(text: str) -> dict[str, int]:
-    """Read the RAFT block; the test does so by itself, for the collection's parser is what wrote it."""
+    """Parse the RAFT block independently of the collection's parser, which wrote it."""
     blocks = re.findall(r"^RAFT\s*=\s*\[(.*?)\]", text, re.MULTILINE | re.DOTALL)
     assert len(blocks) == 1, f"oned.conf holds {len(blocks)} RAFT blocks"
     lines = "\n".join(line.split("#")[0] for line in blocks[0].splitlines())
@@ -53,8 +53,8 @@ def wanted(variables: Mapping[str, Any], rank: int) -> dict[str, int]:
     }
 
 
-def test_the_zone_is_whole(endpoints: Mapping[str, str], session: str) -> None:
-    """One leader, equal terms and indexes, every server under the id that the zone knows it by: in oned's own words."""
+def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
+    """Oned reports one leader, equal terms and indexes, and on each server the ID that the zone lists for it."""
     assert len(endpoints) == 3
     assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
 
@@ -73,8 +73,8 @@ def test_a_write_on_each_server_reaches_all_databases(
         assert sorted(held) == sorted(names), f"the database of {name} holds something else"
 
 
-def test_the_databases_are_equal(frontends: Mapping[str, Host]) -> None:
-    """By content, table by table, the log included."""
+def test_databases_are_equal(frontends: Mapping[str, Host]) -> None:
+    """Their contents are compared table by table, including the Raft log."""
     held = ask.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),
@@ -85,13 +85,13 @@ def test_the_databases_are_equal(frontends: Mapping[str, Host]) -> None:
     assert [database.unapplied(host) for host in frontends.values()] == [[], [], []]
 
 
-def test_no_copy_of_the_database_lies_about(frontends: Mapping[str, Host]) -> None:
-    """Runs that were killed made some, with the zone's credentials in them."""
+def test_no_database_dump_is_left_behind(frontends: Mapping[str, Host]) -> None:
+    """Killed runs have created dumps, which contain the zone's credentials."""
     assert not any(host.check_output(CLONES) for host in frontends.values())
 
 
-def test_the_credentials_are_identical(frontends: Mapping[str, Host]) -> None:
-    """Every file of oneadmin's .one, by digest; the digests are not the credentials."""
+def test_credentials_are_identical_on_all_front_ends(frontends: Mapping[str, Host]) -> None:
+    """Every file in oneadmin's .one is compared by digest, so that a failure shows no secret."""
     digests = {
         name: host.check_output("cd /var/lib/one/.one && find . -type f -exec sha256sum {} + | sort -k 2")
         for name, host in frontends.items()
@@ -102,18 +102,20 @@ def test_the_credentials_are_identical(frontends: Mapping[str, Host]) -> None:
 
 @pytest.mark.parametrize("name", ["fe1", "fe2", "fe3"])
 class TestFrontend:
-    """One front-end by itself."""
+    """Checks of each single front-end."""
 
-    def test_secrets_belong_to_those_who_need_them(self, frontends: Mapping[str, Host], name: str) -> None:
-        """Nobody else may read credentials or the file with the database's password."""
+    def test_secret_files_have_restricted_permissions(self, frontends: Mapping[str, Host], name: str) -> None:
+        """This covers the credentials and oned.conf, which has the database password."""
         host = frontends[name]
         listing = host.check_output("find /var/lib/one/.one -type f -printf '%p %m %u:%g\\n'")
         assert [line for line in listing.splitlines() if not line.endswith(" 600 oneadmin:oneadmin")] == []
         conf = host.file("/etc/one/oned.conf")
         assert (conf.user, conf.group, oct(conf.mode)) == ("root", "oneadmin", "0o640")
 
-    def test_no_secret_lies_open(self, frontends: Mapping[str, Host], name: str) -> None:
-        """Where a password may be it is found; others cannot read it, and no log and no command line holds one."""
+    def test_no_password_is_in_a_public_file_log_or_command_line(
+        self, frontends: Mapping[str, Host], name: str
+    ) -> None:
+        """As a control, the search must find the passwords in the two files that should contain them."""
         script = """
             set -u
             patterns() {
@@ -135,37 +137,37 @@ class TestFrontend:
         control = ["patterns 2", "found /etc/one/oned.conf", "found /var/lib/one/.one/one_auth"]
         assert found == [*control, "journal 0"]
 
-    def test_the_raft_block_is_whole(self, files: Mapping[str, str], variables: Mapping[str, Any], name: str) -> None:
-        """All six values, as the inventory says, this server's own timer among them."""
+    def test_raft_block_matches_the_inventory(
+        self, files: Mapping[str, str], variables: Mapping[str, Any], name: str
+    ) -> None:
+        """All six values are compared, including this server's own election timeout."""
         assert raft_block(files[name]) == wanted(variables, list(files).index(name))
 
-    def test_oned_is_younger_than_its_file(self, frontends: Mapping[str, Host], name: str) -> None:
-        """A file that nobody read since says nothing about the process."""
+    def test_oned_started_after_oned_conf_was_written(self, frontends: Mapping[str, Host], name: str) -> None:
+        """Otherwise the file's contents would prove nothing about the running process."""
         assert started_after_write(frontends[name], "opennebula", "/etc/one/oned.conf")
 
     def test_the_isolation_level_will_survive_a_restart(self, frontends: Mapping[str, Host], name: str) -> None:
-        """It runs with it, and a file says it."""
+        """The level is set both in the running server and in its option files."""
         host = frontends[name]
         assert database.query(host, "SELECT @@global.tx_isolation") == [["READ-COMMITTED"]]
         assert "READ-COMMITTED" in host.check_output("mariadbd --print-defaults").upper()
 
     def test_services_start_at_boot(self, frontends: Mapping[str, Host], name: str) -> None:
-        """A machine that comes back must join by itself."""
+        """A rebooted host must rejoin by itself."""
         for unit in ("opennebula", "mariadb"):
             service = frontends[name].service(unit)
             assert service.is_enabled
             assert service.is_running
 
-    def test_the_names_of_all_are_known_without_a_resolver(
-        self, frontends: Mapping[str, Host], lab: Lab, name: str
-    ) -> None:
-        """From /etc/hosts; a machine's own name may be a loopback there, as Debian's installer writes it."""
+    def test_front_end_names_resolve_without_dns(self, frontends: Mapping[str, Host], lab: Lab, name: str) -> None:
+        """They are in /etc/hosts, where Debian's installer may map a host's own name to a loopback address."""
         for peer in lab.of("frontends"):
             found = frontends[name].check_output("getent ahostsv4 %s", peer.name).split()[0]
             assert found == str(peer.address) or (peer.name == name and found.startswith("127."))
 
-    def test_the_version_says_what_it_is(self, frontends: Mapping[str, Host], name: str, series: Any) -> None:
-        """The test double says so wherever one could meet it."""
+    def test_test_double_is_labelled_consistently(self, frontends: Mapping[str, Host], name: str, series: Any) -> None:
+        """The version, the package description and the marker file must agree."""
         host = frontends[name]
         version, description = host.check_output(
             "dpkg-query --show --showformat='${Version}|${Description}' opennebula"
@@ -175,8 +177,10 @@ class TestFrontend:
         assert ("standin" in version) == host.file("/usr/lib/one/standin").exists
 
 
-def test_the_leader_runs_with_its_file(files: Mapping[str, str], endpoints: Mapping[str, str], session: str) -> None:
-    """In oned's own words; followers pass this question on, so that only the leader's answer can be had."""
+def test_leaders_running_raft_settings_match_its_file(
+    files: Mapping[str, str], endpoints: Mapping[str, str], session: str
+) -> None:
+    """Followers forward one.system.config, so only the leader's settings can be read."""
     leading = leader(ask.servers(list(endpoints.values()), session))
     name = next(name for name, endpoint in endpoints.items() if endpoint == leading)
     running = str(ask.ask(endpoints[name], session, "one.system.config"))
@@ -186,15 +190,15 @@ def test_the_leader_runs_with_its_file(files: Mapping[str, str], endpoints: Mapp
 
 
 def test_election_timers_are_distinct(files: Mapping[str, str]) -> None:
-    """Equal timers collide: each candidate votes for itself."""
+    """Equal timers cause split votes, because each candidate votes for itself."""
     timers = [raft_block(text)["ELECTION_TIMEOUT_MS"] for text in files.values()]
     assert len(set(timers)) == len(timers) == 3
 
 
-def test_etc_one_is_identical_but_for_what_must_differ(
+def test_etc_one_differs_only_in_per_host_values(
     frontends: Mapping[str, Host], files: Mapping[str, str], series: Any
 ) -> None:
-    """SERVER_ID, the election timer, the machine's name, address and uploads differ, and nothing else; no backups."""
+    """Only SERVER_ID, the election timeout, and the host's name, address and upload path differ. No backups remain."""
     web = {
         "sunstone": {"sunstone-server.conf": r"(?m)^(:(?:host|tmpdir|vnc_proxy_port): ).*"},
         "fireedge": {
@@ -225,8 +229,8 @@ def test_etc_one_is_identical_but_for_what_must_differ(
     assert len(ids) == 3
 
 
-def test_nodes_report_to_the_front_end_that_sent_them(lab: Lab, frontends: Mapping[str, Host]) -> None:
-    """To its own address, and not to one that moves or that ssh happened to come from."""
+def test_monitor_address_is_the_front_ends_own(lab: Lab, frontends: Mapping[str, Host]) -> None:
+    """Nodes must not report to an address that moves, or to whichever one the SSH connection came from."""
     for name, host in frontends.items():
         told = re.findall(r'^\s*MONITOR_ADDRESS\s*=\s*"(.*)"', host.file("/etc/one/monitord.conf").content_string, re.M)
         assert told == [str(lab.host(name).address)]
@@ -234,29 +238,29 @@ def test_nodes_report_to_the_front_end_that_sent_them(lab: Lab, frontends: Mappi
 
 
 def test_raft_has_no_hooks(files: Mapping[str, str]) -> None:
-    """They can hang oned's stop."""
+    """Raft hooks can make oned's stop hang."""
     for name, text in files.items():
         assert re.findall(r"^\s*RAFT_(?:LEADER|FOLLOWER)_HOOK\b", text, re.MULTILINE) == [], name
 
 
-def test_guests_are_told_the_balancers_address(files: Mapping[str, str], lab: Lab) -> None:
-    """The leader's OneGate moves, what stands in a guest does not."""
+def test_onegate_endpoint_is_the_vip(files: Mapping[str, str], lab: Lab) -> None:
+    """OneGate moves with the leader, but the endpoint inside a guest does not change."""
     for text in files.values():
         assert re.findall(r'^ONEGATE_ENDPOINT\s*=\s*"(.*)"', text, re.MULTILINE) == [f"http://{lab.floating}:5030"]
 
 
-def test_users_may_not_choose_the_vlans_of_a_trunk(files: Mapping[str, str]) -> None:
-    """Beside the attributes that OpenNebula restricts by itself."""
+def test_tagged_vlans_are_a_restricted_attribute(files: Mapping[str, str]) -> None:
+    """OpenNebula's default restrictions are kept."""
     for text in files.values():
         assert {"NIC/VLAN_TAGGED_ID", "NIC/MAC"} <= set(
             re.findall(r'^VM_RESTRICTED_ATTR\s*=\s*"(.*)"', text, re.MULTILINE)
         )
 
 
-def test_the_zones_endpoint_can_be_followed(
+def test_zone_endpoint_passes_certificate_verification(
     endpoints: Mapping[str, str], session: str, lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """By a program that checks certificates as OpenNebula's clients do, on every front-end and web machine."""
+    """On every front-end and web host, with the verification that OpenNebula's clients use."""
     document = str(ask.ask(next(iter(endpoints.values())), session, "one.zone.info", 0, False))
     assert f"https://{lab.floating}:2633/RPC2" in document
     for host in {*lab.of("frontends"), *lab.of("sunstones")}:

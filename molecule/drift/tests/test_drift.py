@@ -1,4 +1,4 @@
-"""A cloud that drifted is reported as it is and mended, and whatever did not drift is left alone: the second run."""
+"""Drift is reported and repaired, and everything else is left alone, as in any second run."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from tests.drift.machine import differences, fingerprint
 from tests.drift.play import Run, only, run
 from tests.zone import ask, database
 
-# One damage per machine, so that whatever a run says of a machine is about that damage.
+# One kind of drift per host, so that each change on a host can be attributed to it.
 EDITED, STOPPED, DROPPED = "fe1", "fe2", "fe3"
 FLUSHED, BEHIND = "cache1", "cache2"
 RULES = "nft list table inet nebula_ha_firewall"
 CONF = "/etc/one/oned.conf"
-# Settings that a run wrote before it was broken off.
+# Detects a configuration file that is newer than its service, as after an interrupted run.
 STARTED = 'date --date "$(systemctl show -P ExecMainStartTimestamp memcached)" +%s'
 NEWER = f"test $(stat --format %Y /etc/memcached.conf) -gt $({STARTED})"
-# What mends each: the modules that say that they changed something, and no others.
+# The only modules that may report a change on each host.
 REPAIRS = {
     EDITED: {"oned_conf", "systemd_service", "unit_started"},
     STOPPED: {"unit_started"},
@@ -36,19 +36,18 @@ GRANTS = "SELECT COUNT(*) FROM mysql.db WHERE Db = 'opennebula' AND User = 'onea
 
 @dataclasses.dataclass
 class Mended:
-    """What the runs said and did about the damages."""
+    """The results of the check-mode run and of the repairing run."""
 
     predicted: Run
     still_damaged: tuple[bool, ...]
     touched: Mapping[str, object]
     made: Run
-    differs: Mapping[str, set[str]]  # by front-end, of what it was with its damage
+    differs: Mapping[str, set[str]]  # by front-end, compared with its drifted state
     argv: Watch
 
 
 def damages(machines: Mapping[str, Host]) -> tuple[bool, ...]:
-    """Say which damage is there: the edited file, the stopped unit, the dropped grant, the flushed rules, the
-    service that has not read its settings."""
+    """Return which drifts exist: edited file, stopped unit, dropped grant, flushed rules, unapplied settings."""
     return (
         bool(re.search(r"XMLRPC_TIMEOUT_MS\s*=\s*777\b", machines[EDITED].file(CONF).content_string)),
         machines[STOPPED].check_output("systemctl show --property ActiveState --value opennebula") == "inactive",
@@ -59,11 +58,11 @@ def damages(machines: Mapping[str, Host]) -> tuple[bool, ...]:
 
 
 def repairs(made: Run) -> dict[str, set[str]]:
-    """Name the modules that changed something, by machine."""
+    """Return the modules that changed something, by host."""
     found: dict[str, set[str]] = {}
     for change in made.changes:
         module = change.action.rpartition(".")[2]
-        # The zone's leader, whoever that is, gives a server that was started the records that it lacks.
+        # Ignore the resynchronization of a restarted server, which runs on whichever host leads.
         if module != "zone_server":
             found.setdefault(change.host, set()).add(module)
     return found
@@ -71,7 +70,7 @@ def repairs(made: Run) -> dict[str, set[str]]:
 
 @pytest.fixture(scope="module")
 def mended(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str) -> Mended:
-    """Damage all five machines, look, and mend."""
+    """Introduce drift on five hosts, run site.yml in check mode, and then run it for real."""
     frontends[EDITED].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", CONF)
     frontends[STOPPED].check_output("systemctl stop opennebula")
     host = frontends[DROPPED]
@@ -81,7 +80,7 @@ def mended(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     assert all(damages(machines))
     password = re.findall(r'^[^#\n]*PASSWD\s*=\s*"([^"]+)"', host.file(CONF).content_string, re.MULTILINE)[0]
     before = {name: fingerprint(host) for name, host in frontends.items()}
-    # What is not damaged is left to the run that mends: it looks at the whole cloud.
+    # Check mode covers only the drifted hosts; the real run covers the whole cloud.
     damaged = f"frontends,{FLUSHED},{BEHIND}"
     predicted = run("playbooks/site.yml", inventory, "--check", "--diff", "--limit", damaged)
     touched = {name: differences(before[name], fingerprint(host)) for name, host in frontends.items()}
@@ -92,8 +91,8 @@ def mended(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     return Mended(predicted, still_damaged, touched, made, differs, watch)
 
 
-def test_looking_mends_nothing(mended: Mended) -> None:
-    """Files, modes, packages and processes are what they were; the verdict is that the zone lacks a server."""
+def test_check_mode_repairs_nothing(mended: Mended) -> None:
+    """Files, modes, packages and processes are unchanged, and the run reports the stopped server."""
     assert len(mended.predicted.failures) == 1, mended.predicted.failures
     assert "degraded" in mended.predicted.failures[0]
     assert STOPPED in mended.predicted.failures[0]
@@ -101,8 +100,8 @@ def test_looking_mends_nothing(mended: Mended) -> None:
     assert not any(mended.touched.values()), mended.touched
 
 
-def test_the_edit_is_shown_as_the_diff_that_is_then_made(mended: Mended) -> None:
-    """The same diff of the same file, before and while it is made, and it says both values."""
+def test_predicted_diff_matches_the_applied_diff(mended: Mended) -> None:
+    """The diff shows the edited value."""
     predicted = only(mended.predicted.of(EDITED), CONF)
     made = only(mended.made.of(EDITED), CONF)
     assert predicted.diffs == made.diffs
@@ -110,38 +109,38 @@ def test_the_edit_is_shown_as_the_diff_that_is_then_made(mended: Mended) -> None
 
 
 def test_the_stopped_unit_is_reported(mended: Mended) -> None:
-    """By the look and by the run."""
+    """Both check mode and the real run report it."""
     for told in (mended.predicted, mended.made):
         assert any("unit_started" in change.action for change in told.of(STOPPED)), told.of(STOPPED)
 
 
 def test_the_dropped_grant_is_reported(mended: Mended) -> None:
-    """By the look and by the run."""
+    """Both check mode and the real run report it."""
     for told in (mended.predicted, mended.made):
         only(told.of(DROPPED), "mariadb_user")
 
 
 def test_the_flushed_rules_are_reported(mended: Mended) -> None:
-    """By the look and by the run: what counts is what the kernel has, for the file is as it was."""
+    """Both runs compare the kernel's rules, because the file is unchanged."""
     for told in (mended.predicted, mended.made):
         assert ["nft_table" in change.action for change in told.of(FLUSHED)] == [True], told.of(FLUSHED)
 
 
-def test_settings_that_were_not_taken_over_are_reported(mended: Mended) -> None:
-    """By the look and by the run, although the file is as it should be."""
+def test_unapplied_settings_are_reported(mended: Mended) -> None:
+    """Both runs report the pending restart, although the file is correct."""
     for told in (mended.predicted, mended.made):
         assert any("unit_started" in change.action for change in told.of(BEHIND)), told.of(BEHIND)
 
 
-def test_the_run_mends_all_and_nothing_else(mended: Mended, machines: Mapping[str, Host]) -> None:
-    """No damage is left, and nothing changed but for a damage of its machine: the others report no change at all."""
+def test_run_repairs_all_drift_and_nothing_else(mended: Mended, machines: Mapping[str, Host]) -> None:
+    """Each change belongs to its host's drift, and the other hosts report no change."""
     mended.made.must_succeed()
     assert not any(damages(machines))
     assert repairs(mended.made) == REPAIRS, mended.made.changes
 
 
-def test_files_and_processes_that_were_right_stay(mended: Mended) -> None:
-    """A restart for the edited file and a start of what was stopped; packages and modes are what they were."""
+def test_correct_files_and_processes_are_untouched(mended: Mended) -> None:
+    """The edited file causes one restart, and the stopped unit one start. Packages and modes are unchanged."""
     assert mended.differs == {
         EDITED: {f"content of {CONF}", "process of opennebula"},
         STOPPED: {"process of opennebula"},
@@ -149,12 +148,11 @@ def test_files_and_processes_that_were_right_stay(mended: Mended) -> None:
     }
 
 
-def test_no_password_was_on_a_command_line_meanwhile(mended: Mended) -> None:
-    """Neither here nor on the machines: their processes are seen from here, dozens of times during the run."""
+def test_no_password_appears_on_a_command_line(mended: Mended) -> None:
+    """The processes of the controller and of all hosts are polled dozens of times during the run."""
     assert mended.argv.looks > 20
     assert mended.argv.seen == set()
 
 
-def test_the_zone_is_whole_again(mended: Mended, endpoints: Mapping[str, str], session: str) -> None:
-    """All three, in step."""
+def test_zone_is_healthy_after_the_repair(mended: Mended, endpoints: Mapping[str, str], session: str) -> None:
     assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []

@@ -1,6 +1,6 @@
-"""Each fault with a client outside at the floating address: it writes, reads and is logged in, and is not let down.
+"""Faults of a follower, a balancer or a cache, while a client writes, reads and stays logged in through the VIP.
 
-The leader's own faults came before, in `tests`.
+The leader's faults run earlier, in `tests`.
 """
 
 from __future__ import annotations
@@ -37,23 +37,23 @@ CACHE = "the cache that holds the session is stopped"
 FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE)
 AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
 HEALS_WITHIN = 90.0
-# Seconds to watch on: a call that was passed on to a server that is gone may hang for ten of them.
+# Seconds to observe after the fault. A call that was forwarded to a dead server may hang for ten seconds.
 WATCH, WATCH_BALANCER = 20.0, 12.0
-# Seconds without service, each the bar itself or well above what was measured (README, Figures).
+# The allowed outages in seconds. Each is the stated target, or well above the measurements (README, Figures).
 BALANCER_LIMIT = 3.0
-BEHIND_LIMIT = 5.0  # what is behind the balancers is found dead, and nobody waits for it any more
+BEHIND_LIMIT = 5.0  # until the balancers mark a backend as down and no request waits for it
 # HAProxy gives up a frozen FireEdge after at most 7.5 s: 1 s until its next check, and two checks of 3 s that are 0.5 s
 # apart. The checks are slow on purpose, because a busy FireEdge that is marked down loses its requests.
 FROZEN_FIREEDGE_LIMIT = 9.5
-SETTLES = 5.0  # after healing, before there must be one holder
+SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold the VIP
 
 
 @dataclasses.dataclass
 class Struck(Site):
-    """The cloud, and who of it is to be struck."""
+    """The cloud, with the choice of each fault's target."""
 
     def cache_in_use(self) -> str:
-        """Name the cache that takes the session of a login."""
+        """Return the name of the cache that stores a login's session."""
         browser = open_browser(self.cloud.web, self.session, self.cloud.ca, 3)
         # FireEdge writes nothing for a user who is logged in already, but it polls the cache.
         counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"
@@ -73,7 +73,7 @@ class Struck(Site):
         return int(next(line.split()[2] for line in told.splitlines() if line.startswith(f"STAT {counter} ")))
 
     def strike(self, name: str, leading: str) -> tuple[str, Strike]:
-        """Prepare the fault, and name its victim."""
+        """Prepare the fault. Return the name of its target, and the fault."""
         if name == CACHE:
             victim = self.cache_in_use()
             return victim, stop_unit(self.machines[victim], "memcached")
@@ -89,7 +89,7 @@ class Struck(Site):
 
 @dataclasses.dataclass
 class Trial:
-    """A fault, what the client saw of it, and the cloud before, during and after."""
+    """A fault, what the client observed, and the cloud's state before, during and after it."""
 
     name: str
     victim: str
@@ -121,7 +121,7 @@ def trial_of(
     write: Callable[[str, str], str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
-    """Run one trial: whole before, struck under the client, healed, and whole again."""
+    """Run one trial: check the zone, inject the fault under load, undo it, and wait for recovery."""
     assert site.wrong(HEALS_WITHIN) == [], "the zone was not whole before the fault"
     before = site.servers()
     leading = leader(before)
@@ -140,9 +140,9 @@ def trial_of(
         strike.heal()
     healed = time.monotonic()
     ask.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
-    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the bar is a time, not a condition
+    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the limit is a time, not a condition
     holding = site.holders()
-    # An idle zone does not tell a server that is behind what it missed: the next write does.
+    # A lagging server catches up only with the next write, not in an idle zone.
     write(site.endpoints[leader(site.servers()) or leading], "settle")
     wrong_after = site.wrong(HEALS_WITHIN)
     contents = ask.wait_for(
@@ -168,12 +168,11 @@ def trial_of(
 
 
 def watched(name: str) -> float:
-    """Give the seconds that the client goes on after the hit."""
+    """Return the seconds for which the client continues after the fault."""
     return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
 
 
-def test_the_fault_hit(trial_of: Trial) -> None:
-    """The deed is proven, and it was none of the zone's business who leads it."""
+def test_fault_took_effect_without_an_election(trial_of: Trial) -> None:
     assert trial_of.proof
     new = leader(trial_of.during)
     assert new
@@ -182,8 +181,8 @@ def test_the_fault_hit(trial_of: Trial) -> None:
 
 
 @pytest.mark.parametrize("kind", ["write", "read", "page"])
-def test_the_service_is_back_in_time(trial_of: Trial, kind: Any, series: Any, figures: list[str]) -> None:
-    """No second outage follows the first one either."""
+def test_service_recovers_within_the_limit(trial_of: Trial, kind: Any, series: Any, figures: list[str]) -> None:
+    """The limit also applies to any later outage."""
     bar = BALANCER_LIMIT if trial_of.name in AT_BALANCER else BEHIND_LIMIT
     if (trial_of.name, kind, series.web) == (FROZEN, "page", "fireedge"):
         bar = FROZEN_FIREEDGE_LIMIT
@@ -199,10 +198,10 @@ def test_the_service_is_back_in_time(trial_of: Trial, kind: Any, series: Any, fi
     assert service.longest_gap <= bar
 
 
-def test_nobody_is_logged_out_but_by_a_lost_cache(trial_of: Trial, series: Any, figures: list[str]) -> None:
-    """The session survives. Only the Ruby Sunstone loses it with its cache; a new login then holds within seconds.
+def test_sessions_survive_unless_sunstone_loses_its_cache(trial_of: Trial, series: Any, figures: list[str]) -> None:
+    """The Ruby Sunstone loses a session with its cache, and a new login then works within seconds.
 
-    One is enough, but for a page that another web machine answers before it has given the cache up too.
+    One login is enough, unless another web host serves a page before it has marked the cache as down too.
     """
     sessions = judge_sessions(trial_of.calls, trial_of.fault)
     if trial_of.name == CACHE and series.web == "sunstone":
@@ -217,8 +216,8 @@ def test_nobody_is_logged_out_but_by_a_lost_cache(trial_of: Trial, series: Any, 
         assert sessions.lost == 0
 
 
-def test_one_balancer_answers_throughout(trial_of: Trial) -> None:
-    """One turn, or a second by the other: never both by turns. After healing one machine holds the address."""
+def test_vip_moves_at_most_once(trial_of: Trial) -> None:
+    """The two balancers never alternate, and after recovery exactly one holds the VIP."""
     balancers = [turn.balancer for turn in turns(trial_of.calls)]
     assert len(balancers) == len(set(balancers)) <= (2 if trial_of.name in AT_BALANCER else 1)
     if trial_of.name in (BALANCER, BALANCER_FROZEN):
@@ -227,8 +226,8 @@ def test_one_balancer_answers_throughout(trial_of: Trial) -> None:
     assert len(trial_of.holders) == 1, trial_of.holders
 
 
-def test_no_acknowledged_write_is_lost_or_doubled(trial_of: Trial, figures: list[str]) -> None:
-    """Every one is read back from all three databases, once."""
+def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial, figures: list[str]) -> None:
+    """Each write is in all three databases exactly once."""
     ledger = judge_ledger(trial_of.calls, trial_of.held, trial_of.prefix)
     figures.append(
         f"{trial_of.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
@@ -239,8 +238,8 @@ def test_no_acknowledged_write_is_lost_or_doubled(trial_of: Trial, figures: list
     assert ledger.sound, ledger
 
 
-def test_the_zone_is_whole_again(trial_of: Trial) -> None:
-    """All three in step by their own words, and their databases equal by content."""
+def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
+    """All three servers report the same state, and their databases have equal contents."""
     assert trial_of.wrong_after == []
     assert database.differing(trial_of.contents) == []
     assert not any(trial_of.unapplied.values()), trial_of.unapplied

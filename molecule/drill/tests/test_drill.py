@@ -1,4 +1,4 @@
-"""The leader is lost in every way there is, and what was promised for it holds: in each trial, and over all of them."""
+"""Every kind of leader failure, with the guarantees checked in each trial and across all trials."""
 
 from __future__ import annotations
 
@@ -31,31 +31,31 @@ from tests.faults.site import Site, term
 from tests.zone.raft import leader
 
 CASES = drill.chosen()
-# Every trial's figures, one a line, for `make bench`.
+# The measurements of every trial, one per line, for `make bench`.
 RECORDS = ROOT / "tests" / "output" / "drill.jsonl"
-# Seconds without a good write, at worst of ENOUGH trials.
+# The allowed seconds without a successful write, in the worst of ENOUGH trials.
 FAST = {KILLED: 3.5, STOPPED: 3.5, CUT: 5.0, FROZEN: 5.0, HUNG: 5.0, ABORTS: 5.0}
-# A trial by itself may meet a busy machine, or the moment in which only the second candidate holds the last record.
+# Extra seconds for a single trial, in which the host may be busy or only the second candidate has the last record.
 SPARE, READ_SPARE = 10.0, 4.0
-# Election timeouts without a good write, the median of all trials, in make bench.
+# The allowed median time without a successful write in make bench, in election timeouts.
 DEFAULT = {KILLED: 1.2, STOPPED: 1.2, CUT: 1.5, FROZEN: 1.5}
 OTHERWISE = 30.0
 # Seconds by which the election timeout of the default profile exceeds that of `fast`.
 SLOWER = 2.0
-COLLIDES = "upstream"  # its timers are equal
-ENOUGH = 10  # trials for a worst and a median
+COLLIDES = "upstream"  # this profile's election timeouts are equal
+ENOUGH = 10  # trials needed for a worst case and a median
 TRIALS = Counter((case.profile, case.fault) for case in CASES)
 READ_GAP = 1.5
-STOPS_ITS_OWN = 10.0 + 3.0  # what stops takes its time
+STOPS_ITS_OWN = 10.0 + 3.0  # includes the time that the services need to stop
 
 
 def many(case: drill.Case) -> bool:
-    """Whether there are enough trials of its kind for bars in seconds."""
+    """Return whether a case has enough trials for the strict limits."""
     return TRIALS[case.profile, case.fault] >= ENOUGH
 
 
 def spare(case: drill.Case, seconds: float = SPARE) -> float:
-    """What a single trial has beyond the bar."""
+    """Return the extra seconds allowed for a case with few trials."""
     return 0.0 if many(case) else seconds
 
 
@@ -77,7 +77,7 @@ def the_drill(
 
 @pytest.fixture(scope="module")
 def records() -> list[verdict.Record]:
-    """The figures of the trials so far, on disk as well."""
+    """The measurements of the trials so far, which are also written to disk."""
     RECORDS.parent.mkdir(parents=True, exist_ok=True)
     RECORDS.write_text("")
     return []
@@ -91,7 +91,7 @@ def trial_of(
     figures: list[str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
-    """Run one trial, with its profile, and keep its figures whatever becomes of the assertions."""
+    """Run one trial with its profile, and record its measurements even if assertions fail later."""
     the_drill.switch(request.param.profile)
     found = the_drill.trial(request.param, tmp_path_factory.mktemp("trial"))
     record = recorded(found)
@@ -109,7 +109,7 @@ def trial_of(
 
 
 def recorded(found: Trial) -> verdict.Record:
-    """Give the figures of a trial."""
+    """Return the measurements of a trial."""
     assert found.elected
     name, at = found.elected
     writes = pause(found)
@@ -141,17 +141,17 @@ def recorded(found: Trial) -> verdict.Record:
 
 
 def pause(found: Trial) -> Pause:
-    """How long no write went through: whoever gives up early then waits behind those that waited."""
+    """Return the gap in writes of both clients, because the impatient one's calls queue behind the patient one's."""
     return judge_pause([*found.calls, *found.patient], "write", found.fault)
 
 
 def failures(calls: Sequence[Call]) -> int:
-    """Count the writes without a good answer."""
+    """Count the writes that were not acknowledged."""
     return sum(call.kind == "write" and call.outcome != "acknowledged" for call in calls)
 
 
 def missing(found: Trial) -> set[str]:
-    """Name the acknowledged writes that the leader's database lacks, or half of all."""
+    """Return the acknowledged writes that are missing from the leader's database, or from at least half of all."""
     ledger = judge_ledger([*found.calls, *found.patient], found.held, found.prefix)
     lacking = {
         name: {server for server, names in ledger.missing.items() if name in names} for name in ledger.acknowledged
@@ -160,8 +160,8 @@ def missing(found: Trial) -> set[str]:
     return {name for name, servers in lacking.items() if new in servers or 2 * len(servers) >= len(found.held)}
 
 
-def test_the_fault_hit_the_leader(trial_of: Trial) -> None:
-    """The deed is proven, writes failed, and another server leads."""
+def test_fault_causes_a_leader_change(trial_of: Trial) -> None:
+    """The fault took effect, writes failed, and another server leads."""
     assert trial_of.proof
     assert judge_pause(trial_of.calls, "write", trial_of.fault).failed
     new = leader({**trial_of.during, trial_of.struck: None})
@@ -171,8 +171,8 @@ def test_the_fault_hit_the_leader(trial_of: Trial) -> None:
         assert trial_of.aborted.total() - trial_of.aborted["refused"] > 200, trial_of.aborted
 
 
-def test_writes_go_on_in_time(trial_of: Trial) -> None:
-    """Once, and for good: nothing fails when the struck server comes back."""
+def test_writes_resume_within_the_limit(trial_of: Trial) -> None:
+    """There is only one outage: no second one when the failed server returns."""
     case = trial_of.case
     bars = {"fast": FAST[case.fault] + spare(case), "default": FAST[case.fault] + SLOWER + SPARE}
     bar = bars.get(case.profile, OTHERWISE)
@@ -184,21 +184,21 @@ def test_writes_go_on_in_time(trial_of: Trial) -> None:
     assert found.gap <= bar, found
 
 
-def test_a_patient_client_loses_only_what_the_struck_server_had(trial_of: Trial) -> None:
-    """Its other calls wait for the next leader. One that is stopped in order takes none with it."""
+def test_patient_client_loses_only_calls_in_flight_on_the_failed_leader(trial_of: Trial) -> None:
+    """Its other calls wait for the next leader. A graceful stop loses no call."""
     planned = trial_of.case.fault == STOPPED
     assert judge_patience(trial_of.patient, None if planned else trial_of.fault) == []
 
 
-def test_reads_go_on(trial_of: Trial) -> None:
-    """At the port for calls that only read, while nobody leads and afterwards."""
+def test_reads_continue_during_the_election(trial_of: Trial) -> None:
+    """They use the read port, and also continue afterwards."""
     service = judge_service(trial_of.calls, "read", trial_of.fault)
     assert service.before >= trial.WARM
     assert service.longest_gap <= READ_GAP + spare(trial_of.case, READ_SPARE), service
 
 
-def test_no_election_collided(trial_of: Trial) -> None:
-    """Candidates did not take each other's votes, and nobody asks for votes when the struck server comes back."""
+def test_no_split_vote_or_second_election(trial_of: Trial) -> None:
+    """The failed server's return must not cause another election."""
     assert term(trial_of.after) == term(trial_of.during)
     if trial_of.case.profile != COLLIDES:
         assert not verdict.collided(trial_of.logs), trial_of.logs
@@ -206,16 +206,15 @@ def test_no_election_collided(trial_of: Trial) -> None:
         assert leader(trial_of.after) == trial_of.elected[0]
 
 
-def test_one_machine_holds_the_address(trial_of: Trial) -> None:
-    """The same before, meanwhile and afterwards."""
+def test_vip_stays_on_one_balancer(trial_of: Trial) -> None:
     meanwhile, afterwards = trial_of.holders
     answered = [turn.balancer for turn in turns(trial_of.calls)]
     assert meanwhile == afterwards == answered, (meanwhile, afterwards, answered)
     assert len(answered) == 1
 
 
-def test_no_acknowledged_write_is_lost_or_doubled(trial_of: Trial) -> None:
-    """All are in the leader's database and in those of a majority, and none is anywhere twice."""
+def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial) -> None:
+    """Each write is in the databases of the leader and of a quorum, and in none twice."""
     ledger = judge_ledger([*trial_of.calls, *trial_of.patient], trial_of.held, trial_of.prefix)
     assert len(ledger.acknowledged) > 60
     assert len(trial_of.held) == 3
@@ -224,8 +223,8 @@ def test_no_acknowledged_write_is_lost_or_doubled(trial_of: Trial) -> None:
     assert missing(trial_of) == set()
 
 
-def test_every_skipped_record_is_named_and_counted(trial_of: Trial) -> None:
-    """By the judgement of every agent; the server's own agent counts them as its database does."""
+def test_every_skipped_record_is_reported_and_counted(trial_of: Trial) -> None:
+    """Every agent names the affected server, and that server's agent counts the records as its database does."""
     skipping = {name for name, records in trial_of.unapplied.items() if records}
     assert skipping <= {trial_of.struck}
     assert trial_of.named == dict.fromkeys(trial_of.named, skipping)
@@ -235,15 +234,15 @@ def test_every_skipped_record_is_named_and_counted(trial_of: Trial) -> None:
         assert (said["skipped"], said["skipped_count"]) == ([int(index) for index in records[:20]], len(records)), name
 
 
-def test_a_leader_that_slept_skips_nothing(trial_of: Trial) -> None:
-    """The others' records reach it when its oned has started anew: whatever it slept over, it is as they are."""
+def test_frozen_leader_skips_no_record(trial_of: Trial) -> None:
+    """It receives the others' records after its oned has restarted, and so ends up with the same data."""
     if trial_of.case.fault != FROZEN:
         pytest.skip("nobody slept")
     assert not any(trial_of.unapplied.values()), trial_of.unapplied
 
 
-def test_the_struck_leader_gets_no_traffic(trial_of: Trial) -> None:
-    """After 2 s: its agent denies that it leads, the balancer counts it as down, and no write is answered by it."""
+def test_failed_leader_gets_no_traffic(trial_of: Trial) -> None:
+    """After 2 s its agent denies leadership, the balancer marks it as down, and it serves no write."""
     since = trial_of.fault.hit + NO_TRAFFIC_AFTER
     looks = [look for look in trial_of.balanced if look.at >= since]
     assert len(looks) > 50
@@ -256,20 +255,20 @@ def test_the_struck_leader_gets_no_traffic(trial_of: Trial) -> None:
     if trial_of.case.fault in (KILLED, STOPPED, CUT, HUNG):
         said = [look.saw for look in trial_of.agent if since <= look.at <= trial_of.healed]
         assert len(said) > 20
-        # 404 for a while where oned ended in order
+        # After a graceful stop of oned, the agent returns 404 for a while.
         assert {status for status, _body in said} - ({404} if trial_of.case.fault == STOPPED else set()) == {503}, said
         assert all(json.loads(body)["reason"] for _status, body in said)
 
 
-def test_no_running_oned_dies(trial_of: Trial) -> None:
-    """Nothing that clients do ends one; the struck one ends by the fault, or as it outlived its majority."""
+def test_no_surviving_oned_restarts(trial_of: Trial) -> None:
+    """Clients cannot crash oned. Only the failed leader's ends, through the fault or after losing quorum."""
     assert {name: trial_of.processes[name] for name in trial_of.survivors} == {
         name: trial_of.before.processes[name] for name in trial_of.survivors
     }
 
 
 def test_services_follow_the_leader(trial_of: Trial) -> None:
-    """All run with it within 15 s of the election, none among the others that are reached, then or later."""
+    """Within 15 s of the election all run on the new leader, and from then on none on another reachable server."""
     assert trial_of.elected
     new, at = trial_of.elected
     until = at + drill.SERVICES_WITHIN + spare(trial_of.case)
@@ -287,8 +286,8 @@ def test_services_follow_the_leader(trial_of: Trial) -> None:
     assert verdict.all_run(trial_of.units_after[new])
 
 
-def test_a_leader_that_is_cut_off_stops_its_own(trial_of: Trial) -> None:
-    """It cannot know that another leads, but that it sees no majority."""
+def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
+    """It cannot know of the new leader, but it can detect that it has lost quorum."""
     if trial_of.case.fault != CUT:
         pytest.skip("nobody was cut off")
     looks = [look for look in trial_of.units[trial_of.struck] if look.at <= trial_of.healed]
@@ -297,14 +296,14 @@ def test_a_leader_that_is_cut_off_stops_its_own(trial_of: Trial) -> None:
     assert silent - trial_of.fault.hit <= STOPS_ITS_OWN + spare(trial_of.case)
 
 
-def test_the_struck_server_follows_by_itself(trial_of: Trial) -> None:
-    """Within 30 s of the end of the fault, whatever became of its process."""
+def test_failed_server_rejoins_by_itself(trial_of: Trial) -> None:
+    """It follows within 30 s of the end of the fault, whether or not its process survived."""
     assert trial_of.followed is not None, trial_of.after
     assert trial_of.followed <= drill.FOLLOWS_WITHIN + spare(trial_of.case)
 
 
-def test_a_hook_of_before_runs_and_nodes_are_measured(trial_of: Trial, figures: list[str]) -> None:
-    """The hook was made while the struck server led; each node's time goes on within 5 minutes."""
+def test_hooks_and_node_monitoring_work_under_the_new_leader(trial_of: Trial, figures: list[str]) -> None:
+    """The hook was created under the old leader. Each node has new monitoring data within 5 minutes."""
     if not trial_of.case.thorough:
         pytest.skip("looked at in one trial")
     assert trial_of.elected
@@ -316,8 +315,8 @@ def test_a_hook_of_before_runs_and_nodes_are_measured(trial_of: Trial, figures: 
     assert all(at < stamp <= at + drill.MONITORED_WITHIN for stamp in trial_of.measured.values()), trial_of.measured
 
 
-def test_the_zone_is_whole_again(trial_of: Trial) -> None:
-    """All three in step by their own words, a server that skipped a record once it was rebuilt."""
+def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
+    """All three servers agree, after any server that skipped a record has been rebuilt."""
     assert trial_of.wrong == []
     assert trial_of.differing == []
 
@@ -325,6 +324,6 @@ def test_the_zone_is_whole_again(trial_of: Trial) -> None:
 MEDIANS = {fault: bar for fault, bar in DEFAULT.items() if TRIALS["default", fault] >= ENOUGH}
 if MEDIANS:
 
-    def test_the_median_outage_of_the_default_timers(records: list[verdict.Record]) -> None:
-        """In election timeouts, over all trials."""
+    def test_median_outage_with_default_timers_is_within_the_limit(records: list[verdict.Record]) -> None:
+        """It is measured in election timeouts, over all trials."""
         assert verdict.broken(records, "default", MEDIANS) == []

@@ -1,4 +1,4 @@
-"""What a person does in Chromium through the address, from the login to the logout, whatever dies meanwhile."""
+"""A user's session in Chromium through the VIP, from login to logout, while hosts and services fail."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from tests.zone import ask
 
 MIB = 2**20
 SIZE = 300
-# The guest counts its records on these.
+# The MiB at the start of the image that stay empty, because the guest counts its records there.
 EMPTY = 4
 READY, RUNNING = "1", ("3", "3")
 BACK_WITHIN, ENDS_WITHIN = 3.0, 2.0
-# Nobody has an image of this name from an earlier run.
+# A random name avoids conflicts with images from earlier runs.
 NAME = f"seen-{secrets.token_hex(3)}"
 TEMPLATE = f"""NAME = "{NAME}"
 CPU = 0.1
@@ -39,7 +39,7 @@ DISK = [ IMAGE = "{NAME}" ]
 OS = [ KERNEL = "/{KERNEL}/kernel", INITRD = "/{KERNEL}/initrd" ]
 GRAPHICS = [ TYPE = "VNC", LISTEN = "0.0.0.0" ]"""
 
-# How many pixels of the console are not dark.
+# Counts the console's pixels that are not dark.
 LIT = """
 const image = document.getElementById("console");
 if (!image?.naturalWidth) return 0;
@@ -52,7 +52,7 @@ let lit = 0;
 for (let at = 0; at < bytes.length; at += 4) lit += bytes[at] + bytes[at + 1] + bytes[at + 2] > 300;
 return lit;
 """
-TEXT = 200  # pixels of a few words
+TEXT = 200  # the pixels of a few words
 LOOK = """
 const done = arguments[0];
 const signal = AbortSignal.timeout(5000);
@@ -61,45 +61,45 @@ fetch("/fireedge/api/user/info", {signal}).then((answer) => done(answer.status),
 
 
 class Desk:
-    """A person at the browser, and what the zone says of their work."""
+    """A user's browser, and direct access to the zone to verify the results."""
 
     def __init__(self, visitor: Visitor, web: str, endpoint: str, session: str) -> None:
         self.visitor, self.driver, self.web = visitor, visitor.driver, web
         self.endpoint, self.session = endpoint, session
 
     def object(self, kind: str, number: str) -> ET.Element:
-        """What the zone has under a number."""
+        """Return an object's document from the zone."""
         return ET.fromstring(str(ask.ask(self.endpoint, self.session, f"one.{kind}.info", int(number), False)))
 
     def fill(self, **fields: str) -> None:
-        """Type into the fields of these ids."""
+        """Type into the fields with these IDs."""
         for field, text in fields.items():
             self.driver.find_element(By.ID, field).send_keys(text)
 
     def press(self, button: str) -> str:
-        """Press a button, and give what the page says when the work is done."""
+        """Press a button, and return the page's message once the action has finished."""
         self.driver.execute_script("document.getElementById('told').textContent = ''")
         self.driver.find_element(By.ID, button).click()
         self.visitor.wait_until("document.getElementById('told').textContent !== ''")
         return str(self.driver.find_element(By.ID, "told").text)
 
     def status(self) -> int:
-        """What the page is told when it asks; 0: no answer."""
+        """Return the HTTP status of an authenticated request from the page, or 0 without a response."""
         return int(self.driver.execute_async_script(LOOK))
 
     def console(self, machine: str) -> int:
-        """Open the console of a virtual machine; how much can be seen there."""
+        """Open a VM's console, and return the number of lit pixels."""
         self.driver.get(f"{self.web}/fireedge/sunstone/guacamole/{machine}/vnc")
         return self.seen()
 
     def seen(self) -> int:
-        """What can be seen of the console that is open."""
+        """Wait for text on the open console, and return the number of lit pixels."""
         return ask.wait_for(lambda: int(self.driver.execute_script(LIT)), lambda lit: lit > TEXT, 60)
 
 
 @pytest.fixture(scope="module")
 def desk(visitor: Visitor, cloud: Any, session: str, endpoints: Mapping[str, str]) -> Desk:
-    """Somebody who has logged in."""
+    """A browser that is logged in."""
     visitor.driver.get(cloud.web)
     visitor.log_in(*session.split(":", 1))
     visitor.wait_until("(document.getElementById('hosts')?.textContent ?? '') !== ''")
@@ -120,7 +120,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 @pytest.fixture(scope="module")
 def image(desk: Desk, file: Path) -> str:
-    """The number of the uploaded image, when it can be used."""
+    """The ID of the uploaded image, once it is ready."""
     desk.fill(image=NAME, file=str(file))
     number = desk.press("upload")
     assert ask.wait_for(lambda: desk.object("image", number).findtext("STATE"), READY.__eq__, 60) == READY
@@ -129,7 +129,7 @@ def image(desk: Desk, file: Path) -> str:
 
 @pytest.fixture(scope="module")
 def guest(desk: Desk, image: str, lab: Lab) -> Iterator[str]:
-    """The number of a virtual machine that was made from it."""
+    """The ID of a running VM that uses the uploaded image."""
     provide(lab)
     desk.fill(template=TEMPLATE)
     number = desk.press("create")
@@ -143,18 +143,19 @@ def guest(desk: Desk, image: str, lab: Lab) -> Iterator[str]:
     ask.ask(desk.endpoint, desk.session, "one.vm.action", "terminate-hard", int(number))
 
 
-def test_an_uploaded_image_is_whole(desk: Desk, image: str, file: Path, frontends: Mapping[str, Machine]) -> None:
-    """In the datastore."""
+def test_uploaded_image_is_intact_in_the_datastore(
+    desk: Desk, image: str, file: Path, frontends: Mapping[str, Machine]
+) -> None:
     source = desk.object("image", image).findtext("SOURCE")
     wanted = hashlib.sha256(file.read_bytes()).hexdigest()
     for name, machine in frontends.items():
         assert machine.check_output("sha256sum %s", source).split()[0] == wanted, name
 
 
-def test_who_loses_the_web_machine_stays_logged_in(
+def test_login_survives_the_loss_of_the_web_host(
     desk: Desk, guest: str, lab: Lab, cloud: Any, endpoints: Mapping[str, str], figures: list[str]
 ) -> None:
-    """And sees the console again after a reload."""
+    """The console works again after a reload."""
     assert desk.console(guest) > TEXT
     person = Person(cloud.web, cloud.ca, {one["name"]: one["value"] for one in desk.driver.get_cookies()})
     assert person.look() == 200
@@ -173,8 +174,8 @@ def test_who_loses_the_web_machine_stays_logged_in(
         assert ask.wait_until_whole(list(endpoints.values()), desk.session, 120) == []
 
 
-def test_who_loses_a_cache_stays_logged_in(desk: Desk, machines: Mapping[str, Machine]) -> None:
-    """Whichever has the logins."""
+def test_login_survives_the_loss_of_a_cache(desk: Desk, machines: Mapping[str, Machine]) -> None:
+    """Two caches are stopped in turn, since either may hold the logins."""
     for holder in ("fe1", "fe2"):
         strike = stop_unit(machines[holder], "memcached")
         strike.do()
@@ -184,10 +185,9 @@ def test_who_loses_a_cache_stays_logged_in(desk: Desk, machines: Mapping[str, Ma
             strike.heal()
 
 
-def test_a_logout_ends_the_login_everywhere(
+def test_logout_invalidates_the_cookie_on_every_web_host(
     desk: Desk, lab: Lab, variables: Mapping[str, Any], figures: list[str]
 ) -> None:
-    """At every web machine, for whoever has the cookie."""
     cookies = {LOGIN: desk.driver.get_cookie(LOGIN)["value"]}
     asked = [
         Person(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies) for web in lab.of("sunstones")

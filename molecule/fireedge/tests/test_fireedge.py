@@ -1,4 +1,4 @@
-"""Users of a cloud of 7.4 stay logged in, and what they upload is there for whoever leads."""
+"""On 7.4, users stay logged in, and their uploads are available to whichever front-end leads."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ ENDS_WITHIN = 2.0
 
 @pytest.fixture
 def person(cloud: Any, session: str) -> Person:
-    """Oneadmin, logged in through the floating address."""
+    """Oneadmin, logged in through the VIP."""
     found = Person(cloud.web, cloud.ca)
     assert found.login(session) == 200
     assert found.look() == 200
@@ -32,7 +32,7 @@ def person(cloud: Any, session: str) -> Person:
 
 
 def inside(person: Person) -> int | None:
-    """What a person who looks is told; nothing when nobody answers."""
+    """Return the HTTP status of an authenticated request, or None without a response."""
     try:
         return person.look(1)
     except (NotAnsweredError, NotReachedError):
@@ -40,26 +40,25 @@ def inside(person: Person) -> int | None:
 
 
 def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
-    """The same browser at each web machine."""
+    """Yield a client for each web host, with the same login cookie."""
     for host in lab.of("sunstones"):
         yield Person(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
 
 
-def test_the_zone_is_whole(endpoints: Mapping[str, str], session: str) -> None:
-    """Three servers of 7.4, in step."""
+def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
     assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
 
 
-def test_a_login_counts_at_every_web_machine(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
-    """Half a second after it."""
+def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
+    """It reaches the other hosts in about half a second."""
     machines = list(directly(lab, variables["one_sunstone_port"], person))
     assert ask.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
 
 
-def test_who_is_logged_in_stays_so_when_the_web_machine_dies(
+def test_login_survives_the_loss_of_fireedge(
     machines: Mapping[str, Machine], person: Person, figures: list[str]
 ) -> None:
-    """The one that serves this very browser."""
+    """The stopped FireEdge is the one that serves this client."""
     struck = person.served_by
     strike = stop_unit(machines[struck], FIREEDGE)
     try:
@@ -74,8 +73,8 @@ def test_who_is_logged_in_stays_so_when_the_web_machine_dies(
         strike.heal()
 
 
-def test_who_is_logged_in_stays_so_without_the_cache(machines: Mapping[str, Machine], person: Person) -> None:
-    """Nobody is logged out, and no request waits for it."""
+def test_login_survives_the_loss_of_the_cache(machines: Mapping[str, Machine], person: Person) -> None:
+    """No request waits for the cache."""
     holder = next(iter(machines))
     strike = stop_unit(machines[holder], "memcached")
     strike.do()
@@ -85,10 +84,10 @@ def test_who_is_logged_in_stays_so_without_the_cache(machines: Mapping[str, Mach
         strike.heal()
 
 
-def test_a_logout_counts_at_every_web_machine(
+def test_logout_applies_on_every_web_host(
     lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: Person
 ) -> None:
-    """Also for the second browser, which got the same token."""
+    """It also applies to a second browser, which got the same token."""
     second = Person(cloud.web, cloud.ca)
     assert second.login(session) == 200
     assert person.logout() == 200
@@ -97,15 +96,15 @@ def test_a_logout_counts_at_every_web_machine(
     assert told == [401] * 3
 
 
-def test_only_fireedge_reaches_what_opens_consoles(frontends: Mapping[str, Machine]) -> None:
-    """Its package has it listen on all addresses, without a password."""
+def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> None:
+    """By default it listens on all addresses, without a password."""
     for name, machine in frontends.items():
         listening = machine.check_output("ss --listening --tcp --numeric --no-header 'sport = 4822'")
         assert [line.split()[3] for line in listening.splitlines()] == ["127.0.0.1:4822"], name
 
 
-def test_a_log_is_whole_wherever_it_was_written(frontends: Mapping[str, Machine]) -> None:
-    """Each front-end has a line of it, as each that led for a while."""
+def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) -> None:
+    """Each front-end has one line of the log, as if each had led for a while."""
     lines = [f"Tue Dec 22 10:00:0{second} 2026 [Z0][VM][I]: written on {name}" for second, name in enumerate(frontends)]
     for line, machine in zip(reversed(lines), frontends.values(), strict=True):
         machine.check_output("echo %s | runuser -u oneadmin -- tee /var/log/one/990001.log", line)
@@ -115,8 +114,8 @@ def test_a_log_is_whole_wherever_it_was_written(frontends: Mapping[str, Machine]
         assert said == lines, name
 
 
-def test_an_uploaded_file_is_there_for_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:
-    """Whole, under one path: any of them may lead."""
+def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:
+    """It must be intact and at the same path, because any front-end may lead."""
     data = random.Random(22).randbytes(30_000_000)
     path = person.upload("disk.img", data)
     wanted = hashlib.sha256(data).hexdigest()

@@ -1,4 +1,4 @@
-"""A web machine and a node come and go, and a front-end is drained and stopped, while users ask for pages."""
+"""A web host and a node are added and removed, and a front-end is drained and stopped, while users request pages."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.drift.play import ROOT, Run, run
 from tests.zone import ask
 
 WEB, NODE = "web1", "node3"
-# Beside the inventory: a further line each.
+# Additional inventory files, each of which adds one host.
 WEB_LINE, NODE_LINE = (f"--inventory={ROOT / 'molecule' / 'grow' / name}" for name in ("web.yml", "node.yml"))
 DRAINED = "fe3"
 MONITORED = "2"
@@ -29,13 +29,13 @@ UNITS = "opennebula mariadb opennebula-fireedge nebula-loopback memcached haprox
 
 
 def nodes(endpoints: Mapping[str, str], session: str) -> dict[str, str]:
-    """Give the state of every host of the zone, as the first front-end says."""
+    """Return the state of every host in the zone, as the first front-end reports it."""
     pool = ask.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
     return ask.states(str(pool))
 
 
 def processes(machines: Mapping[str, Machine]) -> dict[str, str]:
-    """Give the main process of each of the cloud's services, by machine."""
+    """Return the main PID of each of the cloud's services, by host."""
     return {
         name: machine.check_output(f"systemctl show --property Id,MainPID {UNITS}")
         for name, machine in machines.items()
@@ -45,7 +45,7 @@ def processes(machines: Mapping[str, Machine]) -> dict[str, str]:
 
 @dataclasses.dataclass
 class Step:
-    """A play under load, and who served what was asked after it."""
+    """A playbook run under load, and the hosts that served requests after it."""
 
     play: Run
     asked: Load
@@ -54,7 +54,7 @@ class Step:
 
 
 def under_load(cloud: Any, per_second: int, play: Any, look: Any) -> Step:
-    """Run a play while users ask, and go on asking for a while after it."""
+    """Run a playbook while clients send requests, and keep sending for a while afterwards."""
     with load(find_start_page(cloud.web, cloud.ca), cloud.ca, per_second) as asking:
         time.sleep(1)
         done = play().must_succeed()
@@ -66,13 +66,13 @@ def under_load(cloud: Any, per_second: int, play: Any, look: Any) -> Step:
 
 @pytest.fixture(scope="module")
 def before(machines: Mapping[str, Machine]) -> dict[str, str]:
-    """What runs before anything is added."""
+    """The services' PIDs before any host is added."""
     return processes(machines)
 
 
 @pytest.fixture(scope="module")
 def added(before: Mapping[str, str], cloud: Any, inventory: Path, endpoints: Mapping[str, str], session: str) -> Step:
-    """Add both."""
+    """Add the web host and the node."""
     return under_load(
         cloud,
         10,
@@ -81,28 +81,26 @@ def added(before: Mapping[str, str], cloud: Any, inventory: Path, endpoints: Map
     )
 
 
-def test_what_is_added_serves_and_is_monitored(added: Step, figures: list[str]) -> None:
-    """By one line each: pages come from the web machine, and the zone monitors the node."""
+def test_added_web_host_serves_and_added_node_is_monitored(added: Step, figures: list[str]) -> None:
+    """Each host needs only one line in the inventory."""
     figures.append(f"added {WEB} and {NODE}: {len(added.asked.asked)} requests, {len(added.asked.wrong)} failed")
     assert WEB in added.served
     assert added.nodes == {"node1": MONITORED, "node2": MONITORED, NODE: MONITORED}
 
 
-def test_adding_fails_no_request(added: Step) -> None:
-    """Every page came."""
+def test_adding_hosts_fails_no_request(added: Step) -> None:
     assert len(added.asked.asked) > 100
     assert added.asked.wrong == []
 
 
-def test_adding_restarts_nothing_that_was_there(
+def test_adding_hosts_restarts_no_service(
     before: Mapping[str, str], added: Step, machines: Mapping[str, Machine]
 ) -> None:
-    """Everybody learns of the new ones by a reload at most: each process is the one that it was."""
+    """Existing services are at most reloaded, so every PID is unchanged."""
     assert processes(machines) == before
 
 
-def test_a_second_run_with_them_changes_nothing(added: Step, inventory: Path) -> None:
-    """The inventory is the truth, the cloud is it."""
+def test_second_run_with_the_added_hosts_changes_nothing(added: Step, inventory: Path) -> None:
     again = run("playbooks/site.yml", inventory, WEB_LINE, NODE_LINE).must_succeed()
     assert not any(again.changed.values()), again.changes
 
@@ -111,7 +109,7 @@ def test_a_second_run_with_them_changes_nothing(added: Step, inventory: Path) ->
 def drained(
     added: Step, cloud: Any, lab: Lab, inventory: Path, machines: Mapping[str, Machine], tmp_path_factory: Any
 ) -> Any:
-    """Drain a front-end at the balancers, stop its machine, start it, and let it serve again."""
+    """Drain a front-end at the balancers, power it off and on, and return it to service."""
     play = tmp_path_factory.mktemp("drain") / "drain.yml"
     play.write_text(
         "- hosts: balancers\n  become: true\n  gather_facts: false\n  tasks:\n    - ansible.builtin.include_role:\n"
@@ -139,7 +137,7 @@ def drained(
 
 
 def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, figures: list[str]) -> None:
-    """50 requests a second, from before the drain until after the machine is off."""
+    """Clients send 50 requests per second, from before the drain until after the host is off."""
     asking, quiet, off, _ = drained
     figures.append(f"{DRAINED} drained and stopped: {len(asking.asked)} requests, {len(asking.wrong)} failed")
     assert DRAINED in asking.served(), "it served nothing before: draining it proves nothing"
@@ -149,14 +147,14 @@ def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, f
 
 
 def test_the_drained_front_end_serves_again(drained: Any, endpoints: Mapping[str, str], session: str) -> None:
-    """Ready at the balancers, and a follower again."""
+    """It is ready at the balancers, and a follower again."""
     assert DRAINED in drained[3].served()
     assert ask.wait_until_whole(list(endpoints.values()), session, 90) == []
 
 
 @pytest.fixture(scope="module")
 def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, str], session: str) -> list[Step]:
-    """Remove both, one after the other; the line of the first is gone when the second goes."""
+    """Remove the web host, then the node. The web host has left the inventory before the second run."""
 
     def remove(name: str, *lines: str) -> Step:
         variables = f'{{"remove_host": "{name}", "remove_confirmed": true}}'
@@ -170,8 +168,7 @@ def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, s
     return [remove(WEB, WEB_LINE, NODE_LINE), remove(NODE, NODE_LINE)]
 
 
-def test_what_is_removed_serves_no_longer_and_is_forgotten(removed: list[Step], figures: list[str]) -> None:
-    """No page comes from the web machine, the zone does not know the node."""
+def test_removed_web_host_stops_serving_and_removed_node_is_deleted(removed: list[Step], figures: list[str]) -> None:
     web, node = removed
     figures.append(f"removed {WEB}: {len(web.asked.asked)} requests, {len(web.asked.wrong)} failed")
     assert WEB in web.asked.served(), "it served nothing before: removing it proves nothing"
@@ -179,13 +176,13 @@ def test_what_is_removed_serves_no_longer_and_is_forgotten(removed: list[Step], 
     assert node.nodes == {"node1": MONITORED, "node2": MONITORED}
 
 
-def test_removing_fails_no_request(removed: list[Step]) -> None:
-    """Every page came."""
+def test_removing_hosts_fails_no_request(removed: list[Step]) -> None:
     assert all(step.asked.wrong == [] for step in removed)
 
 
-def test_what_is_removed_runs_nothing_of_ours(removed: list[Step], machines: Mapping[str, Machine]) -> None:
-    """Stopped, and it stays so after a boot."""
+def test_removed_hosts_have_their_services_stopped_and_disabled(
+    removed: list[Step], machines: Mapping[str, Machine]
+) -> None:
     stopped = {
         WEB: ("opennebula-fireedge", "nebula-loopback"),
         NODE: ("libvirtd", "nebula-firewall", "nebula-vm-agent"),
@@ -197,8 +194,8 @@ def test_what_is_removed_runs_nothing_of_ours(removed: list[Step], machines: Map
             assert machines[name].run("systemctl is-enabled %s", unit).stdout.strip() != "enabled", (name, unit)
 
 
-def test_what_is_removed_is_let_in_no_more(removed: list[Step], lab: Lab, machines: Mapping[str, Machine]) -> None:
-    """Its address is in no rule of those that it reached, and its own rules are gone."""
+def test_removed_hosts_leave_the_firewall_rules(removed: list[Step], lab: Lab, machines: Mapping[str, Machine]) -> None:
+    """Their addresses are gone from the other hosts' rules, and their own table is deleted."""
 
     def named(name: str, rules: str) -> bool:
         return bool(re.search(rf"(?<![\d.]){re.escape(str(lab.host(name).address))}(?![\d.])", rules))
@@ -211,7 +208,6 @@ def test_what_is_removed_is_let_in_no_more(removed: list[Step], lab: Lab, machin
         assert machines[name].run("nft list table inet nebula_ha_firewall").rc != 0
 
 
-def test_without_the_lines_nothing_is_left_to_do(removed: list[Step], inventory: Path) -> None:
-    """The inventory without them and the cloud agree."""
+def test_run_without_the_removed_hosts_changes_nothing(removed: list[Step], inventory: Path) -> None:
     again = run("playbooks/site.yml", inventory).must_succeed()
     assert not any(again.changed.values()), again.changes

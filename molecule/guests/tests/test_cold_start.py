@@ -16,7 +16,7 @@ STARTED_WITHIN_S = 240
 @slow
 @pytest.mark.core
 def test_running_vms_return_by_priority_and_stopped_vms_stay_off(site, figures):
-    """The stopped VMs have the highest priority, so a wrong start of theirs would come first."""
+    """The stopped VMs have the highest priority, so if they were wrongly started, they would start first."""
     ranked = [site.instantiate(f"rank-{rank}", f"{IDLE}NEBULA_HA_PRIORITY = {rank}", "node1") for rank in (0, 20, 10)]
     by_api = site.power_off(site.instantiate("by-api", f"{IDLE}NEBULA_HA_PRIORITY = 30", "node1"))
     inside = site.start("inside", "NEBULA_HA_PRIORITY = 30", "node2")

@@ -60,7 +60,7 @@ def test_vms_that_were_stopped_on_purpose_stay_off(site):
 
 
 @slow
-def test_a_restart_that_fails_is_repeated(site):
+def test_failed_restart_is_retried(site):
     """OpenNebula records the failed resume under the VM's owner, not under the manager."""
     vm = site.instantiate("unreadable", IDLE, "node1")
     disk = f"/var/lib/one/datastores/0/{vm.number}/disk.0"

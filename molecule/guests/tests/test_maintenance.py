@@ -67,7 +67,7 @@ def test_paused_ha_neither_fences_nor_restarts_until_it_is_resumed(site, play):
 
 
 @real_only
-def test_a_snapshot_does_not_keep_a_vm_off_that_is_due_to_start(site):
+def test_snapshot_does_not_cancel_a_pending_vm_start(site):
     """The snapshot overwrites the manager's poweroff in the history."""
     vm, leader = site.start("waiting", node="node1"), site.leader().name
     began = time.monotonic()

@@ -43,7 +43,7 @@ def test_a_node_whose_vms_run_is_not_fenced(site, fault):
         site.call("one.host.status", number, ENABLE)
 
 
-def test_an_outage_of_the_storage_for_all_fences_no_node(site):
+def test_storage_outage_on_all_nodes_fences_none(site):
     vms = [site.instantiate(f"on-{node.name}", IDLE, node.name) for node in site.lab.of(NODE)]
     before = [qemu.running(site, vm) for vm in vms]
     for server in site.lab.of(SHARE):

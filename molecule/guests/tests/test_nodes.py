@@ -1,4 +1,4 @@
-"""VMs survive their node: back within the limit, once, with every acknowledged record."""
+"""VMs survive the failure of their node: one instance restarts within the limit, with every acknowledged record."""
 
 import xml.etree.ElementTree as ET
 
@@ -80,7 +80,7 @@ def test_health_names_a_vm_that_waits_for_fencing(site, play):
 
 
 @slow
-def test_priority_decides_who_runs_when_capacity_is_short(site, play):
+def test_higher_priority_vm_fails_over_when_capacity_is_short(site, play):
     """Each VM needs more than half of a node. Health reports beforehand which one would stay down."""
     cores = int(ET.fromstring(site.call("one.hostpool.info")).findtext("HOST/HOST_SHARE/MAX_CPU")) / 100
     large = f"{IDLE}CPU = {0.6 * cores:.2f}\n"
@@ -97,8 +97,8 @@ def test_priority_decides_who_runs_when_capacity_is_short(site, play):
 
 
 @slow
-def test_ssh_gives_up_a_dead_node(deployed):
-    """Only oneadmin's ssh to nodes has the timeout."""
+def test_oneadmin_ssh_to_nodes_has_a_connect_timeout(deployed):
+    """Other users and other targets have no such timeout."""
     leader = deployed.leader().name
 
     def limited(user, host):

@@ -1,4 +1,4 @@
-"""site.yml killed in its midst: one more run ends what it began, the next finds nothing to do, and no write is lost."""
+"""After site.yml is killed, the next run finishes the work, another changes nothing, and no write is lost."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ GIVEN = os.environ.get("KILLED_TRIAL", "")
 
 @pytest.fixture(scope="module")
 def stage(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Stage:
-    """The machines, bare."""
+    """The fresh hosts."""
     return Stage(lab, inventory, tmp_path_factory.mktemp("rehearsal"))
 
 
 @pytest.fixture(scope="module")
 def trials(stage: Stage, lab: Lab) -> list[Trial]:
-    """What was asked for."""
+    """The trials that the KILLED_* environment variables select."""
     names = [host.name for host in lab.hosts]
     if GIVEN:
         trial = Trial.read(GIVEN)
@@ -50,9 +50,9 @@ def outcome(
     figures: list[str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Outcome:
-    """Conduct one of them."""
+    """Run one trial."""
     trial = trials[request.param]
-    # Printed now: whatever becomes of it, it can be repeated.
+    # Record the trial first, so that it can be repeated even if it fails.
     figures.append(f"{request.param + 1}, seed {SEED}: KILLED_TRIAL='{trial}'")
     stage.set(trial.of)
     found = conduct(trial, lab, inventory, frontends, session, tmp_path_factory.mktemp("trial"))
@@ -61,20 +61,19 @@ def outcome(
     return found
 
 
-def test_one_more_run_ends_what_was_begun(outcome: Outcome) -> None:
-    """It succeeds, so every machine is healthy, and the zone says so itself."""
+def test_next_run_finishes_the_killed_run(outcome: Outcome) -> None:
+    """Its success means that every host is healthy, and the zone's own status confirms that."""
     outcome.finished.must_succeed()
     assert outcome.wrong == []
 
 
-def test_the_next_run_changes_nothing(outcome: Outcome) -> None:
-    """On no machine."""
+def test_run_after_the_recovery_changes_nothing(outcome: Outcome) -> None:
     outcome.again.must_succeed()
     assert not any(outcome.again.changed.values()), outcome.again.changes
 
 
 def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> None:
-    """Whoever acknowledged it, and however little of a zone there was: all databases have it once, and are equal."""
+    """Even a write to a partly built zone is in every database once, and all databases are equal."""
     ledger = judge_ledger(outcome.calls, outcome.held, outcome.prefix)
     figures.append(f"  {len(ledger.acknowledged)} of {len(outcome.calls)} writes acknowledged")
     assert len(ledger.acknowledged) > 0
@@ -83,6 +82,6 @@ def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> 
     assert not any(outcome.unapplied.values()), outcome.unapplied
 
 
-def test_no_copy_of_the_database_lies_about(outcome: Outcome) -> None:
-    """It holds the zone's credentials."""
+def test_no_database_dump_is_left_behind(outcome: Outcome) -> None:
+    """A dump contains the zone's credentials."""
     assert not any(outcome.copies.values()), outcome.copies

@@ -1,4 +1,4 @@
-"""Two of three front-ends are gone: recover.yml says what would be lost, and on a word the zone goes on."""
+"""Permanent loss of two of three front-ends: recover.yml shows what would be lost, and recovers once confirmed."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from tests.zone.raft import LEADER
 
 NAMES = ("fe1", "fe2", "fe3")
 PREFIX = "lost-"
-# Of the old zone, which has a majority again and leads itself.
+# Seconds for the old zone to elect a leader, once the returned hosts give it a quorum again.
 BACK_WITHIN = 90.0
 
 
 @dataclasses.dataclass
 class Story:
-    """What the runs said and did, from the loss to the return of the lost machines."""
+    """The results of the runs, from the loss of the hosts to their return."""
 
     survivor: Frontend
     lost: tuple[str, str]
@@ -42,7 +42,7 @@ class Story:
 
 
 def old_zone_leads(zone: Zone, lost: tuple[str, str]) -> str:
-    """Wait until the machines that came back have elected a leader among themselves; give its name."""
+    """Wait until the returned hosts have elected a leader among themselves, and return its name."""
 
     def leads() -> str:
         told = ask.servers(zone.endpoints(lost), zone.session)
@@ -53,7 +53,7 @@ def old_zone_leads(zone: Zone, lost: tuple[str, str]) -> str:
 
 @pytest.fixture(scope="module")
 def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
-    """Lose the leader and a follower, recover, and have them come back with the zone that they knew."""
+    """Power off the leader and a follower, recover the zone, and power them on with their old zone."""
     assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     with writing(zone, f"{PREFIX}before", [zone.cloud.api]) as before:
         time.sleep(2)
@@ -73,7 +73,7 @@ def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
         for name in lost:
             machines.power_on(lab, lab.host(name))
         old_leader = old_zone_leads(zone, lost)
-        # Calls are led by who leads now, and not to those who were a majority.
+        # Keep writing: calls must go to the current leader, not to the old quorum.
         time.sleep(3)
     returned = run(take_in[0], inventory, *take_in[1])
     wrong, differing = settled(zone, NAMES)
@@ -84,8 +84,7 @@ def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
     return Story(survivor, lost, plan, refused, recovered, old_leader, returned, again, ledger, wrong, differing)
 
 
-def test_the_plan_names_what_would_be_lost_and_touches_nothing(story: Story) -> None:
-    """With --check that is all."""
+def test_check_mode_shows_what_would_be_lost(story: Story) -> None:
     story.plan.must_succeed()
     said = " ".join(story.plan.said)
     assert f"Writes that reached only {' and '.join(sorted(story.lost))} would be lost" in said, said
@@ -93,21 +92,21 @@ def test_the_plan_names_what_would_be_lost_and_touches_nothing(story: Story) -> 
     assert f"-e recover_survivor={story.survivor.name}" in said
 
 
-def test_without_the_word_nothing_is_done(story: Story) -> None:
-    """The refusal is the sentence that names the word."""
+def test_recover_changes_nothing_without_recover_survivor(story: Story) -> None:
+    """The error message names the variable."""
     assert story.refused.returncode != 0
     assert f"-e recover_survivor={story.survivor.name}" in " ".join(story.refused.failures)
     assert not any(story.refused.changed.values()), story.refused.changes
 
 
-def test_the_zone_goes_on_from_the_one_that_was_named(story: Story) -> None:
-    """And the run says what is left to do."""
+def test_zone_recovers_from_the_named_survivor(story: Story) -> None:
+    """The run also reports the remaining step."""
     story.recovered.must_succeed()
     assert "run nebula.ha.site to rejoin them" in " ".join(story.recovered.said)
 
 
-def test_the_lost_ones_come_back_as_servers_of_the_zone(story: Story) -> None:
-    """They had a majority of the old one, and a leader."""
+def test_lost_servers_rejoin_the_recovered_zone(story: Story) -> None:
+    """Before that, they had a quorum and a leader in the old zone."""
     assert story.old_leader in story.lost
     story.returned.must_succeed()
     assert story.wrong == []
@@ -116,7 +115,7 @@ def test_the_lost_ones_come_back_as_servers_of_the_zone(story: Story) -> None:
 
 
 def test_no_acknowledged_write_is_lost(story: Story, figures: list[str]) -> None:
-    """Those from before the loss were on all three; those of the survivor count although a majority returned."""
+    """Earlier writes were on all three servers. The survivor's later ones are kept although the old quorum returned."""
     figures.append(f"{len(story.ledger.acknowledged)} writes acknowledged before and after")
     assert len(story.ledger.acknowledged) > 50
     assert story.ledger.sound, story.ledger

@@ -1,4 +1,4 @@
-"""A zone made by hand is adopted, grows, is repaired and shrinks, and whoever writes to it meanwhile loses nothing."""
+"""A manually built zone is adopted, grown, repaired and shrunk, without losing any client's writes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ OUTRUN_WITHIN = 300.0
 
 @dataclasses.dataclass
 class Members(Zone):
-    """The machines, and how the collection is told which of them are front-ends just then."""
+    """The hosts, and playbook runs with a chosen set of them as front-ends."""
 
     inventory: Path
 
@@ -50,7 +50,7 @@ class Members(Zone):
 def bare(
     lab: Lab, machines: Mapping[str, Machine], inventory: Path, cloud: Any, tmp_path_factory: pytest.TempPathFactory
 ) -> Members:
-    """Nothing runs on the machines."""
+    """The fresh hosts."""
     frontends = {name: Frontend(lab.host(name), machines[name]) for name in FIVE}
     session = by_hand.credentials(by_hand.secrets(inventory))
     folder = tmp_path_factory.mktemp("members")
@@ -62,7 +62,7 @@ def bare(
 
 @pytest.fixture(scope="module")
 def first_start(bare: Members, lab: Lab) -> float:
-    """Seconds in which site.yml makes a zone of five; the machines are bare again afterwards."""
+    """Seconds that site.yml needs to form a zone of five. The hosts are recreated afterwards."""
     made = bare.play("site", FIVE).must_succeed()
     took = made.seconds(
         "Start oned in solo mode on the first front-end", "Wait until the started servers form a healthy zone"
@@ -76,24 +76,24 @@ def first_start(bare: Members, lab: Lab) -> float:
 
 @pytest.fixture(scope="module")
 def by_hand_took(bare: Members, first_start: float) -> float:
-    """Seconds of the procedure that takes one server after the other, for three of the machines."""
+    """Seconds that the manual, sequential procedure needs for three servers."""
     return by_hand.make_zone([bare.frontends[name] for name in THREE], by_hand.secrets(bare.inventory))
 
 
 @pytest.fixture(scope="module")
 def zone(bare: Members, by_hand_took: float) -> Members:
-    """Three of the five machines are a zone that somebody made by hand."""
+    """A manually built zone on three of the five hosts."""
     return bare
 
 
-def test_a_new_zone_takes_its_servers_at_once(first_start: float, by_hand_took: float, figures: list[str]) -> None:
-    """Not one after the other, as the procedure by hand does."""
+def test_new_zone_starts_its_servers_in_parallel(first_start: float, by_hand_took: float, figures: list[str]) -> None:
+    """The manual procedure adds them one by one."""
     figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {by_hand_took:.1f} s")
     assert first_start < 2 * by_hand_took
 
 
-def test_without_a_word_a_zone_of_others_is_left_alone(zone: Members) -> None:
-    """Preflight names the variable."""
+def test_existing_zone_is_refused_without_one_adopt(zone: Members) -> None:
+    """Preflight's message names the variable."""
     refused = zone.play("preflight", THREE, one_adopt=False)
     assert refused.returncode != 0
     assert "set one_adopt: true to adopt the existing zone" in " ".join(refused.failures)
@@ -101,31 +101,30 @@ def test_without_a_word_a_zone_of_others_is_left_alone(zone: Members) -> None:
 
 @pytest.fixture(scope="module")
 def adopted(zone: Members) -> Step:
-    """Take it over; nothing stands before the servers yet, so a client is at each."""
+    """Adopt the zone. There is no balancer yet, so one client writes to each server."""
     return under_writes(zone, "adopted-", THREE, lambda: zone.play("site", THREE), zone.endpoints(THREE))
 
 
-def test_an_adopted_zone_serves_all_the_while(adopted: Step, figures: list[str]) -> None:
-    """Whoever asks the one that restarts asks another."""
+def test_zone_keeps_serving_during_the_adoption(adopted: Step, figures: list[str]) -> None:
+    """While one server restarts, writes continue on the others."""
     check(adopted, "adopted", figures)
 
 
 def test_a_second_run_after_the_adoption_changes_nothing(zone: Members, adopted: Step) -> None:
-    """It is a cloud like any other."""
     again = zone.play("site", THREE).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
 @pytest.fixture(scope="module")
 def foreign(zone: Members, adopted: Step) -> Frontend:
-    """One of the two that are to join was a cloud of its own."""
+    """A joining host that has been a separate cloud."""
     frontend = zone.frontends["fe5"]
     by_hand.make_alone(frontend, by_hand.secrets(zone.inventory), ALONE)
     return frontend
 
 
-def test_a_database_with_rows_of_its_own_is_not_replaced(zone: Members, foreign: Frontend) -> None:
-    """They are listed, the verb is named, and the zone is as it was."""
+def test_database_with_its_own_rows_is_not_replaced(zone: Members, foreign: Frontend) -> None:
+    """The error lists the rows and names the override, and the zone is unchanged."""
     refused = zone.play("site", FIVE)
     said = " ".join(refused.failures)
     assert refused.returncode != 0
@@ -137,31 +136,30 @@ def test_a_database_with_rows_of_its_own_is_not_replaced(zone: Members, foreign:
 
 @pytest.fixture(scope="module")
 def grown(zone: Members, foreign: Frontend) -> Step:
-    """The word is said, and both join."""
+    """Allow the database to be replaced, and add both hosts."""
     return under_writes(
         zone, "grown-", FIVE, lambda: zone.play("site", FIVE, frontend_replace_databases=[foreign.name])
     )
 
 
-def test_two_further_servers_join(grown: Step, figures: list[str]) -> None:
-    """One after the other, while users write."""
+def test_two_more_servers_join(grown: Step, figures: list[str]) -> None:
+    """They join one by one, while clients write."""
     check(grown, "3 to 5", figures)
 
 
 def kept(frontend: Frontend, name: str) -> bool:
-    """Whether a dump on this machine, where root alone looks, has a document of this name."""
+    """Return whether a dump in the host's root-only backup directory contains a document of this name."""
     folder = "/var/backups/nebula-ha"
     assert frontend.machine.check_output("stat --format '%%a %%U' %s", folder) == "700 root"
     return frontend.machine.run(f"zcat {folder}/*.sql.gz | grep --quiet %s", name).rc == 0
 
 
-def test_what_was_replaced_is_kept(grown: Step, foreign: Frontend) -> None:
-    """As a dump on the machine that had it."""
+def test_replaced_database_is_kept_as_a_dump(grown: Step, foreign: Frontend) -> None:
     assert kept(foreign, ALONE)
 
 
 def reinstall(zone: Members, lab: Lab) -> Frontend:
-    """The machine comes back bare, with other host keys."""
+    """Reinstall a follower, which gives it new host keys."""
     frontend = zone.follower(FIVE)
     hosts.raze(frontend.host, groups())
     hosts.create(lab, zone.inventory, [frontend.host])
@@ -169,7 +167,7 @@ def reinstall(zone: Members, lab: Lab) -> Frontend:
 
 
 def drop(zone: Members, _lab: Lab) -> Frontend:
-    """Its database is gone, and the rest is there."""
+    """Drop a follower's database, and leave the rest intact."""
     frontend = zone.follower(FIVE)
     frontend.run("systemctl stop opennebula")
     frontend.sql("DROP DATABASE opennebula; CREATE DATABASE opennebula")
@@ -177,7 +175,7 @@ def drop(zone: Members, _lab: Lab) -> Frontend:
 
 
 def outrun(zone: Members, _lab: Lab) -> Frontend:
-    """It stands still until the leader has purged what it lacks."""
+    """Stop a follower until the leader has purged the records that it lacks."""
     frontend = zone.follower(FIVE)
     frontend.run("systemctl stop opennebula")
     leading = zone.leads([name for name in FIVE if name != frontend.name])
@@ -192,7 +190,7 @@ def outrun(zone: Members, _lab: Lab) -> Frontend:
 
 
 def skip(zone: Members, frontend: Frontend) -> Frontend:
-    """It lacks what one record did, as after the return of a leader that was cut off."""
+    """Make a server skip one record, as happens when an isolated leader returns."""
     ask.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
     ask.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
     assert ask.wait_for(lambda: database.documents(frontend.machine, "after it"), bool, 20)
@@ -208,12 +206,12 @@ def skip(zone: Members, frontend: Frontend) -> Frontend:
 
 
 def skip_following(zone: Members, _lab: Lab) -> Frontend:
-    """A follower did."""
+    """Make a follower skip a record."""
     return skip(zone, zone.follower(FIVE))
 
 
 def skip_leading(zone: Members, _lab: Lab) -> Frontend:
-    """The one that leads did: nobody may copy from it."""
+    """Make the leader skip a record, so that it must not be the source of a copy."""
     frontend = zone.leads(FIVE)
     skip(zone, frontend)
     others = [name for name in FIVE if name != frontend.name]
@@ -226,7 +224,7 @@ def skip_leading(zone: Members, _lab: Lab) -> Frontend:
 
 
 def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
-    """Two servers believe that they are one."""
+    """Give a follower another server's ID."""
     frontend = zone.follower(FIVE)
     own = ask.server(frontend.endpoint, zone.session)
     assert own
@@ -235,14 +233,14 @@ def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
 
 
 def take_an_id_that_nobody_has(zone: Members, _lab: Lab) -> Frontend:
-    """The zone gave it another."""
+    """Give a follower an ID that is not in the zone."""
     frontend = zone.follower(FIVE)
     frontend.restart_as(99)
     return frontend
 
 
 def run_solo(zone: Members, _lab: Lab) -> Frontend:
-    """It ran alone and was told nothing."""
+    """Restart a follower in solo mode, without writing to it."""
     frontend = zone.follower(FIVE)
     frontend.restart_as(-1)
     frontend.becomes(SOLO, zone.session)
@@ -263,7 +261,7 @@ BROKEN = {
 
 @dataclasses.dataclass
 class Repair:
-    """What was broken, and what site.yml made of it."""
+    """The kind of damage, and the results of the repairing run and the next one."""
 
     how: str
     step: Step
@@ -281,19 +279,18 @@ def repaired(request: pytest.FixtureRequest, zone: Members, lab: Lab, grown: Ste
     return Repair(how, step, zone.play("site", FIVE).must_succeed())
 
 
-def test_site_mends_a_server(repaired: Repair, figures: list[str]) -> None:
-    """And nobody who writes loses anything."""
+def test_site_repairs_a_broken_server(repaired: Repair, figures: list[str]) -> None:
+    """No acknowledged write is lost."""
     assert any("Copy the zone's database" in change.task for change in repaired.step.play.changes)
     check(repaired.step, repaired.how, figures)
 
 
 def test_a_second_run_after_the_repair_changes_nothing(repaired: Repair) -> None:
-    """One run was enough."""
     assert not any(repaired.again.changed.values()), repaired.again.changes
 
 
-def test_what_a_follower_wrote_alone_is_not_replaced(zone: Members, grown: Step) -> None:
-    """Until the word is said; then it is kept as a dump."""
+def test_solo_writes_of_a_follower_are_replaced_only_on_request(zone: Members, grown: Step) -> None:
+    """The replaced database is kept as a dump."""
     frontend = zone.follower(FIVE)
     name = f"{ALONE}-by-{frontend.name}"
     frontend.restart_as(-1)
@@ -311,7 +308,7 @@ def test_what_a_follower_wrote_alone_is_not_replaced(zone: Members, grown: Step)
 
 @dataclasses.dataclass
 class Left:
-    """Who left, who stayed, and how it went."""
+    """The removed and the remaining servers, and the results of the removal."""
 
     names: tuple[str, ...]
     rest: tuple[str, ...]
@@ -320,7 +317,7 @@ class Left:
 
 @pytest.fixture(scope="module")
 def shrunk(zone: Members, grown: Step) -> Left:
-    """The leader leaves, and one more."""
+    """Remove the leader and one follower."""
     leading = zone.leads(FIVE).name
     names = (leading, next(name for name in reversed(FIVE) if name != leading))
     rest = tuple(name for name in FIVE if name not in names)
@@ -330,13 +327,13 @@ def shrunk(zone: Members, grown: Step) -> Left:
     return Left(names, rest, step)
 
 
-def test_two_servers_leave(shrunk: Left, figures: list[str]) -> None:
-    """The leader last, so that the others elect once."""
+def test_two_servers_are_removed(shrunk: Left, figures: list[str]) -> None:
+    """The leader is removed last, so that there is only one election."""
     check(shrunk.step, "5 to 3", figures)
 
 
-def test_who_left_runs_nothing_and_is_forgotten(zone: Members, shrunk: Left) -> None:
-    """Deleted, and running, it would ask for votes for ever."""
+def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, shrunk: Left) -> None:
+    """A deleted server that kept running would request votes forever."""
     for name in shrunk.names:
         enabled = zone.frontends[name].machine.run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'")
         assert enabled.stdout == ""
@@ -348,13 +345,13 @@ def test_who_left_runs_nothing_and_is_forgotten(zone: Members, shrunk: Left) -> 
     assert set(told.ids) == set(zone.endpoints(shrunk.rest))
 
 
-def test_without_their_lines_only_ranks_are_left_to_do(zone: Members, shrunk: Left) -> None:
-    """Whoever moved up waits less for a heartbeat from now on; then there is nothing more."""
+def test_site_converges_after_the_removal(zone: Members, shrunk: Left) -> None:
+    """The first run shortens the election timeouts of servers whose rank has changed; the second changes nothing."""
     zone.play("site", shrunk.rest).must_succeed()
     again = zone.play("site", shrunk.rest).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_who_left_comes_back_without_a_word(zone: Members, shrunk: Left, figures: list[str]) -> None:
-    """Its database is an old copy of the zone's, and nothing else."""
+def test_removed_servers_rejoin_without_confirmation(zone: Members, shrunk: Left, figures: list[str]) -> None:
+    """Their databases are only outdated copies of the zone's."""
     check(under_writes(zone, "back-", FIVE, lambda: zone.play("site", FIVE)), "two come back", figures)

@@ -120,7 +120,7 @@ def test_check_mode_shows_the_plan_and_touches_nothing(play, shell):
     assert "nebula" not in shell("ls /var/lib /usr/local/lib")
 
 
-def test_one_line_moves_address_routes_and_mac_to_a_bridge(play, shell, lab, host):
+def test_one_bridge_moves_address_routes_and_mac_to_the_bridge(play, shell, lab, host):
     route = f"ip route add 192.0.2.0/24 via {lab.gateway} dev ens3"
     shell(f"{route} && echo '    up {route}' >> /etc/network/interfaces")
     mac = read_links(shell)["ens3"]["address"]

@@ -1,4 +1,4 @@
-"""Planned restarts, many times, under a client that gives up early and one that waits: make bench ROUNDS=planned."""
+"""Repeated planned restarts, with one client that times out early and one that waits: make bench ROUNDS=planned."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.members.steps import Zone, check, under_writes
 
 TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "1")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")
-# Every trial's figures, one a line.
+# The measurements of every trial, one per line.
 RECORDS = ROOT / "tests" / "output" / "planned.jsonl"
 GIVES_UP_S = 1.5
 
@@ -28,7 +28,7 @@ Change = Callable[[int], Run]
 
 @pytest.fixture(scope="module")
 def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mapping[str, Change]]:
-    """What an operator changes, each time to something new. What was changed before stays declared."""
+    """The operator's changes by name. Each call sets a new value, and earlier changes stay declared."""
     declared: dict[str, object] = {}
 
     def play(playbook: str, hosts: str, **values: object) -> Run:
@@ -51,7 +51,7 @@ def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory)
         release,
         lambda _: play("passwords", ""),
     )
-    # The snapshot from which scenarios start has these passwords.
+    # Restore the vault afterwards: the snapshot from which scenarios start has these passwords.
     vault = inventory / "group_vars/all/vault.yml"
     kept = vault.read_bytes()
     yield dict(zip(CHANGES, ways, strict=True))
@@ -60,7 +60,7 @@ def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory)
 
 @pytest.mark.parametrize("change", CHANGES)
 @pytest.mark.parametrize("number", TRIALS)
-def test_a_client_that_waits_sees_no_error(
+def test_patient_client_sees_no_error_during_planned_restarts(
     change: str,
     number: int,
     changes: Mapping[str, Change],
@@ -69,7 +69,6 @@ def test_a_client_that_waits_sees_no_error(
     figures: list[str],
     tmp_path: Path,
 ) -> None:
-    """Whatever changes, and however often."""
     hasty = trial.Asked(
         user.cloud.api, user.auth_file, ca=user.cloud.ca, interval=0.1, read_interval=1.0, timeout=GIVES_UP_S
     )
@@ -77,7 +76,7 @@ def test_a_client_that_waits_sees_no_error(
     given_up = 0
 
     def play() -> Run:
-        """Its own client has ended when the databases are compared."""
+        """Apply the change under the impatient client, which stops before the databases are compared."""
         nonlocal given_up
         with trial.client(tmp_path, f"hasty-{prefix}", hasty, 600) as running:
             done = changes[change](number)

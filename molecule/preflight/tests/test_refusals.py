@@ -1,4 +1,4 @@
-"""Bad inventories: every fault in one answer, a failing status, and no machine touched."""
+"""Invalid inventories: one report lists all errors, the run fails, and no host is touched."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ BALANCERS = {"lb1": "10.213.95.21", "lb2": "10.213.95.22"}
 
 
 class Trap:
-    """Stands in for ssh: whoever would touch a machine leaves a mark here."""
+    """A test double for ssh that records any attempt to connect to a host."""
 
     def __init__(self, folder: Path) -> None:
         """Write the program."""
@@ -31,7 +31,7 @@ class Trap:
 
     @property
     def sprung(self) -> bool:
-        """Say whether somebody tried."""
+        """Whether a connection was attempted."""
         return self.mark.exists()
 
 
@@ -42,7 +42,7 @@ def trap(tmp_path: Path) -> Trap:
 
 
 def site(folder: Path, trap: Trap, groups: dict[str, dict[str, str]], variables: dict[str, Any], *options: str) -> Run:
-    """Run the site over an inventory."""
+    """Run site.yml with an inventory of these groups and variables."""
     inventory = folder / "inventory"
     inventory.mkdir()
     children = {
@@ -54,15 +54,15 @@ def site(folder: Path, trap: Trap, groups: dict[str, dict[str, str]], variables:
     return run("playbooks/site.yml", inventory, *options, env=env)
 
 
-def test_the_trap_springs_when_a_machine_is_touched(tmp_path: Path, trap: Trap) -> None:
-    """The control: a good inventory goes on to the machines, which here means into the trap."""
+def test_valid_inventory_reaches_ssh(tmp_path: Path, trap: Trap) -> None:
+    """This is the control for the tests that expect no connection."""
     done = site(tmp_path, trap, FRONTENDS, GOOD)
     assert done.returncode != 0
     assert trap.sprung, done.failures or done.stderr
 
 
-def test_machines_that_do_not_answer_are_all_named_with_the_way_out(tmp_path: Path, trap: Trap) -> None:
-    """A run without a machine needs a word, and the word is given; nothing is done on the others before."""
+def test_unreachable_hosts_are_all_reported_with_a_fix(tmp_path: Path, trap: Trap) -> None:
+    """A run without a node needs an explicit --limit, which the message shows. No other host is changed."""
     done = site(tmp_path, trap, {**FRONTENDS, "nodes": {"node1": "10.213.95.31"}}, GOOD)
     told = " ".join(done.failures)
     assert done.returncode != 0
@@ -73,8 +73,8 @@ def test_machines_that_do_not_answer_are_all_named_with_the_way_out(tmp_path: Pa
     assert done.changes == ()
 
 
-def test_all_faults_are_told_at_once_and_nothing_is_touched(tmp_path: Path, trap: Trap) -> None:
-    """Faults of every kind of machine, a bad name, a misspelt group and missing secrets: one answer."""
+def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, trap: Trap) -> None:
+    """One report covers errors in every kind of host, an invalid name, a misspelt group and missing secrets."""
     groups = {
         "frontends": {"fe1": "10.213.95.11", "fe2": "10.213.95.11", "fe3": "192.0.2.7", "fe_4": "10.213.95.14"},
         "sunstones": {"fe1": "10.213.95.11"},
@@ -103,23 +103,23 @@ def test_all_faults_are_told_at_once_and_nothing_is_touched(tmp_path: Path, trap
 
 
 def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, trap: Trap) -> None:
-    """What one has to do depends on all."""
+    """The plan for each front-end depends on all of them."""
     done = site(tmp_path, trap, FRONTENDS, GOOD, "--limit", "!fe2")
     assert done.returncode != 0
     assert "--limit is without fe2" in " ".join(done.failures)
     assert not trap.sprung
 
 
-def test_an_inventory_without_any_group_of_ours_is_refused(tmp_path: Path, trap: Trap) -> None:
-    """One fault is enough, and a play without a machine is no success. Each other fault has its unit test."""
+def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, trap: Trap) -> None:
+    """A run without any host must not succeed. The other single errors have unit tests."""
     done = site(tmp_path, trap, {"others": HOSTS}, GOOD)
     assert done.returncode != 0
     assert "frontends" in " ".join(done.failures)
     assert not trap.sprung
 
 
-def test_a_limit_does_not_hide_the_inventory(tmp_path: Path, trap: Trap) -> None:
-    """The play on the controller is not in the limit: the judgement is made all the same."""
+def test_inventory_is_validated_despite_a_limit(tmp_path: Path, trap: Trap) -> None:
+    """The limit excludes the play on the controller."""
     done = site(tmp_path, trap, {**FRONTENDS, "sunstones": HOSTS}, GOOD, "--limit", "frontends")
     assert done.returncode != 0
     assert "group caches" in " ".join(done.failures)

@@ -1,4 +1,4 @@
-"""A leader is cut off with writes pending and comes back: its database is that of the others, however it returns."""
+"""An isolated leader with uncommitted writes returns, in any way, with the same database as the others."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from tests.zone.raft import Server, leader
 TRIALS = int(os.environ.get("RETURNS_TRIALS", "1"))
 PENDING = 4
 WHOLE_WITHIN = 90.0
-# It is ended after seconds, and systemd starts it again 5 s later.
+# An isolated leader's oned is killed within seconds, and systemd restarts it 5 s later.
 HELD_WITHIN = 20.0
 FOLLOWS_WITHIN = 60.0
 
-# Writes that nobody can commit: each client gives up, oned does not.
+# Sends writes that cannot be committed. Each client times out, but oned keeps its record.
 WRITES = """
 import sys, threading, xmlrpc.client, http.client
 endpoint, prefix, count = sys.argv[1], sys.argv[2], int(sys.argv[3])
@@ -50,24 +50,24 @@ TAIL = "SELECT COUNT(*) FROM logdb WHERE log_index > (SELECT MAX(log_index) FROM
 
 
 def within(host: Host, *command: str) -> str:
-    """What a command in the machine prints; it needs no network."""
+    """Return the output of a command in a host, without using the network."""
     return subprocess.run(inside(host, *command), capture_output=True, text=True, check=True, timeout=30).stdout.strip()
 
 
 def reconnected(_lab: Lab, host: Host) -> Callable[[], None]:
-    """Nothing but its cable is mended."""
+    """Return a function that only restores the host's link."""
     return lambda: network.switch(host, "up")
 
 
 def powered_off(lab: Lab, host: Host) -> Callable[[], None]:
-    """It loses its power while it is cut off, and boots with the cable in place."""
+    """Power off the isolated host. Return a function that boots it with its link restored."""
     machines.power_cut(host)
     return lambda: machines.power_on(lab, host)
 
 
 @pytest.fixture(scope="module")
 def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[str, Server | None]]:
-    """What each server says of itself, by name."""
+    """Provide a function that returns each server's Raft status, by name."""
 
     def asked(but: str = "") -> dict[str, Server | None]:
         names = [name for name in endpoints if name != but]
@@ -79,7 +79,7 @@ def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[st
 
 @pytest.mark.parametrize("number", range(TRIALS))
 @pytest.mark.parametrize("way", [reconnected, powered_off])
-def test_a_leader_that_returns_has_what_the_others_have(
+def test_returned_leader_has_the_same_database_as_the_others(
     way: Callable[[Lab, Host], Callable[[], None]],
     number: int,
     lab: Lab,
@@ -90,7 +90,7 @@ def test_a_leader_that_returns_has_what_the_others_have(
     write: Any,
     figures: list[str],
 ) -> None:
-    """Equal tables, and logs that are equal by index, term and SQL; nothing that was never applied."""
+    """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
     assert ask.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
     before = servers()
     struck = leader(before)
@@ -108,7 +108,7 @@ def test_a_leader_that_returns_has_what_the_others_have(
         new = ask.wait_for(lambda: leader(servers(but=struck)), bool, WHOLE_WITHIN)
         assert new
         elected = term(servers(but=struck))
-        # The records that take the place of those that are pending.
+        # These records replace the uncommitted ones.
         written = [write(endpoints[new], "committed") for _ in range(PENDING + 2)]
         comes_back = way(lab, host)
     finally:
@@ -133,7 +133,7 @@ def test_a_leader_that_returns_has_what_the_others_have(
 
 
 def _guard_outlives_the_end_of_its_leader(host: Host) -> bool:
-    """Whether it is the same one after systemd was told once more, and too late, that the leader has to end."""
+    """Return whether the start guard survives a second, late request to kill the isolated leader."""
 
     def guard() -> str:
         return within(host, "systemctl", "show", "--property", "ControlPID", "--value", "opennebula")
@@ -148,7 +148,7 @@ def _guard_outlives_the_end_of_its_leader(host: Host) -> bool:
 
 
 def _held(host: Host) -> dict[str, str]:
-    """What its agent says that its guard waits for."""
+    """Return why the start guard delays oned, as the host's agent reports it."""
     url = f"http://{host.address}:2640/status"
     text = f"import urllib.request as r; print(r.urlopen('{url}', timeout=3).read().decode())"
     told: dict[str, str] = json.loads(within(host, "python3", "-c", text))["machine"]["held"] or {}

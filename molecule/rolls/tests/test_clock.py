@@ -1,4 +1,4 @@
-"""Chrony asks the time servers that the inventory names. The machine has its host's clock: chrony may not set that."""
+"""Chrony uses the inventory's time servers. The container shares its host's clock, which chrony must not set."""
 
 from __future__ import annotations
 
@@ -14,26 +14,26 @@ from tests.drift.play import Run, run
 NAME = "node3"
 SOURCES = "/etc/chrony/sources.d/nebula-ha.sources"
 CONTAINER = "/etc/systemd/system/chrony.service.d/container.conf"
-# Without the right to set the clock it would not start, nor go on.
+# Lets chrony start and run without the capability to set the clock.
 ADDITION = r"[Unit]\nConditionCapability=\n[Service]\nExecStart=\nExecStart=!/usr/sbin/chronyd -x\n"
 
 
 def declare(inventory: Path, server: str) -> Run:
-    """Have the machine ask one server, which the lab does not have."""
+    """Configure one time server, which does not exist in the lab."""
     declared = json.dumps({"common_ntp_servers": [server]})
     return run("molecule/rolls/clock.yml", inventory, "--extra-vars", declared).must_succeed()
 
 
 def asked(host: Host) -> set[str]:
-    """Give the servers that chrony itself says it asks, beside those of the distribution."""
+    """Return the sources that chrony reports, without the distribution's."""
     told = {line.split(",")[2] for line in host.check_output("chronyc -N -c sources -a").splitlines()}
     return {name for name in told if not name.endswith(".org")}
 
 
-def test_time_servers_of_a_run_that_was_killed_are_asked_after_the_next(
+def test_next_run_applies_time_servers_that_a_killed_run_wrote(
     inventory: Path, lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """It had written them and was gone before chrony was told."""
+    """The killed run wrote the file, but did not reload chrony."""
     host = machines[NAME]
     host.check_output(f"mkdir -p {CONTAINER.rpartition('/')[0]} && printf '{ADDITION}' > {CONTAINER}")
     first, second = (str(lab.host(NAME).address + further) for further in (100, 101))

@@ -1,4 +1,4 @@
-"""Settings and passwords change under users who write, and a cloud that lost its power comes back by itself."""
+"""Settings and passwords change while clients write, and the cloud recovers by itself from a power outage."""
 
 from __future__ import annotations
 
@@ -27,16 +27,16 @@ from tests.zone.raft import leader
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
-# What the inventory would say from then on.
+# The release that the inventory declares after the upgrade.
 DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
-# More days than are left, and certificates that have them.
+# A renewal threshold above the remaining validity, and new certificates that exceed it.
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
 KEY = "/etc/haproxy/one.pem.key"
 BOOTED_WITHIN = 180.0
 
 
 def term(zone: Zone) -> int:
-    """Give the term in which the zone is led."""
+    """Return the leader's term."""
     told = ask.servers(zone.endpoints(NAMES), zone.session)
     found = leader(told)
     assert found
@@ -45,8 +45,8 @@ def term(zone: Zone) -> int:
     return server.term
 
 
-def test_a_cloud_that_lost_its_power_comes_back_by_itself(zone: Zone, lab: Lab, figures: list[str]) -> None:
-    """All machines at once, under a client; nothing that was acknowledged is lost."""
+def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[str]) -> None:
+    """All hosts lose power at once while a client writes. No acknowledged write is lost."""
     with writing(zone, "power-", [zone.cloud.api]) as calls:
         for host in lab.hosts:
             machines.power_cut(host)
@@ -63,7 +63,7 @@ def test_a_cloud_that_lost_its_power_comes_back_by_itself(zone: Zone, lab: Lab, 
 
 @dataclasses.dataclass
 class Certified:
-    """A new certificate, and what it did to those who held a connection."""
+    """A certificate renewal, and its effect on open connections."""
 
     step: Step
     certificates: list[str]
@@ -73,7 +73,7 @@ class Certified:
 
 @pytest.fixture(scope="module")
 def certified(zone: Zone, inventory: Path) -> Certified:
-    """Have the balancers' certificates renewed, as the first run does that finds too few days left."""
+    """Renew the balancers' certificates, as a run does when too few days of validity remain."""
     assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     address = (zone.cloud.address, 443)
     certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
@@ -85,19 +85,19 @@ def certified(zone: Zone, inventory: Path) -> Certified:
 
 
 def test_a_new_certificate_drops_no_connection(certified: Certified, figures: list[str]) -> None:
-    """No page, no call and no half of one: the old process of each balancer ends what it has."""
+    """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
     check(certified.step, "certificates", figures)
     assert certified.step.failed == []
     assert certified.certificates[0] != certified.certificates[1]
     assert set(certified.told) == {"page: 200", "call: 200"}, certified.told
     assert min(certified.told.values()) >= 10
-    # The address stayed where it was, and no oned was restarted
+    # The VIP did not move, and no oned was restarted.
     assert len({call.balanced_by for call in certified.step.calls if call.balanced_by}) == 1
     assert certified.terms[0] == certified.terms[1]
 
 
-def test_machines_leave_service_for_work_and_return(zone: Zone, inventory: Path, figures: list[str]) -> None:
-    """The leader, then a balancer. Nobody can type done here, so a second run takes each back."""
+def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures: list[str]) -> None:
+    """The leader, then a balancer. Nobody can type "done" here, so a second run returns each to service."""
     led = zone.leads(NAMES).name
 
     def maintain(name: str, *more: str) -> Run:
@@ -115,16 +115,15 @@ def test_machines_leave_service_for_work_and_return(zone: Zone, inventory: Path,
     assert step.failed == []
 
 
-def test_a_certificate_that_lasts_is_kept(certified: Certified, inventory: Path) -> None:
-    """The next run has nothing to do."""
+def test_valid_certificate_is_not_renewed_again(certified: Certified, inventory: Path) -> None:
     again = run("playbooks/site.yml", inventory, *LONGER).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_a_certificate_of_another_key_is_replaced(
+def test_certificate_that_does_not_match_its_key_is_replaced(
     certified: Certified, machines: Mapping[str, Host], inventory: Path
 ) -> None:
-    """So it is where a run was broken off that had made a key. HAProxy would refuse the pair at its next start."""
+    """A run that was killed after creating a key leaves this state. HAProxy would reject the pair at its next start."""
     balancer = machines["lb2"]
     balancer.check_output("rm %s", KEY)
     balancer.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out %s", KEY)
@@ -135,7 +134,7 @@ def test_a_certificate_of_another_key_is_replaced(
 
 @dataclasses.dataclass
 class Roll:
-    """A change of settings, and the terms around it."""
+    """A change of settings, and the Raft terms before and after it."""
 
     step: Step
     before: int
@@ -145,7 +144,7 @@ class Roll:
 
 @pytest.fixture(scope="module")
 def rolled(zone: Zone, inventory: Path) -> Roll:
-    """Change what oned and MariaDB read at their start."""
+    """Change settings that oned and MariaDB read only at startup."""
     assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
     before = term(zone)
@@ -153,8 +152,8 @@ def rolled(zone: Zone, inventory: Path) -> Roll:
     return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
 
 
-def test_settings_change_on_one_front_end_after_the_other(rolled: Roll, figures: list[str]) -> None:
-    """The leader comes last, so that there is one election."""
+def test_settings_roll_through_the_front_ends_with_one_election(rolled: Roll, figures: list[str]) -> None:
+    """The leader restarts last."""
     check(rolled.step, "settings of oned and MariaDB", figures)
     assert rolled.step.failed == []
     assert rolled.after == rolled.before + 1
@@ -172,10 +171,10 @@ def released(zone: Zone, rolled: Roll, lab: Lab, inventory: Path, tmp_path_facto
     return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *DECLARED))
 
 
-def test_a_later_release_rolls_through_the_zone(
+def test_later_release_rolls_through_the_zone(
     released: Roll, machines: Mapping[str, Host], zone: Zone, figures: list[str]
 ) -> None:
-    """Like any other change; whoever runs OpenNebula's packages has it then."""
+    """It rolls like any other change, and reaches every host with OpenNebula packages."""
     check(released.step, "a later release", figures)
     assert released.step.failed == []
     assert released.after == released.before + 1
@@ -201,7 +200,7 @@ class Renewed:
 
 @pytest.fixture(scope="module")
 def renewed(zone: Zone, user: Zone, released: Roll, inventory: Path) -> Iterator[Renewed]:
-    """Change both; the snapshot that others start from has the old ones, so the vault gets them back."""
+    """Change both passwords. Restore the vault afterwards, because the shared snapshot has the old ones."""
     vault = inventory / "group_vars/all/vault.yml"
     kept = vault.read_bytes()
     one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")
@@ -210,7 +209,7 @@ def renewed(zone: Zone, user: Zone, released: Roll, inventory: Path) -> Iterator
 
     def play() -> Run:
         done = run("playbooks/passwords.yml", inventory, *DECLARED)
-        # Whoever looks at the zone from here on needs the new one.
+        # All further checks of the zone need the new password.
         known.append(str(one_auth.content_string).strip())
         zone.session = user.session = known[0]
         return done
@@ -224,21 +223,21 @@ def renewed(zone: Zone, user: Zone, released: Roll, inventory: Path) -> Iterator
 
 
 def test_passwords_change_while_users_write(renewed: Renewed, figures: list[str]) -> None:
-    """Nobody is refused on the way, least of all a server by another."""
+    """No call is refused during the change, in particular none between servers."""
     check(renewed.step, "passwords", figures)
     assert renewed.step.failed == []
     assert renewed.unsettled == ""
 
 
 def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) -> None:
-    """And the new one is not."""
+    """The new password is accepted."""
     assert renewed.old != renewed.new
     for endpoint in zone.endpoints(NAMES):
         assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (renewed.old,), 2.0).reason
         ask.ask(endpoint, renewed.new, "one.zone.raftstatus")
 
 
-def test_the_vault_says_what_the_cloud_uses(renewed: Renewed) -> None:
-    """So site.yml has nothing to do."""
+def test_site_changes_nothing_after_the_password_change(renewed: Renewed) -> None:
+    """This shows that the vault has the passwords that the cloud uses."""
     renewed.again.must_succeed()
     assert not any(renewed.again.changed.values()), renewed.again.changes

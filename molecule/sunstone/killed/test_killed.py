@@ -1,6 +1,6 @@
-"""Whoever makes a cloud for the first time kills the run where it hurts most; `converge` then ends it.
+"""Kill a first deployment at its most critical moment. `converge` then finishes it.
 
-The scenario `killed` has the other moments, and a second run that changes nothing.
+The scenario `killed` covers the other moments, and a second run that changes nothing.
 """
 
 from __future__ import annotations
@@ -11,12 +11,14 @@ from lab.hosts.plan import Lab
 from tests.interrupt.moments import few
 from tests.interrupt.trial import SITE, interrupt
 
-# A machine loses its power while the database is copied to it.
+# With this seed, a host loses power while the database is copied to it.
 SEED = 5
 
 
-def test_a_first_run_dies_in_its_midst(lab: Lab, inventory: Path, tmp_path: Path, figures: list[str]) -> None:
-    """The controller, and what it runs on the machines."""
+def test_first_run_is_killed_during_the_database_copy(
+    lab: Lab, inventory: Path, tmp_path: Path, figures: list[str]
+) -> None:
+    """Both the controller and its processes on the hosts are killed."""
     (trial,) = few(SEED, [host.name for host in lab.of("frontends")])
     (moment,) = [moment for moment in trial.moments if moment.off]
     figures.append(str(interrupt(SITE, lab, inventory, moment, tmp_path, "--limit", "frontends")))

@@ -1,4 +1,4 @@
-"""Today's site.yml takes over a cloud of an earlier release: nothing is lost, and what users had set still holds."""
+"""The current site.yml takes over an earlier release's cloud, and keeps all data and users' settings."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ from tests.members.steps import Step, check, under_writes
 
 NAMES = ("one1", "one2", "one3")
 SITE = "playbooks/site.yml"
-LONGEST = 1200.0  # seconds of a run, on a machine that does other things
+LONGEST = 1200.0  # seconds for one run on a busy host
 VAULT = "group_vars/all/vault.yml"
 # Format 1 has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a running VM.
 FIRST_FORMAT = earlier.selected_format() == 1
 LATER = "6.10.6" if FIRST_FORMAT else "7.4.1"
 
-# What the inventory says by variables of the earlier release, as the files of a machine that carries all show it.
+# The inventory's settings under the earlier release's variable names, as they appear on a host with all roles.
 DECLARED = {
     "/etc/haproxy/haproxy.cfg": "timeout server 600s",
     "/etc/memcached.conf": "-m 96",
@@ -42,7 +42,7 @@ DECLARED = {
     "/etc/one/oned.conf": "LOG_RETENTION *= *200000",
     "/etc/timezone": "Europe/Lisbon",
 }
-# What its users changed by hand: the line that stood there, and theirs.
+# The users' manual edits: the original line, and its replacement.
 EDITED = {
     "/etc/one/oned.conf": ("MONITORING_INTERVAL_DATASTORE = 300", "MONITORING_INTERVAL_DATASTORE = 450"),
 }
@@ -51,31 +51,31 @@ if FIRST_FORMAT:
     EDITED["/etc/one/sunstone-server.conf"] = (":lang: en_US", ":lang: pt_PT")
 else:
     EDITED["/etc/one/fireedge/sunstone/sunstone-server.conf"] = ("currency: EUR", "currency: USD")
-# Files of their own.
+# Files that the users have added.
 OWN = {
     "/etc/logrotate.d/own": "/var/log/own.log {\n    weekly\n}\n",
     "/etc/mysql/mariadb.conf.d/99-own.cnf": "[mariadbd]\nlong_query_time = 7\n",
     "/var/lib/one/remotes/hooks/own.sh": "#!/bin/sh\nexit 0\n",
 }
-# Without a share an image lies on the front-end that led when it was made, and on no other.
+# Without shared storage, an image is stored only on the front-end that led when it was created.
 IMAGE = "/var/lib/one/datastores/1/image-of-{}"
 
 
 def lacking(machine: Machine) -> set[str]:
-    """Give what users had set or made and the machine no longer has."""
+    """Return the users' settings and files that are missing from a host."""
     wanted = [*DECLARED.items(), *((path, f"^{re.escape(line)}") for path, (_, line) in EDITED.items())]
     wanted += [(path, f"^{re.escape(text)}$") for path, text in OWN.items()]
     return {f"{path}: {text}" for path, text in wanted if not re.search(text, content(machine, path), re.MULTILINE)}
 
 
 def content(machine: Machine, path: str) -> str:
-    """Give what is in a file; nothing, if there is none."""
+    """Return a file's contents, or an empty string if it does not exist."""
     return str(machine.run("cat %s", path).stdout)
 
 
 @dataclasses.dataclass
 class Takeover:
-    """What the machines were, what a look at them said and did, and the run itself."""
+    """The hosts' state before the takeover, and the results of check mode and of the real run."""
 
     vault: bytes
     lacked: set[str]
@@ -113,7 +113,7 @@ def guest_client(lab, inventory, cloud, session, endpoints, machines, declared) 
 
 @pytest.fixture(scope="module")
 def takeover(zone, machines, lab, inventory, declared, guest_client, tmp_path_factory) -> Takeover:
-    """Use the cloud as its users do, look at what a run would do, and run it while they write."""
+    """Customize the cloud as users do, run site.yml in check mode, and then run it while clients write."""
     root = zone.frontends["one1"].host.root
     for path, text in OWN.items():
         (root / path[1:]).write_text(text)
@@ -123,7 +123,7 @@ def takeover(zone, machines, lab, inventory, declared, guest_client, tmp_path_fa
         file.write_text(file.read_text().replace(old, new))
     for name, frontend in zone.frontends.items():
         frontend.run(f"sudo -u oneadmin sh -c 'echo {name} > {IMAGE.format(name)}'")
-    # A later release lies beside the one that they have
+    # Publish a later release next to the installed one.
     published = releases.build(LATER, tmp_path_factory.mktemp("release"))
     for package in lab.repository.glob("*.deb"):
         shutil.copy(package, published)
@@ -136,14 +136,14 @@ def takeover(zone, machines, lab, inventory, declared, guest_client, tmp_path_fa
     return Takeover(vault, lacked, before, looked, touched, step)
 
 
-def test_a_look_touches_nothing(takeover: Takeover) -> None:
-    """Neither files nor packages nor processes, and it ends well."""
+def test_check_mode_succeeds_and_changes_nothing(takeover: Takeover) -> None:
+    """Files, packages and processes are compared."""
     takeover.looked.must_succeed()
     assert not any(takeover.touched.values()), takeover.touched
 
 
 def test_no_write_is_lost(takeover: Takeover, figures: list[str]) -> None:
-    """Whoever writes meanwhile finds everything once, in all databases."""
+    """Every write during the takeover is in all databases exactly once."""
     check(takeover.step, "taken over", figures)
 
 
@@ -156,70 +156,69 @@ def test_the_vm_keeps_running(takeover: Takeover, guest_client: Client) -> None:
     assert len({answer.record.boot for answer in guest_client.answers}) == 1
 
 
-def test_the_release_stays(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """Their inventory names none, and a later one is there."""
+def test_opennebula_release_is_unchanged(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+    """The inventory declares no release, and a later one is available."""
     assert packages(machines) == takeover.packages
 
 
-def test_what_users_had_set_still_holds(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """By variables of the earlier release, by hand, and in files of their own."""
+def test_user_settings_are_preserved(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+    """This covers the earlier release's variables, manual edits, and users' own files."""
     assert takeover.lacked == set()
     assert lacking(machines["one1"]) == set()
 
 
 def test_images_stay_where_they_are(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """Each is on one front-end alone, whoever leads by now."""
+    """Each image is on one front-end only, whichever leads now."""
     assert [content(machines[name], IMAGE.format(name)).strip() for name in NAMES] == list(NAMES)
 
 
-def test_the_vault_is_as_it_was(takeover: Takeover, inventory: Path) -> None:
-    """Its secrets are all that today's run needs."""
+def test_vault_is_unchanged(takeover: Takeover, inventory: Path) -> None:
+    """The current release needs no additional secrets."""
     assert (inventory / VAULT).read_bytes() == takeover.vault
 
 
 def test_a_second_run_changes_nothing(takeover: Takeover, inventory: Path, declared: tuple[str, ...]) -> None:
-    """One was enough."""
     again = run(SITE, inventory, *declared, seconds=LONGEST).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_an_upload_has_one_web_machine(takeover: Takeover, cloud: Any, session: str) -> None:
-    """Each piece is a request of its own, and no machine has what another one got."""
+def test_session_sticks_to_one_web_host(takeover: Takeover, cloud: Any, session: str) -> None:
+    """Each chunk of an upload is a separate request, and web hosts do not share chunks."""
     browsers = [open_browser(cloud.web, session, cloud.ca, 5) for _ in range(4)]
     assert {browser.login().outcome for browser in browsers} == {"acknowledged"}
     served = [{browser.page().served_by for _ in range(4)} for browser in browsers]
     assert all(len(machines) == 1 for machines in served), served
 
 
-def test_a_log_has_a_bound(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """What is too large is rotated, and compressed by the next rotation."""
+def test_large_log_is_rotated_and_compressed(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+    """The next rotation compresses it."""
     machine = machines["one1"]
     for _ in range(2):
         machine.check_output("sudo -u oneadmin sh -c 'yes | head --bytes 30M >> /var/log/one/oned.log'")
         machine.check_output("systemctl start nebula-logs")
-        # Old logs are named by the second: another one in the same is refused
+        # Wait for the next second: rotated logs are named by it, and logrotate refuses a duplicate name.
         machine.check_output("now=$(date +%s); while [ $(date +%s) = $now ]; do sleep 0.1; done")
         assert machine.file("/var/log/one/oned.log").size < 2**20
     assert machine.check_output("ls /var/log/one").count(".gz") == 1
 
 
 @pytest.mark.skipif(not FIRST_FORMAT, reason="this cloud has shared storage")
-def test_images_without_a_share_are_a_warning(takeover: Takeover) -> None:
-    """The cloud was deployed so, and goes on."""
+def test_missing_shared_storage_is_only_a_warning(takeover: Takeover) -> None:
+    """The cloud was deployed without it, and must keep working."""
     assert [line for line in takeover.step.play.said if "each image is stored only on the front-end" in line]
 
 
 @pytest.mark.parametrize("pattern", ["playbooks/*.yml", "roles/*", "plugins/modules/*.py", "plugins/filter/*.py"])
-def test_nothing_lost_its_name(pattern: str) -> None:
-    """Users' own playbooks call these."""
+def test_released_playbooks_roles_and_plugins_still_exist(pattern: str) -> None:
+    """Users' own playbooks depend on these names."""
     before = earlier.checkout()
     names = [path.relative_to(before) for path in before.glob(pattern)]
     assert names
     assert [str(name) for name in names if not (ROOT / name).exists()] == []
 
 
-def test_no_variable_lost_its_name() -> None:
-    """Users' inventories set these."""
+def test_released_variables_still_exist() -> None:
+    """Users' inventories depend on these names."""
 
     def variables(folder: Path) -> set[str]:
         found = [yaml.safe_load(path.read_text()) for path in folder.glob("roles/*/defaults/main.yml")]
