@@ -11,6 +11,7 @@ that such an image comes from a restore, so the policy admits only the copies th
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
@@ -23,6 +24,10 @@ BACKUP_URL = re.compile(
     re.ASCII,
 )
 CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
+# The copy scripts put a path in single quotes, after `echo -e` has expanded its backslashes.
+ENDS_QUOTING = re.compile(r"['\\]")
+# The attributes that the scripts of an action pass to a shell without quotes.
+UNQUOTED = {"CP": ("TEMPLATE/MD5", "TEMPLATE/SHA1"), "MKFS": ("FS", "FORMAT")}
 # oned inserts the job's ID and a restore's options without escaping them, so they are checked before parsing.
 JOB_ID = re.compile(r"<BACKUP_JOB_ID>(.*)</BACKUP_JOB_ID>", re.DOTALL)
 RESTORE_OPTIONS = re.compile(
@@ -60,8 +65,11 @@ class Policy:
             self._expiry[_read_grant(request)] = now + GRANT_LIFETIME_S
         elif action == "STAT":
             _check_stat(request)
-        elif action == "CP":
-            self._check_copy(_parse(request))
+        elif action in UNQUOTED:
+            root = _parse(request)
+            _check_words(root, UNQUOTED[action])
+            if action == "CP":
+                self._check_copy(root)
 
     def _check_copy(self, root: Element) -> None:
         url = _check_path(root)
@@ -82,15 +90,28 @@ def _parse(request: str) -> Element:
         raise RefusedError("The image's attributes are not valid XML.") from None
 
 
+def _read_attribute(root: Element, name: str) -> str:
+    """Return all the text of an image's attribute, including that of repetitions."""
+    return "".join(text for element in root.findall(f"IMAGE/{name}") for text in element.itertext())
+
+
+def _check_words(root: Element, names: Iterable[str]) -> None:
+    for name in names:
+        if not re.fullmatch(r"\w*", _read_attribute(root, name), re.ASCII):
+            raise RefusedError(f"{name.rpartition('/')[2]} must consist of letters and digits.")
+
+
 def _check_path(root: Element) -> re.Match[str] | None:
     """Check an image's path, and return its parts if it is the URL of a backup."""
-    path = "".join(text for element in root.findall("IMAGE/PATH") for text in element.itertext())
+    path = _read_attribute(root, "PATH")
     # The drivers take a path for an HTTP URL if any of its lines is one.
     if CONTROL_CHARACTER.search(path):
         raise RefusedError("PATH must be a single line without control characters.")
     url = BACKUP_URL.fullmatch(path)
     if not url and (BACKUP_SCHEME.match(path) or root.findtext("DATASTORE/DS_MAD") in BACKUP_DRIVERS):
         raise RefusedError("PATH is not the URL of a backup. Use oneimage restore.")
+    if ENDS_QUOTING.search(path):
+        raise RefusedError("PATH must not contain a single quote or a backslash. In a URL, write %27 or %5C.")
     return url
 
 

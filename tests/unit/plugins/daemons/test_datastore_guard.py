@@ -84,10 +84,32 @@ def test_administrator_needs_no_grant():
     assert admits(Policy(), "CP", copy(user="admin", gid=0))
 
 
-@pytest.mark.parametrize("path", ["https://images.invalid/a b.qcow2?x=1&y='2'", "/srv/größe.iso"])
+@pytest.mark.parametrize("path", ["https://images.invalid/a b.qcow2?x=1&y=%272%27", "/srv/größe.iso"])
 def test_ordinary_image_is_admitted(path):
     assert admits(Policy(), "STAT", stat(path, "fs"))
     assert admits(Policy(), "CP", copy(path, template=""))
+
+
+@pytest.mark.parametrize("path", ["https://images.invalid/a#'b", r"https://images.invalid/a#\x27b", "/srv/a'b"])
+def test_path_cannot_end_the_quotes_of_the_copy_command(path):
+    assert not admits(Policy(), "STAT", stat(path, "fs"))
+    assert not admits(Policy(), "CP", copy(path, template=""))
+
+
+@pytest.mark.parametrize("name", ["MD5", "SHA1"])
+@pytest.mark.parametrize(("value", "admitted"), [("0a1B" * 8, True), ("0a;b", False), (f"0a {URL}", False)])
+def test_checksum_must_be_one_word(name, value, admitted):
+    text = copy("https://images.invalid/a", template=f"<{name}><![CDATA[{value}]]></{name}>")
+    assert admits(Policy(), "CP", text) == admitted
+
+
+@pytest.mark.parametrize(
+    ("image_format", "file_system", "admitted"),
+    [("qcow2", "ext4", True), ("save_as", "", True), ("raw", "ext4;b", False), ("raw 1;b", "", False)],
+)
+def test_format_and_file_system_of_an_empty_image_must_be_one_word(image_format, file_system, admitted):
+    text = request(f"<FORMAT><![CDATA[{image_format}]]></FORMAT><FS><![CDATA[{file_system}]]></FS>", "fs")
+    assert admits(Policy(), "MKFS", text) == admitted
 
 
 @pytest.mark.parametrize(
