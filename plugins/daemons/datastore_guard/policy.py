@@ -28,7 +28,7 @@ CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 ENDS_QUOTING = re.compile(r"['\\]")
 # The attributes that the scripts of an action pass to a shell without quotes.
 UNQUOTED = {"CP": ("TEMPLATE/MD5", "TEMPLATE/SHA1"), "MKFS": ("FS", "FORMAT")}
-# oned inserts the job's ID and a restore's options without escaping them, so they are checked before parsing.
+# oned inserts the job's ID and a restore's options without escaping them, so they are checked as text.
 JOB_ID = re.compile(r"<BACKUP_JOB_ID>(.*)</BACKUP_JOB_ID>", re.DOTALL)
 RESTORE_OPTIONS = re.compile(
     r"\d+</DESTINATION_DS_ID><TEMPLATE>(?:<(\w+)><!\[CDATA\[(?:(?!\]\]>).)*\]\]></\1>)*</TEMPLATE>"
@@ -61,15 +61,17 @@ class Policy:
     def check(self, action: str, request: str, now: float) -> None:
         """Raise RefusedError unless the driver may carry out an action with the XML document `request`."""
         self._expiry = {grant: expiry for grant, expiry in self._expiry.items() if expiry > now}
+        # The only action without an image.
+        if action == "MONITOR":
+            return
+        root = _parse(request)
+        _check_words(root, UNQUOTED.get(action, ()))
         if action == "RESTORE":
-            self._expiry[_read_grant(request)] = now + GRANT_LIFETIME_S
+            self._expiry[_read_grant(root, request)] = now + GRANT_LIFETIME_S
         elif action == "STAT":
-            _check_stat(request)
-        elif action in UNQUOTED:
-            root = _parse(request)
-            _check_words(root, UNQUOTED[action])
-            if action == "CP":
-                self._check_copy(root)
+            _check_stat(root, request)
+        elif action == "CP":
+            self._check_copy(root)
 
     def _check_copy(self, root: Element) -> None:
         url = _check_path(root)
@@ -85,9 +87,13 @@ class Policy:
 
 def _parse(request: str) -> Element:
     try:
-        return fromstring(request)
+        root = fromstring(request)
     except ParseError:
         raise RefusedError("The image's attributes are not valid XML.") from None
+    # oned does not escape "]]>" in a value, and the scripts trust the first DATASTORE that they find.
+    if len(root.findall("DATASTORE")) > 1:
+        raise RefusedError("The image's attributes must not contain XML markup.")
+    return root
 
 
 def _read_attribute(root: Element, name: str) -> str:
@@ -115,17 +121,16 @@ def _check_path(root: Element) -> re.Match[str] | None:
     return url
 
 
-def _check_stat(request: str) -> None:
+def _check_stat(root: Element, request: str) -> None:
     """Check the form of a request, which does not name its user: oned sends it before any authorization."""
     job = JOB_ID.search(request)
     if job and not re.fullmatch("[0-9]+", job[1]):
         raise RefusedError("BACKUP_JOB_ID must be a number.")
-    _check_path(_parse(request))
+    _check_path(root)
 
 
-def _read_grant(request: str) -> Grant:
+def _read_grant(root: Element, request: str) -> Grant:
     """Return who may restore what. The driver acts as the user that the options name."""
-    root = _parse(request)
     users = root.findall("TEMPLATE/USERNAME")
     if len(users) != 1 or not RESTORE_OPTIONS.fullmatch(request.partition("<DESTINATION_DS_ID>")[2]):
         raise RefusedError("The options of a restore must be plain values.")

@@ -138,6 +138,13 @@ def test_markup_in_restore_options_is_refused(markup):
     assert admits(Policy(), "RESTORE", restore("<a> & 'b'"))
 
 
+@pytest.mark.parametrize("action", ["CP", "MKFS", "CLONE", "RM", "SNAP_DELETE"])
+def test_attribute_cannot_add_a_datastore_to_the_request(action):
+    markup = "]]></NOTE></TEMPLATE></IMAGE><DATASTORE><ID>2</ID></DATASTORE><IMAGE><TEMPLATE><NOTE><![CDATA["
+    assert not admits(Policy(), action, copy("/srv/a", template=f"<NOTE><![CDATA[{markup}]]></NOTE>"))
+    assert admits(Policy(), action, copy("/srv/a", template="<NOTE><![CDATA[<DATASTORE/>]]></NOTE>"))
+
+
 @given(st.integers(0, len(URL)), st.sampled_from(" '\"`$;|&()<>\\*?\n"))
 def test_no_shell_character_reaches_the_restic_driver(position, character):
     assert not admits(Policy(), "STAT", stat(URL[:position] + character + URL[position:]))
