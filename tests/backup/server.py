@@ -29,7 +29,7 @@ exec /run/sshd/sshd -D -e -f /run/sshd/sshd_config
 
 
 class BackupServer:
-    """Has the user backup, who may write to /srv/backups and /var/lib/one/datastores."""
+    """An SSH server whose user `backup` may write to /srv/backups and /var/lib/one/datastores."""
 
     def __init__(self, address: str, port: int, directory: Path) -> None:
         self._directory = directory

@@ -1,4 +1,4 @@
-"""What the scenarios do with backups, through the playbooks."""
+"""Backup and restore steps for the scenarios, run through the playbooks."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ real = pytest.mark.skipif(
 
 
 def back_up(inventory: Path) -> str:
-    """Make a backup, and return the ID of the control plane's."""
+    """Run a backup, and return the ID of the control-plane backup."""
     listed = "\n".join(run("playbooks/backup.yml", inventory, seconds=900).must_succeed().said)
     return re.findall(r"^  ([0-9a-f]{8}) ", listed, re.MULTILINE)[-1]
 

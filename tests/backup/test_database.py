@@ -1,4 +1,4 @@
-"""Databases go through the real restic and MariaDB, and are brought up to date with the VMs that exist."""
+"""Database backups with the real restic and MariaDB, and their reconciliation with the existing VMs."""
 
 import base64
 import xml.etree.ElementTree as ET
@@ -165,7 +165,7 @@ def test_vms_keep_their_current_records_and_what_they_use(saved, current):
     assert list(report.compare(saved, current)) == ["Users that are lost: idle (6).", "Users that return: deleted (4)."]
 
 
-def test_without_the_current_database_the_nodes_tell_the_truth(saved):
+def test_vm_states_come_from_the_nodes_without_a_current_database(saved):
     add_vms(saved, vm(1), vm(2), vm(3), vm(4, node="", state=(1, 0)), vm(5, "other9"), vm(6, node="", state=(2, 0)))
     saved.write("schedaction_pool", {"oid": 0, "body": "<X><REPEAT>-1</REPEAT></X>", "time": 1, "done": -1})
     running = {1: "node2", 4: "node1", 7: "node3", 9000: "node1"}
@@ -190,7 +190,7 @@ def test_without_the_current_database_the_nodes_tell_the_truth(saved):
     assert "vm4 (4) on node1, VM (9000) on node1" in list(report.describe_vms(outcomes, False))[-1]
 
 
-def test_a_whole_cloud_restores_the_vms_whose_disks_are_gone(saved, current):
+def test_full_restore_marks_vms_without_disks_for_recreation(saved, current):
     add_vms(current, vm(1), vm(2, state=(8, 0)), vm(3, state=(8, 0)))
     survey = observe(stored=[vm(1), vm(3)])
     survey.rbd.remove("one/one-0-1-0")

@@ -72,7 +72,7 @@ def test_the_operators_reservation_survives_a_repeated_drill(cloud):
     assert (cloud.state, cloud.attributes) == (node.HOST_MONITORED, {"RESERVED_CPU": "50", node.ATTRIBUTE: ""})
 
 
-def test_a_node_that_an_operator_has_disabled_stays_so(cloud):
+def test_node_disabled_by_an_operator_stays_disabled(cloud):
     cloud.state = node.HOST_DISABLED
     with pytest.raises(BackupError, match="not in service"):
         node.reserve(None, "node1")
@@ -96,7 +96,7 @@ def test_a_node_is_not_fenced_under_an_unprotected_vm(cloud):
         node.place_guest(None, "node1")
 
 
-def test_a_node_that_the_timer_has_returned_is_not_fenced(cloud):
+def test_node_is_not_fenced_after_its_reservation_has_ended(cloud):
     with pytest.raises(BackupError, match="returned to service"):
         node.place_guest(None, "node1")
 

@@ -35,7 +35,7 @@ SUPPORT = vm_plan.Support(volatile=False, ceph_on_files=True)
         pytest.param(replace(DONE, vms_run=0), "", Due(True, True), id="failed an hour ago"),
     ],
 )
-def test_what_is_due(state, asked, due):
+def test_due_backups_follow_from_state_and_schedule(state, asked, due):
     assert find_due(state, asked, ["02:00"], NOW) == due
 
 
@@ -46,7 +46,7 @@ def test_the_last_start_may_be_yesterdays():
 
 @settings(max_examples=100)
 @given(st.text(max_size=200), st.integers(0, 2**40))
-def test_the_state_survives_oneds_parser(error, moment):
+def test_serialized_state_round_trips_and_is_safe_for_oned(error, moment):
     state = State(saved=moment, vms_error=error)
     assert State.parse(state.serialize()) == state
     assert not set('"\\\n<$') & set(state.serialize())
@@ -77,7 +77,7 @@ def test_an_unverified_backup_is_never_restored():
         catalog.select_backup(snapshots, "unchecked")
 
 
-def test_a_new_cloud_leaves_anothers_repository_alone():
+def test_repository_of_another_cloud_is_refused():
     catalog.require_own([snapshot("one", 1)], "a")
     with pytest.raises(BackupError, match="another cloud"):
         catalog.require_own([snapshot("one", 1)], "b")
@@ -94,7 +94,7 @@ def test_a_new_cloud_leaves_anothers_repository_alone():
         (vm(1, state=(9, 0)), "not running or powered off"),
     ],
 )
-def test_obstacles(document, obstacle):
+def test_obstacles_to_a_vm_backup_are_detected(document, obstacle):
     found = vm_plan.find_obstacle(Vm.parse(document), SUPPORT)
     assert obstacle in found
     assert bool(found) == bool(obstacle)
@@ -108,7 +108,7 @@ def test_ceph_disks_never_reach_the_driver_for_files():
     ("value", "default", "mode"),
     [("", True, "INCREMENT"), ("", False, ""), (" no", True, ""), ("Full", False, "FULL"), ("ja", False, "INCREMENT")],
 )
-def test_a_vm_chooses_its_backups(value, default, mode):
+def test_vm_attribute_selects_the_backup_mode(value, default, mode):
     parsed = Vm.parse(vm(1, user=f"<NEBULA_HA_BACKUP>{value}</NEBULA_HA_BACKUP>"), default)
     assert "".join(vm_plan.settings_of(one, True)[0] for one in vm_plan.select_members([parsed], [], SUPPORT)) == mode
 
@@ -128,12 +128,12 @@ def test_a_vm_in_an_operators_job_stays_there():
         (backup(8, 1, NOW - DAY), 0, False),
     ],
 )
-def test_a_chain_ends_weekly_with_its_repository_and_with_a_restore(head, not_before, continues):
+def test_new_chain_starts_weekly_in_a_new_repository_and_after_a_restore(head, not_before, continues):
     guest = replace(Vm.parse(vm(1)), chain=7)
     assert vm_plan.continues_chain(guest, [Image.parse(head)], 100, not_before, NOW) == continues
 
 
-def test_a_vms_last_chain_outlives_the_vm_by_the_retention():
+def test_deleted_vms_last_chain_is_kept_for_the_retention_period():
     old, older = NOW - 50 * DAY, NOW - 60 * DAY
     chains = [
         backup(1, 1, older),
@@ -146,8 +146,8 @@ def test_a_vms_last_chain_outlives_the_vm_by_the_retention():
     assert [image.id for image in vm_plan.find_expired(map(Image.parse, chains), ended, 14, NOW)] == [1, 4]
 
 
-def test_a_kept_control_plane_keeps_the_chains_that_it_lists():
-    """VM 2 was deleted between the two control planes, and VM 3 before them."""
+def test_chains_referenced_by_a_kept_control_plane_backup_are_kept():
+    """VM 2 was deleted between the two control-plane backups, and VM 3 before them."""
     chains = [backup(1, 1, 10), backup(2, 1, 20), backup(3, 1, 40), backup(4, 2, 20), backup(5, 3, 20)]
     images, ended = [*map(Image.parse, chains)], {2: 32, 3: 25}
     assert vm_plan.find_needed(images, ended, [30, 35]) == {2, 4}

@@ -18,7 +18,7 @@ CONFIG = Config("one1", {}, password="password", s3_key="key", s3_secret="secret
 
 
 class EmptyBucket(BaseHTTPRequestHandler):
-    """Reports its region, and rejects requests that are signed for another."""
+    """An S3 test double that reports its region, and rejects requests signed for another."""
 
     def do_GET(self):
         body = b""
@@ -116,6 +116,6 @@ def test_server_that_only_the_proxy_reaches_is_used(server, tmp_path, monkeypatc
     assert server.regions == {REGION}
 
 
-def test_error_suggests_that_an_unknown_providers_host_name_has_the_bucket():
+def test_error_hints_at_a_bucket_in_an_unknown_providers_host_name():
     config = replace(CONFIG, repository="s3:https://backups.s3.example.org/nebula")
     assert explain(config, "The specified key does not exist").endswith("s3:https://ENDPOINT/BUCKET/PREFIX")

@@ -29,13 +29,13 @@ def test_disks_are_replaced_and_the_boot_order_follows():
     assert [note.split(" is ")[0] for note in notes] == ["Its disk 0", "Its volatile disk 3"]
 
 
-def test_a_nic_keeps_its_network_and_only_an_original_its_addresses():
+def test_nic_keeps_its_network_but_a_copy_loses_its_addresses():
     kept, copy = (vm_template.build(vm(1, template=NIC), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
     assert children(kept) == {"NETWORK_ID": "4", "IP": "192.0.2.7"}
     assert children(copy) == {"NETWORK_ID": "4"}
 
 
-def test_a_dummy_nic_stays_one():
+def test_dummy_nic_is_preserved():
     nic = "<NIC><NETWORK_MODE>dummy</NETWORK_MODE><BRIDGE>br1</BRIDGE><MAC>m</MAC><NIC_ID>0</NIC_ID></NIC>"
     kept, copy = (vm_template.build(vm(1, template=nic), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
     assert children(copy) == {"NETWORK_MODE": "dummy", "BRIDGE": "br1"}
