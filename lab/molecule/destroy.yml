@@ -1,10 +1,10 @@
 ---
-- name: The scenario's machines are gone
+- name: Destroy the scenario's hosts
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Destroy
+    - name: Destroy the hosts
       ansible.builtin.include_tasks: tasks/hosts.yml
       vars:
-        hosts_verb: [destroy, --abandoned] # a test that was killed in another checkout leaves its machines here
+        hosts_verb: [destroy, --abandoned] # also the hosts that a killed test left behind in another checkout

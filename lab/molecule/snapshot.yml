@@ -1,11 +1,11 @@
 ---
-# The machines as they are become the snapshot that other scenarios start from; the one of an earlier run goes.
-- name: The machines as they are, for other scenarios
+# Save the hosts as the snapshot that other scenarios start from, replacing that of an earlier run.
+- name: Snapshot the hosts for other scenarios
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Forget, then take
+    - name: Delete the old snapshot and take a new one
       ansible.builtin.include_tasks: tasks/hosts.yml
       loop:
         - [forget, converged]

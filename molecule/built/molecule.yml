@@ -1,5 +1,5 @@
 ---
-# The collection as a user gets it: built, installed from the file, and run by its name from an empty folder.
+# The collection as a user gets it: built, installed from the tarball, and run by its name from an empty directory.
 scenario:
   test_sequence:
     - dependency

@@ -1,5 +1,5 @@
 ---
-# Virtual machines with their disks in Ceph survive their node without a management board.
+# VMs with disks in Ceph survive the loss of a node that has no BMC.
 scenario:
   test_sequence:
     - dependency

@@ -1,5 +1,5 @@
 ---
-# inventories/compact as it stands: three machines that carry everything but the nodes. One of them dies under a client.
+# inventories/compact, unchanged: three hosts run everything except the nodes. One of them fails while a client is active.
 scenario:
   test_sequence:
     - dependency

@@ -1,3 +1,3 @@
 ---
-- name: The zone, as a user makes it
+- name: Deploy the cloud as a user does
   ansible.builtin.import_playbook: ../../playbooks/site.yml

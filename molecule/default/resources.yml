@@ -1,5 +1,5 @@
 ---
-- name: Make the declared networks, images and templates
+- name: Create the declared networks, images and templates
   hosts: frontends
   become: true
   gather_facts: false

@@ -1,3 +1,3 @@
 ---
-- name: The zone for the other scenarios
+- name: Snapshot the cloud for the other scenarios
   ansible.builtin.import_playbook: ../../lab/molecule/snapshot.yml

@@ -1,5 +1,5 @@
 ---
-# A cloud of OpenNebula 7.4: who is logged in to its web interface stays so whatever dies behind it.
+# OpenNebula 7.4: a user stays logged in to the web interface when any server behind it fails.
 scenario:
   test_sequence:
     - dependency

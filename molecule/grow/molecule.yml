@@ -1,5 +1,5 @@
 ---
-# Under traffic a web machine and a node are added by a line each, a front-end is drained and stopped, and they are removed.
+# Under load, a web server and a node are added with one inventory line each, a front-end is drained and stopped, and they are removed.
 scenario:
   test_sequence:
     - dependency

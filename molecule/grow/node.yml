@@ -1,5 +1,5 @@
 ---
-# The line that adds a node: one of the spares of molecule/inventory.
+# Adds a spare host of molecule/inventory as a node.
 nodes:
   hosts:
     node3:

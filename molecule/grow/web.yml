@@ -1,5 +1,5 @@
 ---
-# The line that adds a web machine: one of the spares of molecule/inventory.
+# Adds a spare host of molecule/inventory as a web server.
 sunstones:
   hosts:
     web1:

@@ -1,5 +1,5 @@
 ---
-# The hosts of inventories/lab under names of their own, and two that no group of the collection has.
+# The hosts of inventories/lab under different names, and two spare hosts that are in no group of the collection.
 all:
   children:
     frontends:
@@ -31,7 +31,7 @@ all:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(41) }}"
         node2:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(42) }}"
-    # The lab's own: the share is there before the collection comes, as a site's storage is.
+    # Set up by the lab: like a site's storage, the shared storage exists before the collection runs.
     share_servers:
       hosts:
         share1:
@@ -40,7 +40,7 @@ all:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(52) }}"
         share3:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(53) }}"
-    # Bare machines: a scenario puts them into a group of the collection by one line, and takes them out.
+    # Spare hosts: a scenario adds one to a group of the collection with one line, and removes it again.
     spares:
       hosts:
         web1:

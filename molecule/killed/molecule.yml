@@ -1,8 +1,8 @@
 ---
-# site.yml is killed in its midst, the controller and what it runs on the machines; one more run ends what it began.
+# site.yml is killed midway, on the controller and on the hosts. One more run must complete the deployment.
 #
-# Without more, one deployment is killed at four moments. KILLED_TRIALS=20 takes so many moments of deployments and joins, each by
-# itself; KILLED_SEED draws others; KILLED_TRIAL repeats one that was printed.
+# By default, one deployment is killed at four points. KILLED_TRIALS=20 runs 20 separate trials that kill deployments and joins.
+# KILLED_SEED selects other points, and KILLED_TRIAL repeats a trial that was printed.
 scenario:
   test_sequence:
     - dependency

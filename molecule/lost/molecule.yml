@@ -1,5 +1,5 @@
 ---
-# Two of three front-ends are gone for good, and recover.yml has the zone go on from the third.
+# Two of three front-ends are lost permanently, and recover.yml recovers the zone from the third.
 scenario:
   test_sequence:
     - dependency

@@ -1,5 +1,5 @@
 ---
-# A zone that was made by hand is adopted, grows, shrinks and is repaired, under clients that write to it.
+# A manually installed zone is adopted, grown, shrunk and repaired while clients write to it.
 scenario:
   test_sequence:
     - dependency

@@ -1,5 +1,5 @@
 ---
-# Everything that restarts what users reach is changed, PLANNED_TRIALS times each, while clients write: make bench ROUNDS=planned.
+# Each change that restarts a user-facing service is made PLANNED_TRIALS times while clients write: make bench ROUNDS=planned.
 scenario:
   test_sequence:
     - dependency

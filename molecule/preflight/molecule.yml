@@ -1,5 +1,5 @@
 ---
-# Bad inventories are refused whole, before anything is touched. No machines: what must not be reached need not exist.
+# Invalid inventories are rejected before anything is changed. There are no hosts, because none may be contacted.
 scenario:
   test_sequence:
     - dependency

@@ -1,5 +1,5 @@
 ---
-# A leader that was cut off with writes pending comes back, in the cloud that `default` left. RETURNS_TRIALS says how often each way.
+# A partitioned leader with pending writes rejoins the cloud of `default`. RETURNS_TRIALS sets the number of trials per variant.
 scenario:
   test_sequence:
     - dependency

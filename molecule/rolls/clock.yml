@@ -1,5 +1,5 @@
 ---
-- name: The clock of a machine that has one
+- name: Configure time synchronization on a host with its own clock
   hosts: node3
   become: true
   gather_subset: ["!all", virtual]

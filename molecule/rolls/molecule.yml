@@ -1,5 +1,5 @@
 ---
-# What changes on every front-end changes on one after the other, while users write: settings, passwords. And all machines lose their power.
+# Rolling changes of settings and passwords on the front-ends while users write, and a power loss of all hosts.
 scenario:
   test_sequence:
     - dependency

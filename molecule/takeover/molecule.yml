@@ -1,6 +1,6 @@
 ---
-# A cloud that an earlier release of this collection deployed, and that its users changed, is taken over by today's site.yml while they
-# write. versions.yml says which release; NEBULA_FORMAT chooses another.
+# The current site.yml takes over a cloud that an earlier release of this collection deployed and its users changed, while they
+# write to it. versions.yml names the release; NEBULA_FORMAT selects another.
 scenario:
   test_sequence:
     - dependency
@@ -20,6 +20,6 @@ ansible:
 verifier:
   options:
     ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-2}/inventory
-# The secrets of this inventory, as the earlier release makes them
+# The secrets of this inventory, as the earlier release generates them
 dependency:
   command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-2}/inventory

@@ -1,6 +1,6 @@
 ---
-# One command of the lab over the machines of the scenarios.
-- name: "The lab does: {{ hosts_verb | join(' ') }}"
+# Run one lab command on the scenario's hosts.
+- name: "Run the lab command: {{ hosts_verb | join(' ') }}"
   ansible.builtin.command:
     argv: "{{ [ansible_playbook_python, '-m', 'lab.hosts'] + hosts_verb + ['--inventory', hosts_inventory] }}"
     chdir: "{{ hosts_project }}"

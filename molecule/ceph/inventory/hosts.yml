@@ -1,5 +1,5 @@
 ---
-# Three front-ends behind one balancer, four nodes without boards, a share of one copy, and a Ceph.
+# Three front-ends behind one load balancer, four nodes without BMCs, unreplicated shared storage, and Ceph.
 all:
   children:
     frontends:

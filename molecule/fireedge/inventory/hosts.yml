@@ -1,5 +1,5 @@
 ---
-# Three front-ends that are web machines and caches too, behind two balancers; a node, and a share of one copy.
+# Three front-ends that are also web servers and caches, two load balancers, a node, and unreplicated shared storage.
 all:
   children:
     frontends:

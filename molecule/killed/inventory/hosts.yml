@@ -1,5 +1,5 @@
 ---
-# The smallest cloud that is a zone: what a killed run may leave half done is in its front-ends.
+# The smallest cloud with an HA zone, because the front-ends are what a killed run can leave half configured.
 all:
   children:
     frontends:

@@ -1,5 +1,5 @@
 ---
-# Balancers, and bare machines: tests/test_members.py writes the line for each that is a front-end just then.
+# Load balancers and spare hosts. tests/test_members.py adds an inventory line for each current front-end.
 all:
   children:
     balancers:

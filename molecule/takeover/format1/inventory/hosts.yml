@@ -1,5 +1,5 @@
 ---
-# Three machines that carry everything, and a node, as inventories/compact of the earlier release has them.
+# Three hosts that run all services, and a node, as in inventories/compact of the earlier release.
 frontends:
   hosts:
     one1:

@@ -1,5 +1,5 @@
 ---
-# inventories/compact on machines of the lab: what a lab has to say of itself, and addresses that it has.
+# Settings and addresses for running inventories/compact in the lab.
 lab_name: compact
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_COMPACT_SUBNET', default='10.213.97.0/24') }}"
 lab_source: standin
@@ -8,7 +8,7 @@ one_version: 6.10.5
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
 one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
-# The tests ask the machines' own ports from here, over the lab's bridge.
+# The tests connect directly to the hosts' ports, over the lab bridge.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
 one_images_without_share: true

@@ -13,6 +13,6 @@ one_datastore_fstype: glusterfs
 kvm_node_qemu_conf:
   cgroup_controllers: '[ "cpu" ]'
   security_driver: '"none"'
-# The tests ask the machines' own ports from here, over the lab's bridge.
+# The tests connect directly to the hosts' ports, over the lab bridge.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 one_timing: fast

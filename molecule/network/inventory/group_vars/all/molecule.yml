@@ -1,5 +1,5 @@
 ---
-# LAB_NETWORK_SUBNET moves the host.
+# LAB_NETWORK_SUBNET sets the subnet of the host.
 lab_name: net
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_NETWORK_SUBNET', default='10.213.96.0/24') }}"
 lab_source: standin

@@ -1,5 +1,5 @@
 ---
-# LAB_RACK_SUBNET moves these hosts.
+# LAB_RACK_SUBNET sets the subnet of these hosts.
 lab_name: rack
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_RACK_SUBNET', default='10.213.110.0/24') }}"
 lab_source: standin

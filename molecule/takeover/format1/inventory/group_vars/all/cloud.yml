@@ -1,5 +1,5 @@
 ---
-# What users of the earlier release had set, by its names. Later releases must understand it: change nothing here for their sake.
+# User settings of the earlier release, with its variable names. Later releases must accept this file: do not adapt it to them.
 one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 one_service_name: cloud.example.org
 one_subnet: "{{ lab_subnet }}"
