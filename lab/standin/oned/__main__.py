@@ -1,4 +1,4 @@
-"""oned -f [-c FILE]: runs in the foreground. ONE_LOCATION moves every path below one folder, as with the real one."""
+"""oned -f [-c FILE]: run in the foreground. As in the real oned, ONE_LOCATION moves all paths under one directory."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def read_auth(path: Path) -> tuple[str, str]:
 
 
 def write_new(path: Path, text: str) -> str:
-    """Write a secret unless it is there; either way the answer is what is there."""
+    """Write a secret unless the file exists. Return the secret that the file holds."""
     try:
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
             file.write(text + "\n")
@@ -78,7 +78,9 @@ def write_new(path: Path, text: str) -> str:
 
 
 def first_contents(store: Store, paths: Paths, configuration: conf.Conf) -> None:
-    """Idempotent: tables and contents come in one transaction, credentials that exist are used."""
+    """Bootstrap the database, idempotently: tables and rows are created in one transaction, and existing credentials
+    are reused.
+    """
     if not store.create_tables():
         return
     name, password = read_auth(paths.auth)
@@ -100,7 +102,7 @@ def take_lock(path: Path) -> None:
 
 
 def notify(state: str) -> None:
-    """Tell systemd, if it started us."""
+    """Notify systemd, if it started this process."""
     address = os.environ.get("NOTIFY_SOCKET")
     if address:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as channel:
@@ -108,7 +110,7 @@ def notify(state: str) -> None:
 
 
 def traps(left_out: str) -> Traps:
-    """All that were recorded, but for those named."""
+    """Return all recorded quirks of oned except the named ones."""
     known = [field.name for field in fields(Traps)]
     if unknown := sorted(set(left_out.split()) - set(known)):
         raise StartError(f"STANDIN_WITHOUT names {', '.join(unknown)}: the traps are {', '.join(known)}")
@@ -148,7 +150,7 @@ def serve(configuration: conf.Conf, paths: Paths, log: Log) -> None:
         server.start()
         threading.Thread(target=web.serve_forever, kwargs={"poll_interval": 0.2}, name="web", daemon=True).start()
         notify("READY=1")
-        # Never without an end: a signal that another thread was given does not wake this one.
+        # Wait with a timeout: a signal delivered to another thread does not wake this one.
         while not stop.wait(1.0):
             pass
         notify("STOPPING=1")

@@ -1,4 +1,4 @@
-"""The calls: what each wants, who carries it out, what it reads and which records it writes."""
+"""The API methods: their parameters, the server that handles them, what they read and which log records they write."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .wire import Scalar
 
 AUTHENTICATION, AUTHORIZATION, NO_EXISTS, ACTION, XML_RPC_API, INTERNAL = 256, 512, 1024, 2048, 4096, 8192
 REPLICATION = 65536
-# The unexpired login tokens that a user can have.
+# The maximum number of unexpired login tokens per user.
 MAX_TOKENS = 10
 
 RIGHTS = [f"{who}_{what}" for who in ("OWNER", "GROUP", "OTHER") for what in "UMA"]
@@ -29,7 +29,7 @@ _QUOTAS = "".join(f"<{name}></{name}>" for name in _QUOTA_NAMES)
 
 
 class Refused(Exception):
-    """An answer with success false. The text follows the method's name, as every error's does."""
+    """An error response. As in every oned error, the text follows the method name."""
 
     def __init__(self, errno: int, text: str, oid: int = -1, last: int = -1) -> None:
         super().__init__(text)
@@ -37,8 +37,11 @@ class Refused(Exception):
 
 
 class Sessions:
-    """The password with which each user was last let in: good for a while without another look at the database. A new
-    password ends that on the leader alone; the others take the old one until then, or until somebody uses the new."""
+    """A cache of each user's last accepted password, valid for a while without a database lookup.
+
+    A password change clears the entry only on the leader. The other servers accept the old password until the entry
+    expires or the new password is used.
+    """
 
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
@@ -56,7 +59,7 @@ class Sessions:
 
 
 class Node(Protocol):
-    """The server as the calls see it."""
+    """The server interface that the API methods use."""
 
     @property
     def store(self) -> Store: ...
@@ -67,15 +70,15 @@ class Node(Protocol):
     @property
     def traps(self) -> Traps: ...
     def write(self, sql: str, leaving: int | None = None) -> None:
-        """Carry out one record everywhere but on a server that it makes leave the zone, or raise Refused."""
+        """Replicate one log record to all servers except the one that it removes from the zone, or raise Refused."""
 
     def raft_status(self) -> dict[str, int]: ...
     def configuration(self) -> str: ...
     def driver(self, kind: str, name: str) -> dict[str, str]:
-        """What oned.conf says of a driver, or ConfError."""
+        """Return a driver's settings from oned.conf, or raise ConfError."""
 
     def monitoring(self, host: int) -> list[str]:
-        """What this server measured on a host while it led, the oldest first."""
+        """Return the monitoring data that this server collected from a host while it was the leader, oldest first."""
 
     def drive(self, vm: int, hard: bool = False) -> None:
         """Start the driver action that a VM's state waits for."""
@@ -124,9 +127,9 @@ def digest(password: str) -> str:
     return hashlib.sha256(password.encode()).hexdigest()
 
 
-# Objects: what is kept in a body, and back
+# Objects and their XML bodies
 
-# Login tokens, and when each ends; -1: never.
+# Login tokens with their expiry times; -1 means never.
 Tokens = tuple[tuple[str, int], ...]
 
 
@@ -170,7 +173,7 @@ class User:
         )
 
     def let_in(self, token: str) -> bool:
-        """Whether this is one of the user's login tokens, and still good."""
+        """Return whether this is an unexpired login token of the user."""
         return any(known == token and (end == -1 or time.time() < end) for known, end in self.tokens)
 
 
@@ -181,7 +184,7 @@ class Group:
     template: Template
 
     def render(self, users: list[int] | None = None) -> str:
-        """The members are listed in answers only; who belongs where is kept with the users."""
+        """Members are listed only in responses. Membership is stored with the users."""
         ids = "".join(f"<ID>{uid}</ID>" for uid in users or [])
         return (
             f"<GROUP><ID>{self.oid}</ID><NAME>{escape(self.name)}</NAME><TEMPLATE>{body(self.template)}</TEMPLATE>"
@@ -246,7 +249,7 @@ class Document:
 
 
 def whose(oid: int, owner: Caller, name: str) -> str:
-    """What the document of everything that users own begins with."""
+    """Return the first elements of the XML of every user-owned object."""
     return (
         f"<ID>{oid}</ID><UID>{owner.uid}</UID><GID>{owner.gid}</GID><UNAME>{escape(owner.name)}</UNAME>"
         f"<GNAME>{owner.group}</GNAME><NAME>{escape(name)}</NAME>"
@@ -274,7 +277,7 @@ def template_of(root: ElementTree.Element) -> Template:
     return [] if found is None else of_element(found)
 
 
-# SQL of records
+# SQL statements of log records
 
 
 def sql_last_id(table: str, oid: int) -> str:
@@ -301,7 +304,7 @@ def sql_update(table: str, oid: int, name: str, text: str) -> str:
 
 
 def bootstrap(oneadmin: str, password: str, server_password: str, now: int) -> list[str]:
-    """The first contents of a zone's database, but for its datastores."""
+    """Return the initial contents of a zone's database, except its datastores."""
     views = {
         "DEFAULT_VIEW": "cloud",
         "GROUP_ADMIN_DEFAULT_VIEW": "groupadmin",
@@ -333,7 +336,10 @@ def _token() -> Template:
 
 
 def _signed_for(store: Store, server: User, text: str) -> Caller | None:
-    """Whom a web service acts for: NAME:END.SIGNATURE, with its password as the key. The real ones encrypt END."""
+    """Return the user whom a web service acts for.
+
+    The token is NAME:EXPIRY.SIGNATURE, signed with the service's password. The real services encrypt EXPIRY.
+    """
     name, _, token = text.partition(":")
     end, _, signature = token.partition(".")
     good = hmac.new(server.password.encode(), f"{name}:{end}".encode(), "sha256").hexdigest()
@@ -358,7 +364,7 @@ def authenticate(store: Store, sessions: Sessions, session: str) -> Caller | Non
     return Caller(user.oid, user.gid, user.name, user.group)
 
 
-# What the handlers share
+# Helpers of the handlers
 
 
 def find(request: Request, table: str, noun: str, oid: int) -> str:
@@ -383,7 +389,7 @@ def updated(request: Request, old: Template) -> Template:
 
 
 def pick(template: Template, name: str) -> tuple[str, Template]:
-    """NAME is the object's own, not part of its template."""
+    """Split an attribute off a template. NAME, for example, belongs to the object and not to its template."""
     found = [value for key, value in template if key == name and isinstance(value, str)]
     return (found[-1] if found else ""), [item for item in template if item[0] != name]
 
@@ -426,7 +432,7 @@ def zone_add_server(request: Request) -> Scalar:
     there = [int(known["ID"]) for known in zone.servers if {**known, **server} == known]
     if there and not request.node.traps.added_twice:
         return there[0]
-    # An id is used again when the highest was deleted.
+    # The highest ID is reused after its server is deleted.
     new = max(zone.endpoints(), default=-1) + 1
     oid = _save_zone(request, replace(zone, servers=(*zone.servers, {**server, "ID": str(new)})))
     return oid if request.node.traps.added_twice else new
@@ -564,7 +570,7 @@ def user_passwd(request: Request) -> Scalar:
 
 
 def user_login(request: Request) -> Scalar:
-    """A token that is as good as the password for so many seconds; 0 ends one, or all."""
+    """Create a token that replaces the password for the given number of seconds. 0 revokes one token, or all."""
     name, token, seconds = request.text(0), request.text(1), request.number(2)
     found = request.store.bodies("user_pool", f"name = {quote(name)}")
     if not found:
@@ -630,7 +636,7 @@ def group_delete(request: Request) -> Scalar:
     return group.oid
 
 
-# Documents: the harmless writes of whoever tests a zone
+# Documents, which tests use for harmless writes
 
 
 def _document(request: Request) -> Document:
@@ -684,7 +690,7 @@ def document_rename(request: Request) -> Scalar:
 
 
 def document_lock(request: Request) -> Scalar:
-    """Kept and shown; nobody but the owner and oneadmin may write anyhow, and those may in spite of a lock."""
+    """Store the lock without enforcing it: only the owner and oneadmin may write, and a lock does not stop them."""
     return _save_document(request, replace(_document(request), lock=request.number(1)))
 
 
@@ -698,7 +704,7 @@ def document_delete(request: Request) -> Scalar:
     return document.oid
 
 
-# The rest
+# System
 
 
 def system_version(_: Request) -> Scalar:

@@ -1,4 +1,4 @@
-"""Datastores, hosts and the one cluster that they are in: what is kept of each, and the calls."""
+"""Datastores, hosts and their single cluster: stored data and API methods."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from .wire import Scalar
 INIT, MONITORED, ERROR, DISABLED, OFFLINE = 0, 2, 3, 4, 8
 NOTHING_MONITORED = "<MONITORING/>"
 IMAGE_DS, SYSTEM_DS = 0, 1
-# The numbers below are those of the first datastores.
+# Lower IDs are reserved for the initial datastores.
 FIRST_OWN = 100
 # The limits on image paths of a new datastore that sets neither attribute.
 _IMPORT_DIRS = {"RESTRICTED_DIRS": "/", "SAFE_DIRS": "/var/tmp"}  # noqa: S108
@@ -40,7 +40,7 @@ _TYPES = ("IMAGE_DS", "SYSTEM_DS", "FILE_DS")
 _RESERVED: Template = [("RESERVED_CPU", ""), ("RESERVED_MEM", "")]
 _BAD_HOSTNAME = "Invalid HOSTNAME, HOSTNAME length should be greater than 1, but smaller than 64 characters"
 
-# What oned.conf says of a driver of a kind (TM_MAD, DS_MAD) and name; a ConfError if it does not know it.
+# Looks up a driver in oned.conf by kind (TM_MAD, DS_MAD) and name. Raises ConfError for an unknown driver.
 Drivers = Callable[[str, str], dict[str, str]]
 
 
@@ -77,7 +77,9 @@ class Datastore:
         return cls(int(get("ID")), *names, int(get("TYPE")), template_of(root))
 
     def with_template(self, template: Template, drivers: Drivers) -> Datastore:
-        """Drivers decide some of the attributes; a driver or type that is left out or empty stays what it was."""
+        """Apply a template. The drivers determine some attributes. An omitted or empty driver or type keeps
+        its value.
+        """
         new: dict[str, Value] = dict(template)
         kind = self.kind
         if self.oid == 0:
@@ -107,7 +109,7 @@ class Datastore:
 
 
 def bootstrap(owner: str, drivers: Drivers) -> list[str]:
-    """The datastores of a new zone, and their cluster."""
+    """Return the SQL that creates the datastores and the cluster of a new zone."""
     common: Template = [("TM_MAD", RELEASE.tm_mad), *_IMPORT_DIRS.items()]
     file: Template = [("DISK_TYPE", "FILE")]
     rows = (("system", 1, [*common, *file]), ("default", 0, [*common, *file]), ("files", 2, common))
@@ -159,7 +161,9 @@ def datastore_update(request: Request) -> Scalar:
 
 @dataclass(frozen=True)
 class Host:
-    """Capacity in percent of a CPU and kB; disks are total, free and used MB, absent until the first update."""
+    """Capacity is in percent of a CPU and in kB. `disks` is total, free and used MB, and None until the first
+    update.
+    """
 
     oid: int
     name: str
@@ -207,13 +211,13 @@ class Host:
         )
 
     def with_template(self, template: Template) -> Host:
-        """A driver that is left out or empty stays what it was."""
+        """Apply a template. An omitted or empty driver keeps its value."""
         new: dict[str, Value] = dict(template)
         new["IM_MAD"], new["VM_MAD"] = new.get("IM_MAD") or self.im_mad, new.get("VM_MAD") or self.vm_mad
         return replace(self, im_mad=str(new["IM_MAD"]), vm_mad=str(new["VM_MAD"]), template=list(new.items()))
 
     def set_status(self, status: int) -> Host:
-        """What a person asks for: 0 enabled, 1 disabled, 2 offline."""
+        """Apply an operator's request: 0 enabled, 1 disabled, 2 offline."""
         if status == 0:
             return replace(self, state=MONITORED if self.state == DISABLED and self.cpu else INIT)
         if status == 1:
@@ -302,7 +306,7 @@ def host_delete(request: Request) -> Scalar:
 
 
 def _kept(template: Template) -> str:
-    """What is in the cluster is listed in answers only; it is kept with the hosts and datastores."""
+    """Return the stored XML of the cluster. Its hosts and datastores are listed only in responses."""
     return f"<CLUSTER><TEMPLATE>{body(template)}</TEMPLATE></CLUSTER>"
 
 
@@ -326,7 +330,7 @@ def clusterpool_info(request: Request) -> Scalar:
 
 
 def cluster_update(request: Request) -> Scalar:
-    """With nothing to merge it is the harmless write that needs no object of its own."""
+    """With an empty template to merge, this is a harmless write that needs no object to be created."""
     oid = request.number(0)
     old = template_of(ElementTree.fromstring(find(request, "cluster_pool", "cluster", oid)))
     request.node.write(sql_update("cluster_pool", oid, "default", _kept(updated(request, old))))

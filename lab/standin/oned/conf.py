@@ -1,4 +1,4 @@
-"""oned.conf: reads its syntax and answers typed values. Pure: text in, structure out."""
+"""Parse oned.conf and return typed values. No I/O."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _SKIP = re.compile(r"(?:[ \t\r\n]+|#[^\n]*)*")
 
 
 class ConfError(Exception):
-    """The text cannot be read; the message names the line."""
+    """The text cannot be parsed. The message names the line."""
 
 
 @dataclass
 class Conf:
-    """The attributes of a file in their order; a name may come more than once."""
+    """The attributes of a file, in order. A name can occur more than once."""
 
     items: list[tuple[str, Value]] = field(default_factory=list)
 
@@ -40,7 +40,7 @@ class Conf:
 
 
 def _scalar(text: str, pos: int, stops: str) -> tuple[str, int]:
-    """A value that starts at pos: quoted (to the closing quote, newlines too) or bare (to one of stops)."""
+    """Parse the value at `pos`: quoted (up to the closing quote, across lines) or bare (up to one of `stops`)."""
     if text[pos : pos + 1] == '"':
         end = text.find('"', pos + 1)
         if end > 0:
@@ -86,7 +86,7 @@ def _vector(text: str, pos: int) -> tuple[dict[str, str], int]:
         vector[name.group(1).upper()] = value
 
 
-# What oned compiles in and one.system.config shows though the file does not name it.
+# Built-in defaults of oned, which one.system.config shows even if the file omits them.
 COMPILED: tuple[tuple[str, str], ...] = (
     ("API_LIST_ORDER", "DESC"),
     ("DATASTORE_LOCATION", "/var/lib/one//datastores"),
@@ -115,7 +115,7 @@ _COMPILED_VECTORS: dict[str, dict[str, str]] = {
 }
 
 
-# Drivers that oned knows by itself; the file's come first.
+# Built-in drivers of oned. Those in the file take precedence.
 _COMPILED_DRIVERS: tuple[tuple[str, dict[str, str]], ...] = (
     ("DS_MAD_CONF", {"NAME": "shared", "PERSISTENT_ONLY": "NO", "REQUIRED_ATTRS": ""}),
     ("DS_MAD_CONF", {"NAME": "ssh", "PERSISTENT_ONLY": "NO", "REQUIRED_ATTRS": ""}),
@@ -125,7 +125,7 @@ _COMPILED_DRIVERS: tuple[tuple[str, dict[str, str]], ...] = (
 
 
 def driver(conf: Conf, kind: str, name: str) -> dict[str, str]:
-    """What a driver's block says of it."""
+    """Return the settings in a driver's block."""
     for key, value in (*conf.items, *_COMPILED_DRIVERS):
         if key == f"{kind}_CONF" and isinstance(value, dict) and value.get("NAME") == name:
             return value
@@ -133,7 +133,7 @@ def driver(conf: Conf, kind: str, name: str) -> dict[str, str]:
 
 
 def running(conf: Conf, one_key: str) -> list[tuple[str, Value]]:
-    """The running configuration as one.system.config shows it: compiled values filled in, names sorted."""
+    """Return the running configuration as one.system.config shows it: with built-in defaults, sorted by name."""
     items = [
         (name, {**_COMPILED_VECTORS.get(name, {}), **value} if isinstance(value, dict) else value)
         for name, value in conf.items
@@ -148,7 +148,9 @@ def running(conf: Conf, one_key: str) -> list[tuple[str, Value]]:
 
 @dataclass(frozen=True)
 class Timers:
-    """The RAFT block in seconds. An attribute left out takes what oned compiles in, not what the file ships."""
+    """The RAFT block, in seconds. An omitted attribute gets oned's built-in default, not the value in the packaged
+    file.
+    """
 
     election: float
     broadcast: float

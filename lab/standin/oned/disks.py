@@ -1,4 +1,4 @@
-"""Where images and disks lie: as files on the share, or in Ceph. Commands for the leader, and what libvirt is told."""
+"""Images and disks, as files on shared storage or in Ceph: the leader's commands and the libvirt XML."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What oned tells its hook manager: a line of JSON for every call that wrote, to whoever is connected then."""
+"""Events for the hook manager: one line of JSON per write call, sent to the clients connected at that time."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ SLOW_S = 1.0
 
 
 def address(conf: Conf) -> tuple[str, int] | None:
-    """Where the hook driver of oned.conf publishes; none without that driver."""
+    """Return the address where the hook driver in oned.conf publishes, or None without that driver."""
     words = shlex.split(conf.vector("HM_MAD").get("ARGUMENTS", ""))
     options = dict(zip(words[::2], words[1::2], strict=False))
     return (options.get("-b", "127.0.0.1"), int(options["-p"])) if "-p" in options else None
 
 
 def call_info(arguments: Sequence[Scalar], answer: Sequence[Scalar]) -> str:
-    """A call as a hook gets it in $API, base64. The session is hidden; the object of the call is left out."""
+    """Encode a call as a hook receives it in $API (base64). The session is masked and the call's object is omitted."""
 
     def said(values: Sequence[Scalar], kind: str) -> str:
         texts = [str(value).lower() if isinstance(value, bool) else escape(str(value)) for value in values]

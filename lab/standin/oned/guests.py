@@ -91,7 +91,7 @@ class Guest:
         return f"/var/lib/one/datastores/{SYSTEM_DS}/{self.oid}"
 
     def all_of(self, name: str) -> list[dict[str, str]]:
-        """Its disks, say."""
+        """Return all vector attributes with this name, such as DISK."""
         return [value for key, value in self.template if key == name and isinstance(value, dict)]
 
     @property
@@ -112,7 +112,7 @@ class Guest:
         return replace(self, stays=(*self.stays, Stay(host, name, now, tm_mad=tm_mad, seq=len(self.stays))))
 
     def libvirt(self, emulated: bool, cluster_model: str = "") -> str:
-        """What libvirt is told."""
+        """Return the libvirt domain XML."""
         model = (self.all_of("CPU_MODEL") or [{}])[0].get("MODEL", cluster_model)
         cpu = f"<cpu mode='custom'><model fallback='forbid'>{cdata(model)}</model></cpu>"
         cpu = {"": "", "host-passthrough": "<cpu mode='host-passthrough'/>"}.get(model, cpu)

@@ -1,7 +1,7 @@
-"""The hook manager: runs the commands of the api hooks that it knows, for the calls that its oned carries out.
+"""The hook manager: runs the commands of the known API hooks for the calls that the local oned handles.
 
-It reads the hooks once, when it starts, and then learns from the same events: of a hook that another server made it
-hears nothing, as recorded. ONE_LOCATION and ONE_XMLRPC as elsewhere.
+It reads the hooks once at startup and then follows the local events. Like the real one, it therefore misses a hook that
+was created through another server. It honours ONE_LOCATION and ONE_XMLRPC.
 """
 
 from __future__ import annotations
@@ -33,7 +33,9 @@ class Manager:
         self._pool = ThreadPoolExecutor(AT_ONCE)
 
     def _ask(self, method: str, *arguments: int) -> str:
-        """The document, or nothing where the call is refused (a hook that is gone again)."""
+        """Return the response document. Raise an error if oned rejects the call, as for a hook that was already
+        deleted.
+        """
         with xmlrpc.client.ServerProxy(self._endpoint) as oned:
             answer = getattr(oned, method)(self._session, *arguments)
         if not isinstance(answer, list) or not answer[0]:
@@ -41,7 +43,9 @@ class Manager:
         return str(answer[1])
 
     def listen(self, lines: Iterable[str]) -> None:
-        """Whoever calls is connected already, so that no hook is made between the reading and the listening."""
+        """Process events. The caller connects first, so that no hook is missed between reading the pool and
+        listening.
+        """
         if self._known is None:
             pool = ElementTree.fromstring(self._ask("one.hookpool.info", -2, -1, -1))
             found = [Hook.read(ElementTree.tostring(hook, "unicode")) for hook in pool]

@@ -1,4 +1,4 @@
-"""Hooks: what is kept of each, and the calls. Who runs the commands is the hook manager (hem.py)."""
+"""Hooks: stored data and API methods. The hook manager (hem.py) runs the commands."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def _saved(request: Request, hook: Hook) -> int:
 
 
 def hook_info(request: Request) -> Scalar:
-    """With an empty log: the stand-in's hook manager tells nobody what it ran."""
+    """The hook log is always empty, because this hook manager does not report executions."""
     return _hook(request).render("<HOOKLOG></HOOKLOG>")
 
 

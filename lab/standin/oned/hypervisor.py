@@ -1,4 +1,4 @@
-"""What the leader does for virtual machines in each state: over ssh, with the real libvirt of the nodes."""
+"""The leader's driver actions for each VM state. They run over SSH against the real libvirt on the nodes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ LIBVIRT = "virsh --quiet --connect qemu:///system"
 LONGEST_S = 300.0
 # A guest that ignores the power button is destroyed after this time (SHUTDOWN_TIMEOUT in kvmrc).
 SHUTDOWN_S = 180
-# How soon it is tried again when the zone could not keep what was done.
+# The delay before a retry when the zone could not store a result.
 PAUSE_S = 1.0
 
 
@@ -33,7 +33,7 @@ class Zone(Protocol):
     def emulates(self, host: int) -> bool: ...
     def cpu_model(self) -> str: ...
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        """Keep what change makes of it as it is then; None leaves it alone."""
+        """Apply `change` to the current VM and store the result, unless it is None."""
 
     def datastore(self, oid: int) -> Datastore: ...
     def images(self) -> list[Resource]: ...
@@ -41,11 +41,11 @@ class Zone(Protocol):
 
 
 class DriverError(Exception):
-    """A command on a node, or on this machine, failed."""
+    """A command failed, on a node or locally."""
 
 
 def shell(script: str, host: str = "", given: str = "") -> None:
-    """On a host, or here."""
+    """Run a script on a host, or locally if no host is given."""
     command = [*COMMAND, host, script] if host else ["sh", "-c", script]
     done = subprocess.run(command, input=given, capture_output=True, text=True, timeout=LONGEST_S, check=False)
     if done.returncode:
@@ -64,7 +64,7 @@ class Hypervisor:
         threading.Thread(target=self._run, name="hypervisor", daemon=True).start()
 
     def wake(self) -> None:
-        """The images or the leader may have changed."""
+        """Signal that the images or the leader may have changed."""
         self._wake.set()
 
     def _run(self) -> None:
@@ -81,7 +81,7 @@ class Hypervisor:
                 self._log.write("VMM", "E", f"What is to be done cannot be read: {error}")
 
     def _begin(self, name: str, work: Callable[[], None]) -> None:
-        """Unless it is being done."""
+        """Start the work in a thread, unless it is already running."""
 
         def whole() -> None:
             try:
@@ -98,7 +98,7 @@ class Hypervisor:
             threading.Thread(target=whole, name=name, daemon=True).start()
 
     def _copy(self, image: Resource) -> None:
-        """Where the leader has the file, the datastore gets it."""
+        """Copy an image file from the leader into its datastore."""
         path = str(dict(image.template).get("PATH", ""))
         try:
             store = self._zone.datastore(image.datastore)

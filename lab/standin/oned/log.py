@@ -1,4 +1,4 @@
-"""oned.log: the recorded shape of a line."""
+"""Write oned.log in the recorded line format."""
 
 from __future__ import annotations
 

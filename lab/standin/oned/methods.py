@@ -1,4 +1,4 @@
-"""The table of calls: what each wants and who carries it out."""
+"""The table of API methods: their parameters and which server handles them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,11 @@ Handler = Callable[[Request], Scalar]
 
 @dataclass(frozen=True)
 class Method:
-    """leader: only a leader (or a solo server) carries it out, others pass it on. write: makes records, in its turn."""
+    """An API method.
+
+    `leader`: only a leader or solo server handles it, and other servers forward it. `write`: it creates log records and
+    is serialized with other writes.
+    """
 
     wants: str
     run: Handler
@@ -131,7 +135,7 @@ METHODS: dict[str, Method] = {
 
 
 def run(method: str, request: Request) -> list[Scalar]:
-    """The answer's array. The caller has been let in and this is the right server for the call."""
+    """Return the response array. The caller is already authenticated, and this is the right server for the call."""
     spec = METHODS[method]
     if spec.admin and not request.caller.admin:
         raise Refused(AUTHORIZATION, f"User [{request.caller.uid}] : Not authorized to perform this call.")

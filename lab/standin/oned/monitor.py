@@ -1,4 +1,4 @@
-"""The leader's eye on the nodes: when each is looked at, and what becomes of it in the zone."""
+"""Host monitoring on the leader: when each node is probed, and how the result changes its state."""
 
 from __future__ import annotations
 
@@ -28,8 +28,11 @@ IDLE_S = 3600.0
 
 @dataclass(frozen=True)
 class Times:
-    """In seconds, as recorded: a node is lost when it was silent for `lost`, tried again `retry` after an error, and
-    its document renewed every `renew`; in between only what was measured moves, and that is no record of the zone."""
+    """Recorded intervals, in seconds.
+
+    A node is lost after `lost` without a response, is retried `retry` after an error, and has its document renewed
+    every `renew`. Between renewals only the monitoring data changes, which creates no log record.
+    """
 
     look: float
     lost: float
@@ -43,15 +46,15 @@ class Times:
 
 class Zone(Protocol):
     def leading(self) -> int | None:
-        """The term in which this server leads."""
+        """Return the term in which this server is the leader, or None."""
 
     def hosts(self) -> list[Host]: ...
     def change_host(self, oid: int, change: Callable[[Host], Host | None]) -> None:
-        """Keep what change makes of the host as it is then; None leaves it alone."""
+        """Apply `change` to the current host and store the result, unless it is None."""
 
     def guests(self) -> list[Guest]: ...
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        """The same for a virtual machine."""
+        """Like change_host, for a VM."""
 
 
 @dataclass
@@ -68,7 +71,7 @@ def _in_thread(look: Callable[[], None]) -> None:
 
 
 class Monitor:
-    """Every look has a thread of its own: one silent node must not hide the others."""
+    """Runs each probe in its own thread, so that an unresponsive node does not delay the others."""
 
     def __init__(
         self,
@@ -89,7 +92,7 @@ class Monitor:
         threading.Thread(target=self._run, name="monitor", daemon=True).start()
 
     def wake(self) -> None:
-        """Hosts, or who leads, may have changed."""
+        """Signal that the hosts or the leader may have changed."""
         self._wake.set()
 
     def measured(self, oid: int) -> list[str]:
@@ -106,7 +109,7 @@ class Monitor:
             self._wake.wait(wait)
 
     def round(self) -> float:
-        """Start the looks whose time has come; answers the seconds until the next one's."""
+        """Start the probes that are due. Return the seconds until the next one."""
         now, term = self._now(), self._zone.leading()
         if term != self._term:
             self._term, self._watches = term, {}
@@ -158,14 +161,14 @@ class Monitor:
             watch.renewed = now
 
     def _tell(self, host: Host, before: list[Guest], domains: tuple[str, ...] | None, full: bool = False) -> None:
-        """What the look means for virtual machines that did not change meanwhile."""
+        """Apply a probe's result to the VMs that did not change during the probe."""
         for guest in before:
             new = seen(guest, host.oid, domains, int(time.time()), full)
             if new is not None:
                 self._zone.change_guest(guest.oid, lambda now, old=guest, new=new: new if now == old else None)  # type: ignore[misc]
 
     def _silent(self, host: Host, watch: _Watch, why: str) -> bool:
-        """Whether it is lost."""
+        """Record a failed probe. Return whether the host is now lost."""
         now = self._now()
         if host.state not in {INIT, ERROR} and now - watch.heard < self._times.lost:
             watch.due = now + self._times.look

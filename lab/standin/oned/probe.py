@@ -1,4 +1,4 @@
-"""What a node is asked over ssh, and what its answer means. Only ask() leaves this machine."""
+"""The probe script that runs on a node over SSH, and the parser of its output. Only ask() uses the network."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from .template import body, element, merge
 CONNECT_S = 5
 # The limit of OpenNebula's probes (-w 90 in monitord.conf of 7.4.0). libvirt's first query inspects every qemu binary.
 ANSWER_S = 90.0
-# The leader's own terms whatever oneadmin's configuration says: no question, no key taken on trust, no shared
-# connection that would outlive the call.
+# These options override oneadmin's SSH configuration: no prompts, no unknown host keys, and no shared connection that
+# would outlive the call.
 COMMAND = (
     "ssh",
     *("-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", f"ConnectTimeout={CONNECT_S}"),
@@ -54,7 +54,9 @@ class ProbeError(Exception):
 
 @dataclass(frozen=True)
 class NumaNode:
-    """A node's cores with their CPUs; its huge pages by size in kB: all, free; memory in kB: all, free, used."""
+    """A NUMA node: its cores with their CPUs, huge pages by size in kB (total, free), and memory in kB (total, free,
+    used).
+    """
 
     number: int
     cores: dict[int, list[int]]
@@ -62,7 +64,7 @@ class NumaNode:
     memory: tuple[int, int, int]
 
     def share(self) -> str:
-        """What there is of it, as a host's document says it."""
+        """Render the capacity, as in a host's document."""
         cores = [
             element(
                 "CORE",
@@ -83,7 +85,7 @@ class NumaNode:
         return f"<NODE>{''.join([*cores, *pages])}{memory}{element('NODE_ID', str(self.number))}</NODE>"
 
     def measured(self) -> str:
-        """What of it is in use."""
+        """Render the usage."""
         pages = [
             element("HUGEPAGE", {"FREE": str(free), "SIZE": str(size)})
             for size, (_, free) in sorted(self.pages.items())
@@ -106,7 +108,7 @@ class Report:
     domains: tuple[str, ...] = ()
 
     def into(self, host: Host) -> Host:
-        """The host as it is now known; a disabled one stays disabled."""
+        """Return the host updated with this report. A disabled host stays disabled."""
         template = merge([item for item in host.template if item[0] != "ERROR"], list(self.template.items()))
         state = DISABLED if host.state == DISABLED else MONITORED
         numa = "".join(node.share() for node in self.numa)
@@ -130,7 +132,7 @@ class Report:
 
 
 def ask(name: str) -> Report:
-    """Look at a node."""
+    """Probe a node."""
     try:
         done = subprocess.run(
             [*COMMAND, name, "sh -s"], input=SCRIPT, capture_output=True, text=True, timeout=ANSWER_S, check=False
@@ -145,7 +147,7 @@ def ask(name: str) -> Report:
 
 
 def read(text: str) -> Report:
-    """What the script's output says."""
+    """Parse the output of the probe script."""
     parts = re.split(r"(?m)^== (\w+)\n", text)
     found = dict(zip(parts[1::2], parts[2::2], strict=True))
     try:

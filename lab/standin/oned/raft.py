@@ -1,9 +1,9 @@
-"""Raft without clock, network or disk of its own: events with a time go in, answers and actions come out.
+"""Raft as a state machine without clock, network or disk access: it takes timed events and returns responses and
+actions.
 
-Its habits are those of the recorded servers: votes are asked one after the other in the order of the ids, a record
-travels alone, a follower that lacks records is walked back one a call, and there is no record at the start of a term
-unless the leader's log has a tail that it does not know to be committed. Its safety is Raft's, but for the traps of the
-recorded ones that are switched on.
+It behaves like the recorded servers: votes are requested sequentially in ID order, each request carries one record, and
+the leader steps back one record per request for a lagging follower. A new leader appends a record only if its log has a
+tail that it does not know to be committed. Raft's safety properties hold, except for the enabled `Traps`.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, fields
 from typing import Protocol
 
-# Harmless SQL: a leader commits the tail of older terms by committing this record of its own term behind it.
+# A no-op. A leader commits the records of older terms by committing this record of its own term after them.
 FILLER = "DO 0"
-# The one refusal that sending an older record can cure; the answer on the wire has no other mark of it.
+# The only error that sending an older record can fix. Only its text identifies it in the response.
 LACKS_PREVIOUS = "Error loading previous log record"
 RETRY_S = 1.0
 LOST_RECORD_RETRY_S = 3.0
 TERMS = 2**32
-# How many of the leaders that learned of a newer term used it: 1 of 31 that woke from a freeze.
+# The share of deposed leaders that sent a record under the newer term: 1 of 31 that resumed after a freeze.
 BORROWERS = 1 / 31
 
 
@@ -40,7 +40,7 @@ class Record:
 
 
 class Disk(Protocol):
-    """What outlives a crash. Every method returns when the data is safe, or raises and has changed nothing."""
+    """Durable storage. Each method returns once the data is persisted, or raises without changing anything."""
 
     @property
     def term(self) -> int: ...
@@ -50,18 +50,20 @@ class Disk(Protocol):
     def applied(self) -> int: ...
     def save_vote(self, term: int, voted_for: int) -> None: ...
     def last(self) -> tuple[int, int]:
-        """Index and term of the last record; record 0 of term 0 is in every log."""
+        """Return the index and term of the last record. Every log has record 0 of term 0."""
 
     def term_at(self, index: int) -> int | None: ...
     def record(self, index: int) -> Record | None: ...
     def append(self, record: Record) -> None: ...
     def cut(self, index: int) -> None:
-        """Remove the record of this index and all behind it."""
+        """Remove the record at this index and all later ones."""
 
 
 @dataclass(frozen=True)
 class Timers:
-    """Seconds. A follower looks at its clock only now and then: so equal timeouts do not always end together."""
+    """Timers in seconds. A follower checks its timeout only every `look`, so equal timeouts do not always expire
+    together.
+    """
 
     election: float
     broadcast: float
@@ -71,30 +73,32 @@ class Timers:
 
 @dataclass(frozen=True)
 class Traps:
-    """Where the recorded servers hurt whoever runs them. Each is off unless it is asked for; oned has them all."""
+    """Harmful quirks of the recorded servers. Each is off by default; oned enables all of them."""
 
     stale_tail: bool = False
-    """A heartbeat says nothing about the log whose commit it carries. A follower commits up to its own last record
-    whatever that is, and the leader's record of that index then replaces it in the log and is never applied."""
+    """A heartbeat does not identify the log that its commit index refers to. A follower commits up to its own last
+    record, whatever that is. The leader's record at that index then replaces it in the log and is never applied.
+    """
     hanging_writes: bool = False
-    """A leader without a majority leads on: what is written there waits without end, and may count later."""
+    """A leader without a quorum stays leader. Writes to it block indefinitely and may be committed later."""
     colliding_elections: bool = False
-    """The first timeout is not random, and to give a vote does not begin it anew."""
+    """The first election timeout is not randomized, and granting a vote does not reset it."""
     deleted_servers: bool = False
-    """Who was deleted and runs on is still heard: its elections depose the leader. A deleted leader leads on."""
+    """A deleted server that keeps running can depose the leader with its elections. A deleted leader stays leader."""
     any_server_id: bool = False
-    """A server starts with an id that the zone gives to another or to none, and counts as one more than there are."""
+    """A server starts even with another server's ID or an unknown one, and counts as an additional member."""
     solo_writes: bool = False
-    """A solo server of a zone of several writes without a record, and takes the leader's records besides."""
+    """A solo server in a multi-server zone writes without log records, and also accepts the leader's records."""
     added_twice: bool = False
-    """To add a server that is there makes another entry, and whoever adds one is told the zone's id."""
+    """Adding an existing server creates a second entry, and the call returns the ID of the zone."""
     purged_log: bool = False
-    """Old records leave the log though a server may lack them: its index then stands still."""
+    """Old records are purged even if a server still lacks them. That server's index then stops advancing."""
     refused_credentials: bool = False
-    """A server that does not know the caller's password is taken for one of the highest term there is."""
+    """A server that rejects the caller's password is treated as having the highest possible term."""
     borrowed_term: bool = False
-    """A leader that learns of a newer term may send a record of its own under it. Who takes that drops all that the
-    zone has agreed on since."""
+    """A leader that learns of a newer term may send one of its own records under that term. A follower that accepts it
+    drops all records that the zone has committed since.
+    """
 
 
 RECORDED = Traps(*[True for _ in fields(Traps)])
@@ -110,8 +114,11 @@ class AskVote:
 
 @dataclass(frozen=True)
 class Replicate:
-    """A record, or with index 0 a heartbeat. A heartbeat names the commit's record in prev_*: the follower may take
-    a commit index only for a log that it knows to be the leader's up to there. The recorded one has zeros there."""
+    """A request with one record, or a heartbeat if the index is 0.
+
+    A heartbeat identifies the committed record in prev_*, because a follower may accept a commit index only if its log
+    is known to match the leader's up to there. The recorded oned sends zeros in these fields.
+    """
 
     leader: int
     commit: int
@@ -151,7 +158,7 @@ Action = AskVote | Send | Role | Note
 
 @dataclass(frozen=True)
 class Answer:
-    """To a vote request or a replicate: the term is the one before the request was looked at, as recorded."""
+    """The response to a vote or replicate request. As recorded, the term is the one from before the request."""
 
     ok: bool
     term: int
@@ -159,7 +166,7 @@ class Answer:
 
 
 class NotLeader(Exception):
-    """Only a leader takes records."""
+    """Only a leader accepts new records."""
 
 
 class Raft:
@@ -182,7 +189,8 @@ class Raft:
         self.leader: int | None = None
         self.commit = disk.applied
         self.heard = False
-        # A leader takes writes once it has applied this record: what came before may be committed, writes build on it.
+        # A leader accepts writes once it has applied this record: earlier records may be committed, and writes depend
+        # on them.
         self.ready_index = 0
         self.actions: list[Action] = []
         self._wait(now + timers.warmup)
@@ -196,11 +204,11 @@ class Raft:
         self._match: dict[int, int] = {}
         self._in_flight: dict[int, Replicate] = {}
         self._pause: dict[int, float] = {}
-        # When a follower heard its leader, a leader a majority, and each of its followers.
+        # When a follower last heard from its leader, or a leader from a quorum; and when each follower last responded.
         self._heard_at = now
         self._answered: dict[int, float] = {}
 
-    # What others see
+    # Status
 
     def _know(self, members: Iterable[int]) -> None:
         self.members = frozenset(members)
@@ -214,7 +222,7 @@ class Raft:
             "SERVER_ID": self.me,
             "STATE": int(self.state),
             "TERM": self.disk.term,
-            # A candidate that lost shows no vote; the vote itself stays, or it could be given twice.
+            # A candidate that lost reports no vote. The stored vote remains, or it could be granted twice.
             "VOTEDFOR": self.disk.voted_for if asking or self.state is not State.CANDIDATE else -1,
             "COMMIT": self.commit if self.heard else 0,
             "LOG_INDEX": index if self.state is not State.SOLO else -1,
@@ -226,7 +234,7 @@ class Raft:
         return actions
 
     def wakeup(self) -> float:
-        """When tick has something to do."""
+        """Return the time at which tick() next has work to do."""
         if self.me < 0:
             return float("inf")
         if self.state is State.FOLLOWER:
@@ -265,7 +273,7 @@ class Raft:
                 self._pump(now, peer)
 
     def _wait(self, now: float) -> None:
-        """A follower stands for election unless it is told to wait again."""
+        """Reset the election timeout, after which a follower starts an election."""
         spread = 0.0 if self.traps.colliding_elections else self.random()
         self._due = now + self.timers.election * (1 + spread)
 
@@ -300,7 +308,7 @@ class Raft:
         self._note("I", f"No leader found, the next election starts in {int(wait * 1000)} ms")
 
     def vote(self, now: float, term: int, candidate: int, log_index: int, log_term: int) -> Answer:
-        """Another server asks for this server's vote."""
+        """Handle a vote request from another server."""
         before = self.disk.term
         if term < before:
             return Answer(False, before, "Candidate's term is outdated")
@@ -348,7 +356,7 @@ class Raft:
         return self.state is State.CANDIDATE and ask.term == self.disk.term and ask.peer in self._to_ask
 
     def _adopt(self, now: float, term: int) -> None:
-        """A higher term was seen: whatever this server led or stood for is over."""
+        """Adopt a higher term, which ends this server's leadership or candidacy."""
         self.disk.save_vote(term, -1)
         if self.state is State.LEADER:
             self._note("I", f"Term {term} is higher than this leader's")
@@ -386,14 +394,16 @@ class Raft:
         self.tick(now)
 
     def resign(self, now: float) -> None:
-        """This server is about to stop."""
+        """Step down, because this server is about to stop."""
         if self.state is State.LEADER:
             self._follow(now, None)
 
     # The leader's side of replication
 
     def propose(self, now: float, sql: str) -> int:
-        """Append a record to the leader's log; it counts when commit reaches the returned index in this term."""
+        """Append a record to the leader's log. It is committed when `commit` reaches the returned index in
+        this term.
+        """
         if self.state is not State.LEADER:
             raise NotLeader
         index = self.disk.last()[0] + 1
@@ -417,7 +427,9 @@ class Raft:
             self._advance()
 
     def reset(self, now: float, peer: int) -> None:
-        """The peer's database was replaced: start again behind the last record and walk back from there."""
+        """Restart replication to a peer whose database was replaced: begin after the last record and step back from
+        there.
+        """
         if self.state is State.LEADER and peer in self._next:
             self._next[peer], self._match[peer] = self.disk.last()[0] + 1, -1
             self._in_flight.pop(peer, None)
@@ -437,7 +449,7 @@ class Raft:
         self.actions.append(Send(peer, message))
 
     def _pump(self, now: float, peer: int) -> None:
-        """Send the next record if there is one and none is under way."""
+        """Send the next record, if there is one and none is in flight."""
         if peer in self._in_flight or peer in self._pause or self._next[peer] > self.disk.last()[0]:
             return
         record = self.disk.record(self._next[peer])
@@ -487,7 +499,7 @@ class Raft:
             self._note("D", f"Record {send.message.index} did not reach server {send.peer}: {error}")
 
     def _advance(self) -> None:
-        """Commit what a majority holds; a record of an older term only together with one of this term behind it."""
+        """Commit what a quorum holds. A record of an older term is committed only with a later one of this term."""
         held = [self.disk.last()[0], *(self._match[peer] for peer in self.peers)]
         index = sorted(held, reverse=True)[self.quorum - 1]
         if index > self.commit and self._may_commit(index):
@@ -506,7 +518,7 @@ class Raft:
             return Answer(False, before, "This server is solo")
         if message.term > before:
             self._adopt(now, message.term)
-        # Who is solo, or leads in this very term under an id that two have, stays so and takes what it is told.
+        # A solo server, or a leader of the same term with a duplicate ID, keeps its state but accepts the request.
         if self.state not in {State.SOLO, State.LEADER}:
             self._follow(now, message.leader)
         self.heard = True
@@ -530,7 +542,7 @@ class Raft:
         return self.disk.term_at(message.prev_index) == message.prev_term
 
     def _matched(self, heartbeat: Replicate) -> int:
-        """How far this log is known to be the leader's."""
+        """Return the index up to which this log is known to match the leader's."""
         if self.traps.stale_tail:
             return self.disk.last()[0]
         return heartbeat.prev_index if self.disk.term_at(heartbeat.prev_index) == heartbeat.prev_term else 0

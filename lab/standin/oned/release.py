@@ -1,4 +1,4 @@
-"""What differs between the releases that this double speaks as: the one table. Pure."""
+"""The differences between the OpenNebula releases that the test double emulates."""
 
 from __future__ import annotations
 
@@ -11,23 +11,23 @@ from . import VERSION
 class Release:
     """A release series."""
 
-    # Of the database: what its tables of versions say.
+    # The schema version in the database's versioning tables.
     schema: str
     # The services that have an account in .one.
     accounts: tuple[str, ...]
-    # What the first zone's template says.
+    # The template of the initial zone.
     endpoints: dict[str, str]
-    # The transfer driver of the first datastores.
+    # The transfer driver of the initial datastores.
     tm_mad: str
-    # What a driver decides of every datastore and of one for machines, and what holds where oned.conf says nothing.
+    # The attributes that a driver sets on all datastores and on system datastores, with their defaults.
     of_datastores: dict[str, str]
     of_system_datastores: dict[str, str]
-    # The errno when a host is refused, and the words before the reason.
+    # The errno and the message prefix when a host is rejected.
     host_refused: tuple[int, str]
-    # What one.system.config shows though oned.conf does not name it, beside what every release shows.
+    # Built-in defaults that one.system.config shows, in addition to those of all releases.
     compiled: dict[str, str]
     federation: dict[str, str]
-    # The transfer drivers that oned knows by itself.
+    # The built-in transfer drivers of oned.
     transfer_drivers: tuple[dict[str, str], ...]
     # Whether whitespace around the values of a template is removed.
     trims_values: bool

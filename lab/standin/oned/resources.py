@@ -1,4 +1,4 @@
-"""Virtual networks, images and templates, which virtual machines are made of."""
+"""Virtual networks, images and templates: the resources that VMs are created from."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def _convert_password(template: Template, convert: Callable[[str], str]) -> Temp
 
 @dataclass(frozen=True)
 class Resource:
-    """One of any kind."""
+    """A virtual network, image or template."""
 
     oid: int
     owner: Caller
@@ -66,7 +66,7 @@ class Resource:
     template: Template
     rights: tuple[str, ...] = ("OWNER_U", "OWNER_M")
     state: int = READY
-    # The datastore of an image, and where it is there.
+    # The datastore of an image, and its location in that datastore.
     datastore: int = -1
     source: str = ""
     # The VLAN IDs that were assigned to a network.
@@ -105,11 +105,11 @@ class Resource:
 
 @dataclass(frozen=True)
 class Kind:
-    """The calls of one kind."""
+    """The API methods for one kind of resource."""
 
     table: str
     tag: str
-    # Whether the leader copies a file before it can be used.
+    # Whether the leader must copy a file before the resource is usable.
     copied: bool = False
 
     def pool(self, request: Request) -> Scalar:
@@ -171,7 +171,7 @@ class Kind:
         return self._change(request, lambda old: replace(old, template=change(old.template, given[0])))
 
     def chmod(self, request: Request) -> Scalar:
-        """-1 leaves a right as it is."""
+        """-1 leaves a permission unchanged."""
         asked = dict(zip(RIGHTS, request.args[1:], strict=True))
 
         def granted(old: Resource) -> tuple[str, ...]:

@@ -1,4 +1,4 @@
-"""The running server: Raft's events and actions bound to threads, MariaDB and XML-RPC between the servers."""
+"""The running server: connects Raft's events and actions to threads, MariaDB and the XML-RPC calls between servers."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ FOLLOWER_LOOKS_S = 0.05
 
 
 class CallError(Exception):
-    """Another server could not be asked."""
+    """A request to another server failed."""
 
 
 def post(endpoint: str, payload: bytes, timeout: float) -> bytes:
@@ -51,7 +51,7 @@ def post(endpoint: str, payload: bytes, timeout: float) -> bytes:
 
 
 def is_here(endpoint: str) -> bool:
-    """Whether its address is one of this machine's."""
+    """Return whether the endpoint's address belongs to this host."""
     with socket.socket() as probe:
         try:
             probe.bind((urlsplit(endpoint).hostname or "", 0))
@@ -61,7 +61,7 @@ def is_here(endpoint: str) -> bool:
 
 
 class Worker:
-    """A thread that takes one job after the other; a lane with room for one drops what does not fit."""
+    """A thread that runs jobs in order. With a bounded queue, it drops jobs that do not fit."""
 
     def __init__(self, name: str, size: int = 0) -> None:
         self._jobs: queue.Queue[Callable[[], None] | None] = queue.Queue(size)
@@ -82,7 +82,7 @@ class Worker:
 
 
 class Server:
-    """Implements api.Node. Everything of Raft happens under one lock; SQL of the state tables does not."""
+    """Implements api.Node. All Raft operations run under one lock; SQL on the state tables does not."""
 
     def __init__(
         self,
@@ -128,12 +128,12 @@ class Server:
         )
 
     def _check_id(self) -> None:
-        """The zone must give this server's id to this machine and port."""
+        """Check that the zone assigns this server's ID to this host and port."""
         endpoint = self._endpoints.get(self.server_id, "")
         if urlsplit(endpoint).port != int(self._conf.single("PORT", "2633")) or not is_here(endpoint):
             raise conf.ConfError(f"SERVER_ID is {self.server_id}, which is {endpoint or 'nobody'} in the zone")
 
-    # Life
+    # Start and stop
 
     def start(self) -> None:
         self._monitor.start()
@@ -149,7 +149,7 @@ class Server:
         threading.Thread(target=self._apply, name="apply", daemon=True).start()
 
     def stop(self) -> None:
-        """A leader gives its role back; writes under way end without a promise."""
+        """Stop the server. A leader steps down, and the outcome of pending writes is undefined."""
         with self._cv:
             led = self._core.state is State.LEADER
             self._stopping = True
@@ -253,7 +253,7 @@ class Server:
             self._cv.notify_all()
 
     def _dispatch(self) -> None:
-        """Under the lock: hand what Raft wants done to the threads that may wait."""
+        """Hand Raft's actions to the worker threads, which may block. The caller holds the lock."""
         for action in self._core.take():
             if isinstance(action, Note):
                 self._log.write("RCM", action.severity, action.text)
@@ -265,7 +265,7 @@ class Server:
             elif isinstance(action, AskVote):
                 self._lane(-1, "votes", 0).put(lambda ask=action: self._ask_vote(ask))  # type: ignore[misc]
             elif action.message.heartbeat:
-                # A peer that does not answer the last heartbeat gets no second one meanwhile.
+                # While a heartbeat to a peer is pending, no second one is sent.
                 self._lane(action.peer, "heartbeats", 1).put(lambda send=action: self._send(send))  # type: ignore[misc]
             else:
                 self._lane(action.peer, "records", 0).put(lambda send=action: self._send(send))  # type: ignore[misc]
@@ -277,7 +277,7 @@ class Server:
         return self._lanes[peer, kind]
 
     def _secret(self) -> str:
-        """What servers say to each other is signed with oneadmin's password of the moment."""
+        """Return oneadmin's current credentials, which authenticate requests between servers."""
         try:
             return self._auth.read_text().strip()
         except OSError as error:
@@ -295,7 +295,7 @@ class Server:
                 return Answer(True, int(values[1]))
             if values[2] != api.ACTION and not self.traps.refused_credentials:
                 raise CallError(str(values[1]))
-            # The id in its place is -1 where there was no term to tell.
+            # The ID field holds the term, or -1 if the response has none.
             return Answer(False, int(values[3]) % raft.TERMS, str(values[1]))
         except (ValueError, IndexError, wire.Fault) as error:
             raise CallError(f"server {peer} gave an answer that cannot be read: {error}") from error
@@ -363,7 +363,8 @@ class Server:
     def replicate(self, message: Replicate) -> Answer:
         answer = self._asked(lambda core, now: core.replicate(now, message))
         if answer.ok and message.heartbeat:
-            # As recorded: what a heartbeat commits is applied before it is answered, and the next record comes after.
+            # As recorded: records that a heartbeat commits are applied before the response, and so before the next
+            # record arrives.
             with self._cv:
                 self._cv.wait_for(lambda: self._stopping or self._disk.applied >= self._core.commit, self._rpc_timeout)
         return answer
@@ -390,7 +391,7 @@ class Server:
         self._hypervisor.drive(vm, hard)
 
     def write(self, sql: str, leaving: int | None = None) -> None:
-        """One record. Without a majority this waits until there is one, or until this server leads no more."""
+        """Replicate one record. Without a quorum, block until there is one or this server loses leadership."""
         if self._core.state is State.SOLO:
             if len(self._endpoints) > 1 and not self.traps.solo_writes:
                 raise Refused(api.INTERNAL, "This server is one of several and has no SERVER_ID")
@@ -401,7 +402,8 @@ class Server:
         with self._cv:
             self._wait(lambda: True)
             if leaving is not None:
-                # Who leaves never gets the record that says so, and does not count from that record on.
+                # A server that is removed never receives the record of its removal, and no longer counts towards the
+                # quorum.
                 self._core.set_members(set(self._endpoints) - {leaving})
             try:
                 index = self._core.propose(time.monotonic(), sql)
@@ -415,7 +417,9 @@ class Server:
             raise Refused(api.INTERNAL, refused)
 
     def _wait(self, done: Callable[[], bool]) -> None:
-        """Under the lock, until done in the term of this write; the recorded error for a lost lead has no text."""
+        """Wait, under the lock, until `done` holds in this write's term. As recorded, the error for lost leadership has
+        no text.
+        """
         while True:
             if self._stopping or self._core.state is not State.LEADER or self._disk.term != self._write_term:
                 raise Refused(api.INTERNAL, "")
@@ -425,7 +429,9 @@ class Server:
 
     @contextmanager
     def _turn(self) -> Iterator[None]:
-        """Writes take turns: what one reads to build its records must not change before they are applied."""
+        """Serialize writes: the data that a write reads to build its records must not change before they are
+        applied.
+        """
         with self._writing:
             if self._core.state is not State.SOLO:
                 with self._cv:
@@ -481,7 +487,7 @@ class Server:
             image = Resource.read(self.store.body(IMAGES.table, oid) or "")
             self.write(IMAGES.save(replace(image, state=state)))
 
-    # Calls of clients
+    # Client requests
 
     def answer(self, payload: bytes) -> bytes:
         try:
@@ -502,7 +508,8 @@ class Server:
             leader = self._elsewhere() if spec.leader else None
             if leader is not None:
                 return post(leader, payload, FORWARD_TIMEOUT_S)
-            # Only now: a stranger learns nothing about parameters.
+            # Check the parameters only after authentication, so that an unauthenticated client learns nothing about
+            # them.
             request = api.Request(self, caller, wire.check(call.params[1:], spec.wants))
             if spec.write:
                 with self._turn():
@@ -516,7 +523,7 @@ class Server:
             return wire.render_answer(methods.refusal(call.method, Refused(api.INTERNAL, str(error))))
 
     def _elsewhere(self) -> str | None:
-        """The leader's endpoint if the call is not for this server; refused while nobody leads."""
+        """Return the leader's endpoint if the call must be forwarded. Raise Refused if there is no leader."""
         with self._cv:
             if self._core.state in {State.SOLO, State.LEADER}:
                 return None

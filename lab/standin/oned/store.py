@@ -49,7 +49,7 @@ TABLES = {
 
 
 class StoreError(Exception):
-    """The database cannot be used; the message says why and what to look at."""
+    """The database is unusable. The message says why and what to check."""
 
 
 class RecordError(Exception):
@@ -61,7 +61,7 @@ def quote(text: str) -> str:
 
 
 def packed(sql: str) -> str:
-    """The SQL of a record as the log keeps it."""
+    """Encode a record's SQL as the log stores it."""
     return base64.b64encode(zlib.compress(sql.encode())).decode()
 
 
@@ -70,7 +70,7 @@ def unpacked(text: str) -> str:
 
 
 class Store:
-    """Connections are made when needed and kept; each carries one statement or one transaction at a time."""
+    """A pool of connections, opened on demand. Each runs one statement or transaction at a time."""
 
     def __init__(self, conf: Conf) -> None:
         db = conf.vector("DB")
@@ -122,7 +122,7 @@ class Store:
             return list(cursor.fetchall())
 
     def execute(self, *statements: str) -> None:
-        """All the statements or none."""
+        """Run the statements in one transaction."""
         with self.cursor() as cursor:
             cursor.execute("START TRANSACTION")
             try:
@@ -134,7 +134,7 @@ class Store:
             cursor.execute("COMMIT")
 
     def create_tables(self) -> bool:
-        """True if the database still wants its first contents."""
+        """Create the tables. Return True if the database still needs its initial contents."""
         with self.cursor() as cursor:
             cursor.execute("SET sql_notes = 0")
             for name, columns in TABLES.items():
@@ -149,7 +149,7 @@ class Store:
         return int(rows[0][0]) + 1 if rows else first
 
     def bodies(self, table: str, where: str = "TRUE") -> list[str]:
-        """Newest first, as the pools are listed."""
+        """Return the bodies newest first, the order in which pools are listed."""
         return [str(row[0]) for row in self.rows(f"SELECT body FROM {table} WHERE {where} ORDER BY oid DESC")]
 
     def body(self, table: str, oid: int) -> str | None:
@@ -158,12 +158,13 @@ class Store:
 
 
 class LogDisk:
-    """The log and the vote in MariaDB, seen as Raft's disk. Its calls are made under the server's lock."""
+    """Implements raft.Disk: the log and the vote in MariaDB. Callers hold the server's lock."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
         self._doubt = False
-        # Purged it comes back with each start, as recorded: the lowest index says nothing about how far a log reaches.
+        # As recorded, a purged record 0 is recreated at each start, so the lowest index does not show how far back the
+        # log goes.
         if not store.rows("SELECT log_index FROM logdb WHERE log_index = 0"):
             store.execute(
                 "INSERT INTO logdb (log_index, term, sqlcmd, timestamp, fed_index, applied) "
@@ -195,7 +196,7 @@ class LogDisk:
         return Record(index, int(rows[0][0]), unpacked(rows[0][1])) if rows else None
 
     def append(self, record: Record) -> None:
-        # Replace: a database that failed while it answered may hold a record that Raft was told is not there.
+        # Use REPLACE: if the database failed while responding, it may hold a record that Raft believes to be absent.
         self._store.execute(
             "REPLACE INTO logdb (log_index, term, sqlcmd, timestamp, fed_index, applied) "
             f"VALUES ({record.index}, {record.term}, '{packed(record.sql)}', {int(time.time())}, {NO_INDEX}, 0)"
@@ -210,7 +211,7 @@ class LogDisk:
         self._last = max(self._terms)
 
     def purge(self, keep: int, at_once: int) -> None:
-        """Forget what is applied, but for the last of it, whoever may lack it."""
+        """Delete applied records except the last `keep`, even if a server still lacks them."""
         kept = f"SELECT log_index FROM logdb WHERE applied = 1 ORDER BY log_index DESC LIMIT {keep}"
         old = f"applied = 1 AND log_index < (SELECT MIN(log_index) FROM ({kept}) AS kept)"
         gone = self._store.rows(f"SELECT log_index FROM logdb WHERE {old} ORDER BY log_index LIMIT {at_once}")
@@ -220,11 +221,11 @@ class LogDisk:
             del self._terms[index]
 
     def apply(self, record: Record) -> str:
-        """Carry out a committed record, once even across a crash; the answer is what the database said against it."""
-        # Not the leader's record that took its place meanwhile: that one is never applied, and the log must say so.
+        """Apply a committed record exactly once, even across a crash. Return the database's error message, if any."""
+        # Match the term too: a leader's record that has replaced this one is never applied, and the log must show that.
         done = f"UPDATE logdb SET applied = 1 WHERE log_index = {record.index} AND term = {record.term}"
         refused = ""
-        # After a failure of the database the record may have been carried out although no answer came.
+        # After a database failure, the record may have been applied even though no response arrived.
         if not (self._doubt and applied(self._store) >= record.index):
             self._doubt = True
             try:
@@ -238,7 +239,7 @@ class LogDisk:
 
 
 def applied(store: Store) -> int:
-    """The highest applied record, whatever was skipped below it; solo servers show it as COMMIT."""
+    """Return the highest applied index, ignoring gaps below it. Solo servers report it as COMMIT."""
     rows = store.rows("SELECT MAX(log_index) FROM logdb WHERE applied = 1")
     return int(rows[0][0] or 0)
 

@@ -1,4 +1,4 @@
-"""Templates: the text or XML a client sends, and the XML that is kept. Pure."""
+"""Templates: parse the text or XML that a client sends, and render the stored XML. No I/O."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _WHITESPACE = " \t\n\r\v\f"
 
 
 class TemplateError(Exception):
-    """The text is no template."""
+    """The text is not a valid template."""
 
 
 def cdata(text: str) -> str:
@@ -34,7 +34,7 @@ def element(name: str, value: Value) -> str:
 
 
 def body(template: Iterable[tuple[str, Value]]) -> str:
-    """The elements of a template, names in order."""
+    """Render the elements of a template, sorted by name."""
     return "".join(element(name, value) for name, value in sorted(template, key=lambda item: item[0]))
 
 
@@ -112,7 +112,7 @@ def _leaves(root: ElementTree.Element) -> dict[str, str]:
 
 
 def merge(old: Template, new: Template) -> Template:
-    """What append does: the names of the new template replace those of the old one."""
+    """Merge as an update with `append` does: attributes of the new template replace those with the same name."""
     return without(old, *(name for name, _ in new)) + [item for item in new if item[1] != {}]
 
 

@@ -59,7 +59,7 @@ def _named(request: Request, kind: Kind, name: str) -> Resource:
 
 
 def _lease(request: Request, wanted: dict[str, str], taken: set[str]) -> dict[str, str]:
-    """The network card with its bridge and address: the wanted one, or the first that is free."""
+    """Return the NIC with its bridge and address: the requested address, or the first free one."""
     network = dict(_named(request, NETWORKS, wanted["NETWORK"]).template)
     leases = network["AR"]
     first = ipaddress.IPv4Address(leases["IP"]) if isinstance(leases, dict) else ipaddress.IPv4Address(0)

@@ -1,4 +1,4 @@
-"""HTTP around the calls, with the recorded headers: a call a connection, a thread each, so many at once and no more."""
+"""The HTTP server of the API, with the recorded headers: one call and one thread per connection, up to a limit."""
 
 from __future__ import annotations
 
@@ -30,9 +30,11 @@ class Web(socketserver.ThreadingMixIn, socketserver.TCPServer):
         super().__init__(address, _Handler)
 
     def get_request(self) -> tuple[socket.socket, str]:
-        """Take no further connection before one ends: whoever it is waits, a leader's own words included.
+        """Accept a connection once a slot is free. All clients wait for that, including the leader's Raft requests.
 
-        The recorded server's library asks who it is that it took, and ends the process if nobody is there any more."""
+        The real server's library calls getpeername() on each accepted connection, and exits the process if the client
+        is gone.
+        """
         self._free.acquire()
         try:
             connection, address = super().get_request()
@@ -43,7 +45,7 @@ class Web(socketserver.ThreadingMixIn, socketserver.TCPServer):
         return connection, address
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """Who goes before its call is read does no harm; anything else is shown with its place."""
+        """Ignore a client that disconnects before its request is read. Print a traceback for any other error."""
         if not isinstance(sys.exception(), (ConnectionError, TimeoutError)):
             super().handle_error(request, client_address)
 
@@ -86,7 +88,7 @@ class _Handler(BaseHTTPRequestHandler):
         try:
             self.wfile.write(text.encode("ascii") + b"\r\n" + content)
         except ConnectionError:
-            # The client has gone; what it asked for is done or under way all the same.
+            # The client has disconnected. Its request is done or in progress regardless.
             return
 
     def log_message(self, *_: object) -> None:

@@ -1,4 +1,4 @@
-"""XML-RPC as oned writes it. Types matter: a 32-bit integer where 64 bits are wanted is an error. Pure."""
+"""XML-RPC as oned encodes it. Types are strict: a 32-bit integer in place of a 64-bit one is an error. No I/O."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ HEAD = '<?xml version="1.0" encoding="UTF-8"?>\r\n'
 
 
 class I8(int):
-    """An integer that travels with 64 bits."""
+    """An integer that is encoded with 64 bits."""
 
 
 class Array(str):
@@ -63,7 +63,7 @@ def parse_call(data: bytes) -> Call:
 
 
 def parse_answer(data: bytes) -> tuple[Scalar, ...]:
-    """The array of an answer. A fault is raised as one; anything else is a ValueError."""
+    """Return the array of a response. Raise Fault for a fault, and ValueError for malformed XML."""
     try:
         root = ElementTree.fromstring(data)
     except ElementTree.ParseError as error:
@@ -80,7 +80,7 @@ def _value(value: Scalar) -> str:
     if isinstance(value, I8):
         return f"<value><i8>{int(value)}</i8></value>"
     if isinstance(value, int):
-        # A term is an unsigned number in a signed one's place.
+        # A term is unsigned, but is sent as a signed integer.
         return f"<value><i4>{value if value < 2**31 else value - 2**32}</i4></value>"
     return f"<value><string>{escape(value)}</string></value>"
 
@@ -109,7 +109,7 @@ def render_fault(fault: Fault) -> bytes:
     ).encode()
 
 
-# What a call wants, a letter each; what comes after "?" may be left out.
+# A signature has one letter per parameter. Parameters after "?" are optional.
 _KINDS: dict[str, tuple[type, str]] = {
     "s": (str, "string"),
     "i": (int, "integer"),
@@ -120,7 +120,7 @@ _KINDS: dict[str, tuple[type, str]] = {
 
 
 def check(params: Sequence[Scalar], wanted: str) -> tuple[Scalar, ...]:
-    """The parameters if they have the wanted types; more of them than wanted are ignored, as recorded."""
+    """Check the parameter types and return the parameters. As recorded, extra parameters are ignored."""
     must, _, may = wanted.partition("?")
     for value, letter in zip(params, must + may, strict=False):
         kind, name = _KINDS[letter]

@@ -1,4 +1,4 @@
-"""Builds the stand-in's Debian packages: recorded names, paths, owners and modes; our own, small content."""
+"""Build the test double's Debian packages: the recorded names, paths, owners and modes, with minimal contents."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from pathlib import Path
 
 VERSION = "6.10.5-1+standin1"
 RELEASE, _, BUILD = VERSION.partition("-")
-# One of each series that oned/release.py has.
+# One release of each series in oned/release.py.
 RELEASES = (RELEASE, "7.4.0")
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 LIBRARY = "usr/lib/one/standin"
-# Equal sources must give equal packages whatever the clock says; SOURCE_DATE_EPOCH overrides.
+# A fixed timestamp, for reproducible builds. SOURCE_DATE_EPOCH overrides it.
 EPOCH = 1795132800
 
 DESCRIPTION = """\
@@ -34,7 +34,7 @@ README = """\
 This package is a test double of {name} {release}: {summary}.
 It exists so that the Ansible collection nebula.ha can be tried where OpenNebula's packages cannot be reached.
 """
-# For whoever has units. Neither enabled nor started: the machine's owner configures them first.
+# For packages with units. Units are neither enabled nor started, because the administrator configures them first.
 RELOAD = """\
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
@@ -48,7 +48,7 @@ fi
 
 
 class BuildError(Exception):
-    """A sentence for the person who builds."""
+    """The build failed. The message is for the user."""
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class Mode:
 
 @dataclass(frozen=True)
 class Package:
-    """One package of one release: what the control file says, and which Python folders it carries."""
+    """One package of one release: its control fields and the Python directories that it ships."""
 
     name: str
     release: str
@@ -78,7 +78,7 @@ class Package:
 
     @property
     def payload(self) -> list[Path]:
-        """The folders of its files: what every series has, then what this one alone has."""
+        """The payload directories: the one for all series, then the one for this series."""
         folders = (HERE / "payload" / name for name in (self.name, f"{self.name}@{series_of(self.release)}"))
         return [folder for folder in folders if folder.exists()]
 
@@ -94,7 +94,7 @@ class Package:
 
 
 def series_of(release: str) -> str:
-    """X.Y, which has to be one that there is a double of."""
+    """Return the series X.Y of a release. Raise BuildError if it has no test double."""
     series = ".".join(release.split(".")[:2])
     known = [".".join(known.split(".")[:2]) for known in RELEASES]
     if series not in known:
@@ -103,7 +103,7 @@ def series_of(release: str) -> str:
 
 
 def packages(releases: Collection[str] = RELEASES) -> list[Package]:
-    """The packages of packages.toml, as those of these releases."""
+    """Return the packages in packages.toml for these releases."""
     table = tomllib.loads((HERE / "packages.toml").read_text())
     return [
         Package(
@@ -122,7 +122,7 @@ def packages(releases: Collection[str] = RELEASES) -> list[Package]:
 
 
 def modes(package: str) -> list[Mode]:
-    """What modes.tsv says of one package."""
+    """Return a package's entries in modes.tsv."""
     rows = [line.split("\t") for line in (HERE / "modes.tsv").read_text().splitlines() if not line.startswith("#")][1:]
     return [Mode(int(row[1], 8), row[2], row[3]) for row in rows if row[0] == package]
 
@@ -152,14 +152,14 @@ def stage(package: Package, tree: Path) -> None:
 
 
 def postinst(package: Package, units: Collection[str] = ()) -> str:
-    """The script after unpacking: owners that exist only once oneadmin does, then what is the package's own."""
+    """Return the postinst script. It sets the owners once oneadmin exists, then runs the package's own commands."""
     own = HERE / "payload" / package.name / "DEBIAN"
     lines = ["#!/bin/sh", "set -e", 'if [ "$1" != configure ]; then', "    exit 0", "fi"]
     head, tail = own / "postinst.head", own / "postinst.tail"
     lines += head.read_text().splitlines() if head.exists() else []
     for entry in modes(package.name):
         if entry.owner != "root:root":
-            # A configuration file's owner may have been removed by its administrator, the file too.
+            # The administrator may have removed a configuration file or its owner.
             lines += [f"if [ -e {entry.path} ]; then", f"    chown {entry.owner} {entry.path}"]
             lines += [f"    chmod {entry.mode:o} {entry.path}", "fi"]
     lines += tail.read_text().splitlines() if tail.exists() else []
@@ -167,7 +167,7 @@ def postinst(package: Package, units: Collection[str] = ()) -> str:
 
 
 def scripts(package: Package, tree: Path) -> dict[str, str]:
-    """What dpkg runs, by name."""
+    """Return the maintainer scripts by name."""
     found = sorted(path for path in (tree / "lib/systemd/system").glob("*.*") if path.is_file())
     units = [path.name for path in found if "[Install]" in path.read_text()]
     made = {"postinst": postinst(package, units)}
@@ -178,7 +178,7 @@ def scripts(package: Package, tree: Path) -> dict[str, str]:
 
 
 def build(package: Package, folder: Path) -> Path:
-    """Build one package into folder and return its path."""
+    """Build one package into `folder` and return its path."""
     epoch = int(os.environ.get("SOURCE_DATE_EPOCH", EPOCH))
     target = folder / f"{package.name}_{package.version}_all.deb"
     with tempfile.TemporaryDirectory() as temporary:
@@ -210,7 +210,7 @@ def build(package: Package, folder: Path) -> Path:
 
 
 def build_all(folder: Path, releases: Collection[str] = RELEASES) -> list[Path]:
-    """Build the packages of these releases into folder."""
+    """Build the packages of these releases into `folder`."""
     if shutil.which("dpkg-deb") is None:
         raise BuildError("dpkg-deb is not installed; the stand-in is built on Debian or Ubuntu (package dpkg)")
     folder.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""python -m lab.standin.packages OUTDIR [RELEASE...]: build the stand-in's packages and print their paths."""
+"""python -m lab.standin.packages OUTDIR [RELEASE...]: build the test double's packages and print their paths."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The stand-in's web services: Sunstone, OneFlow and OneGate, as recorded. A test double, not OpenNebula."""
+"""Test doubles of Sunstone, OneFlow and OneGate, which behave as recorded."""
 
 from pathlib import Path
 

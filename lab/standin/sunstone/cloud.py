@@ -1,4 +1,4 @@
-"""OneFlow and OneGate: they ask for credentials; OneFlow shows its pools, OneGate knows no virtual machine."""
+"""OneFlow and OneGate. Both require credentials. OneFlow serves its pools, and OneGate rejects every VM."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def flow(conf: dict[str, str], log: Log) -> Application:
             return Answer(401, "A username and password must be provided", html=True)
         try:
             oned.call(user, "user.info", SELF)
-        except (Refused, Unreachable) as error:  # without oned nobody is known
+        except (Refused, Unreachable) as error:  # without oned, no user can be authenticated
             log.write("E", str(error))
             return Answer(401, "Invalid credentials", html=True)
         if request.method != "GET" or request.path not in POOLS:

@@ -1,4 +1,4 @@
-"""oned's documents as the JSON that the recorded services make of them. Pure."""
+"""Convert oned's XML to the JSON that the real services return. No I/O."""
 
 from __future__ import annotations
 
@@ -34,5 +34,5 @@ def short(value: Json) -> str:
 
 
 def pretty(value: Json) -> str:
-    """Indented; an empty object ends on a line of its own."""
+    """Render indented JSON. An empty object closes on its own line."""
     return re.sub(r"^( *)(.*)\{\}(,?)$", r"\1\2{\n\1}\3", json.dumps(value, indent=2), flags=re.MULTILINE)

@@ -1,4 +1,4 @@
-"""memcached over one connection, giving up and coming back as the recorded client library does."""
+"""A memcached client with one connection, and the timeouts and retries of the real client library."""
 
 from __future__ import annotations
 
@@ -8,20 +8,20 @@ from collections.abc import Callable
 from io import BufferedRWPair
 from typing import TypeVar
 
-SECONDS = 1.0  # to connect, and for each answer
-FAILURES = 2  # in a row, and the server counts as down
+SECONDS = 1.0  # timeout for connecting and for each response
+FAILURES = 2  # consecutive failures that mark the server as down
 PAUSE = 0.1  # before the second attempt
-RETRY = 30.0  # a server that is down is not asked for so long
+RETRY = 30.0  # how long a server stays marked as down
 
 T = TypeVar("T")
 
 
 class Down(Exception):
-    """There is no server to ask."""
+    """The server is down."""
 
 
 class Client:
-    """Not for two threads at once."""
+    """A memcached client. Not thread-safe."""
 
     def __init__(self, host: str, port: int, clock: Callable[[], float] = time.monotonic) -> None:
         self._address, self._clock = (host, port), clock
@@ -43,7 +43,7 @@ class Client:
         return self._ask(f"get {key}\r\n".encode(), value)
 
     def store(self, verb: str, key: str, value: bytes, ttl: int) -> bool:
-        """`set`, or `add` if there is none yet."""
+        """Store a value. `verb` is `set`, or `add` to store it only if the key is absent."""
         head = f"{verb} {key} 0 {ttl} {len(value)}\r\n".encode()
         return self._ask(head + value + b"\r\n", _line) == b"STORED"
 

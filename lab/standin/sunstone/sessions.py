@@ -1,4 +1,4 @@
-"""Sessions as the recorded Sunstone keeps them: in its memory, or in memcached under NAMESPACE:COOKIE."""
+"""Session storage as in the real Sunstone: in memory, or in memcached under NAMESPACE:COOKIE."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def fresh() -> str:
 
 
 class Memory:
-    """`find` the session of a cookie, or a new one; `delete` one, which gives the name for what comes after it."""
+    """Sessions in memory. `find` returns a cookie's session or a new one; `delete` returns a new session ID."""
 
     cookie = "sunstone"
 
@@ -46,7 +46,7 @@ class Memory:
 
 
 class Memcached:
-    """The same; without a cache there is no session."""
+    """Sessions in memcached, with the interface of Memory. While the cache is down, there are no sessions."""
 
     cookie = "rack.session"
 
@@ -100,7 +100,9 @@ Store = Memory | Memcached
 
 
 class Session:
-    """One request's view. It is fetched when first read (if there is a cookie) or written, and then written back."""
+    """The session of one request. It is loaded on the first read (if there is a cookie) or write, and then written
+    back.
+    """
 
     def __init__(self, store: Store, cookie: str | None) -> None:
         self._store, self._cookie = store, cookie
@@ -128,7 +130,7 @@ class Session:
             self._name = self._store.delete(self._name)
 
     def commit(self, seconds: int | None, *, deferred: bool, secure: bool) -> str | None:
-        """Write it back; the answer is the cookie to set, if it is a new one or has a new end."""
+        """Write the session back. Return the cookie to set, if it is new or has a new expiry time."""
         if not self._loaded or self._name is None:
             return None
         if not self._store.write(self._name, self._data, 0 if seconds is None else seconds + 1):

@@ -1,4 +1,4 @@
-"""Sunstone: the login, the page behind it, the pools, the session."""
+"""Sunstone: login, main page, pools and sessions."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .sessions import Memcached, Memory, Session, Store
 from .web import Answer, Application, Log, Oned, Refused, Request, StartError, Unreachable, credentials
 
 PAGES = Path(__file__).parent / "pages"
-OPEN = {"/", "/login", "/version"}  # paths that ask for no token
+OPEN = {"/", "/login", "/version"}  # paths that need no CSRF token
 SESSION_SECONDS = 3600
 REMEMBERED_SECONDS = 30 * 24 * 3600 - 1
 POOLS = {"cluster", "datastore", "group", "host", "user", "zone"}
@@ -33,7 +33,7 @@ def page(name: str, values: dict[str, str]) -> Answer:
 
 
 def store(conf: dict[str, str]) -> Store:
-    """Where the sessions are."""
+    """Return the configured session store."""
     kind = conf.get("sessions", "memory")
     if kind == "memory":
         return Memory()
@@ -47,7 +47,7 @@ def store(conf: dict[str, str]) -> Store:
 class Sunstone:
     def __init__(self, oned: Oned, sessions: Store, log: Log, account: str) -> None:
         self._oned, self._sessions, self._log = oned, sessions, log
-        self._account = account  # oneadmin's, as it was at the start
+        self._account = account  # oneadmin's credentials, read at startup
         self._configured = False
 
     def __call__(self, request: Request) -> Answer:
@@ -105,12 +105,13 @@ class Sunstone:
             self._log.write("E", str(error))
             return Answer(500)
         try:
-            self._oned.call(user, "system.version")  # as the configuration that the real one reads, it needs a leader
+            self._oned.call(user, "system.version")  # needs a leader, like the real one's read of the configuration
         except (Refused, Unreachable) as error:
             return Answer(500, str(error))
         number = str(document["ID"]) if isinstance(document, dict) else ""
         try:
-            self._oned.call(self._account, "user.info", int(number))  # whether a key is wanted, too
+            # The real one also checks whether two-factor login is required.
+            self._oned.call(self._account, "user.info", int(number))
         except (Refused, Unreachable) as error:
             self._log.write("E", f"user.info error: {error}")
             return BROKEN
@@ -129,7 +130,7 @@ class Sunstone:
     def _page(self, session: Session) -> Answer:
         user = base64.b64decode(session.get("auth") or "").decode()
         try:
-            self._oned.call(user, "user.info", SELF)  # the real one asks what this user may see
+            self._oned.call(user, "user.info", SELF)  # the real one queries the user's views
             if not self._configured:  # the first page after a start reads oned's configuration, which needs a leader
                 self._oned.call(user, "system.version")
         except (Refused, Unreachable) as error:
@@ -140,7 +141,7 @@ class Sunstone:
         return page("index.html", values)
 
     def _object(self, request: Request, user: str) -> Answer:
-        """A pool, or one object of it."""
+        """Respond with a pool, or with one of its objects."""
         kind, _, number = request.path[1:].partition("/")
         try:
             if number and kind in OBJECTS and number.isdigit():

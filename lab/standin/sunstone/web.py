@@ -1,4 +1,4 @@
-"""What the three services share: HTTP as recorded, their Ruby-flavoured YAML, their log, calls to oned."""
+"""Shared by the three services: HTTP as recorded, Ruby-style YAML configuration, logging and calls to oned."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from pathlib import Path
 from urllib.parse import parse_qsl, urlsplit
 
 MAX_BYTES = 2**20
-# Addresses that the recorded web library takes for proxies of its own.
+# Addresses that the real web library treats as trusted proxies.
 _PROXY = re.compile(r"127\.0\.0\.1|::1|localhost|(10|172\.(1[6-9]|2\d|3[01])|192\.168)\..*|fd[0-9a-f]{2}:.+")
 _SETTING = re.compile(r":(\w+):(?:\s+(.*?))?\s*(?:\s#.*)?")
 
@@ -33,15 +33,17 @@ class StartError(Exception):
 
 
 class Refused(Exception):
-    """oned said no."""
+    """oned rejected the call."""
 
 
 class Unreachable(Exception):
-    """oned did not answer."""
+    """oned did not respond."""
 
 
 def place(*parts: str) -> Path:
-    """A file as installed; ONE_LOCATION moves all of them below one folder, as with the real ones."""
+    """Return the path of an installed file. As in the real services, ONE_LOCATION moves all paths under one
+    directory.
+    """
     root = os.environ.get("ONE_LOCATION")
     top = {"etc": "/etc/one", "var": "/var/lib/one", "log": "/var/log/one"}
     if root:
@@ -50,7 +52,7 @@ def place(*parts: str) -> Path:
 
 
 def settings(name: str) -> dict[str, str]:
-    """The `:key: value` lines of a configuration, those below another key as `key.key`; lists are of no use here."""
+    """Parse the `:key: value` lines of a configuration file. Nested keys become `key.key`, and lists are ignored."""
     path, found = place("etc", name), {}
     try:
         lines = path.read_text().splitlines()
@@ -72,7 +74,9 @@ def settings(name: str) -> dict[str, str]:
 
 
 def credentials(name: str) -> str:
-    """The account of a service, without which it refuses to start; the double itself acts as the user who asks."""
+    """Read a service's credentials, without which it does not start. The test double itself acts as the requesting
+    user.
+    """
     path = place("var", ".one", name)
     if not path.exists() or ":" not in path.read_text():
         raise StartError(f"{path} does not hold the service's account: oned writes it at its first start", 255)
@@ -80,7 +84,7 @@ def credentials(name: str) -> str:
 
 
 class Log:
-    """The recorded shape of a line."""
+    """A log in the recorded line format."""
 
     def __init__(self, name: str) -> None:
         self._file = place("log", name).open("a", encoding="utf-8", buffering=1)
@@ -101,7 +105,7 @@ class _Transport(xmlrpc.client.Transport):
 
 
 class Oned:
-    """Calls with a user's own credentials."""
+    """A client for oned that uses the user's own credentials."""
 
     def __init__(self, conf: dict[str, str]) -> None:
         self._endpoint = conf.get("one_xmlrpc", "http://localhost:2633/RPC2")
@@ -144,7 +148,7 @@ class Request:
         return found.value if found else None
 
     def basic(self) -> str | None:
-        """name:password of the request, if it brings any."""
+        """Return name:password from the basic authentication header, if there is one."""
         kind, _, value = self.headers.get("Authorization", "").partition(" ")
         try:
             pair = base64.b64decode(value, validate=True).decode()
@@ -154,13 +158,15 @@ class Request:
 
     @property
     def forwarded(self) -> list[str]:
-        """Of several such headers the recorded server sees the last: a proxy's hides the client's own."""
+        """Return the hops in the last X-Forwarded-For header. As in the real server, a proxy's header hides the
+        client's.
+        """
         lines = self.headers.get_all("X-Forwarded-For", [])
         return [hop for hop in re.split(r"[,\s]+", lines[-1]) if hop] if lines else []
 
     @property
     def ip(self) -> str:
-        """The client: who connected, or behind a proxy the last hop that is none."""
+        """Return the client's address: the peer or, behind a proxy, the last hop that is not a proxy."""
         if not _PROXY.fullmatch(self.remote) or not self.forwarded:
             return self.remote
         clients = [hop for hop in self.forwarded if not _PROXY.fullmatch(hop)]
@@ -235,18 +241,20 @@ class Web(ThreadingHTTPServer):
         super().__init__(address, _Handler)
 
     def handle_error(self, request: object, client_address: object) -> None:
-        """A client that has gone is nothing to report; anything else is a fault of ours."""
+        """Ignore a client that disconnects. Report any other error, which is a bug here."""
         if not isinstance(sys.exc_info()[1], OSError):
             super().handle_error(request, client_address)  # type: ignore[arg-type]
 
 
 def run(name: str, start: Callable[[dict[str, str], Log], Application]) -> int:
-    """Start one service: `sunstone` reads sunstone-server.conf, wants .one/sunstone_auth and writes sunstone.log."""
+    """Run one service. For example, `sunstone` reads sunstone-server.conf and .one/sunstone_auth, and writes
+    sunstone.log.
+    """
     try:
         conf = settings(f"{name}-server.conf")
         credentials(f"{name}_auth")
         log = Log(f"{name}.log")
-        # OneGate of 7.4 has them below another key.
+        # OneGate 7.4 nests the address and port under `server`.
         address = (conf.get("server.bind") or conf["host"], int(conf.get("server.port") or conf["port"]))
         server = Web(address, start(conf, log), log)
     except StartError as error:

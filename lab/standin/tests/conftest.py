@@ -1,4 +1,4 @@
-"""What the tests with a real MariaDB share."""
+"""Fixtures for the tests that use a real MariaDB."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from tests.pace import slowness
 def maria() -> Iterator[zone.Database]:
     if shutil.which("mariadb-install-db") is None:
         pytest.fail("mariadb-install-db is not on this machine: install Debian's mariadb-server (make tools does)")
-    # Not pytest's own folder: the path of a Unix socket must be short. In memory where there is some: the tests are not
-    # about the disk, and others may keep it busy.
+    # Avoid pytest's directory, because the path of a Unix socket must be short. Prefer tmpfs: these tests are not about
+    # the disk, and other processes may keep it busy.
     memory = Path("/dev/shm")  # noqa: S108
     where = memory if memory.is_dir() and shutil.disk_usage(memory).free > 2**29 else None
     with tempfile.TemporaryDirectory(prefix="standin-", dir=where) as root, zone.database(Path(root)) as found:
@@ -36,13 +36,13 @@ def solo(maria: Database, tmp_path: Path) -> Iterator[Oned]:
 
 @pytest.fixture(scope="session")
 def slower() -> float:
-    """By how much a zone's timers are longer here: or else a leader that is only late would be replaced."""
+    """The factor by which to scale a zone's timers on this host, so that a merely slow leader is not replaced."""
     return slowness()
 
 
 @pytest.fixture
 def trio(maria: Database, tmp_path: Path, slower: float) -> Iterator[list[Oned]]:
-    """Three servers, bootstrapped as the roles do it: one solo, all added, its database copied."""
+    """Three servers, bootstrapped as the roles do it: start one solo, add all servers, and copy its database."""
     number = next(NUMBERS)
 
     def timers(rank: int) -> tuple[int, int, int]:
@@ -61,7 +61,7 @@ def trio(maria: Database, tmp_path: Path, slower: float) -> Iterator[list[Oned]]
     for server in servers:
         server.ready()
     wait_for("a leader", lambda: leader_of(servers))
-    # A follower that has not heard the new leader yet refuses what it would pass on.
+    # A follower cannot forward calls until it has heard from the new leader.
     wait_for("a leader that all know", lambda: all(server.call("one.system.version")[0] for server in servers))
     yield servers
     for server in servers:

@@ -1,4 +1,4 @@
-"""The double of FireEdge as a process, in the folder of an oned of these tests, and somebody who asks it."""
+"""Run FireEdge's test double in the directory of a test oned, and send requests to it."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Reply:
 
 
 class FireEdge:
-    """One process. NAME is its folder, if it is not to share that of its oned."""
+    """A FireEdge process. With `name`, it gets its own directory instead of sharing that of its oned."""
 
     def __init__(self, oned: Oned, name: str = "") -> None:
         if shutil.which("node") is None:
@@ -64,7 +64,7 @@ class FireEdge:
         path.write_text(text)
 
     def start(self, first: Path | None = None) -> FireEdge:
-        """FIRST is a file that Node.js loads before it."""
+        """Start the process. `first` is a script that Node.js preloads."""
         options = {"NODE_OPTIONS": f"--require={first}"} if first else {}
         environment = {**os.environ, "ONE_LOCATION": str(self.root), **options}
         with (self.root / "fireedge.log").open("ab") as log:

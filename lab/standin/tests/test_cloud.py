@@ -1,4 +1,4 @@
-"""Datastores, hosts and their cluster, against what a real zone answered."""
+"""Datastores, hosts and the cluster, compared with the responses of a real zone."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def answer_of(recording: Recording) -> list[Any]:
 
 
 def replay(server: Oned, *names: str) -> None:
-    """Repeat recorded calls; each has to answer as the real zone did."""
+    """Replay recorded calls and check that each response matches the recording."""
     for name in names:
         recording = RECORDED[name]
         kinds: dict[str, Any] = {"boolean": lambda text: text == "1", "int": int, "i4": int, "string": str}
@@ -33,7 +33,7 @@ def replay(server: Oned, *names: str) -> None:
         assert masked == answer_of(recording), name
 
 
-def test_datastores_change_their_drivers_as_recorded(solo: Oned) -> None:
+def test_datastore_driver_updates_match_recording(solo: Oned) -> None:
     replay(solo, "solo.datastorepool.info", "solo.clusterpool.info", "ha3.datastore.info.0.fresh")
     replay(solo, *(f"ha3.datastore.update.{number}.tm-shared" for number in range(3)))
     replay(solo, "ha3.datastore.update.0.again-same", "ha3.datastorepool.info.shared")
@@ -49,8 +49,8 @@ def test_datastores_change_their_drivers_as_recorded(solo: Oned) -> None:
         solo.call("one.datastore.update", 0, 'TM_MAD = "shared"', "1")
 
 
-def test_hosts_are_kept_as_recorded(solo: Oned) -> None:
-    """Of a driver that nobody has, so that what is kept does not move while it is looked at."""
+def test_host_calls_match_recording(solo: Oned) -> None:
+    """The hosts use an unknown driver, so that monitoring does not change them during the test."""
     replay(solo, "solo.hostpool.info", "err.host-not-found", "err.host.allocate.no-name", "err.host.allocate.empty-im")
     replay(solo, "err.host.allocate.cluster-not-found")
     for oid, name in enumerate(("node-a", "node-b")):
@@ -85,7 +85,7 @@ def test_only_administrators_see_hosts(solo: Oned) -> None:
     assert solo.call("one.datastorepool.info", session="eve:pw")[0] is True
 
 
-def test_datastores_and_hosts_are_records_of_the_zone(trio: list[Oned]) -> None:
+def test_datastores_and_hosts_are_replicated(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     follower = next(server for server in trio if server is not leader)
@@ -103,8 +103,8 @@ def test_datastores_and_hosts_are_records_of_the_zone(trio: list[Oned]) -> None:
     wait_for("equal pools", lambda: all(pools(server) == wanted for server in trio))
 
 
-def test_an_image_whose_file_is_missing_is_told_of(solo: Oned) -> None:
-    """The leader copies it after the call."""
+def test_image_with_missing_file_ends_in_error(solo: Oned) -> None:
+    """The call succeeds, because the leader copies the file afterwards."""
     made = solo.call("one.image.allocate", 'NAME = "a"\nPATH = "/var/tmp/nowhere/a b"', 1, False)
     assert made[0] is True
     wait_for("the image's error", lambda: "<STATE>5</STATE>" in solo.call("one.imagepool.info", -2, -1, -1)[1])

@@ -1,4 +1,4 @@
-"""The double of guacd: what a VNC server shows comes as pictures."""
+"""The test double of guacd sends a VNC server's screen as images."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from lab.standin.tests.zone import SHIPPED, wait_for
 from tests.ports import free_port
 
 PROGRAM = SHIPPED / "opennebula-guacd/usr/share/one/guacd/sbin/guacd"
-RED, BLUE, GREEN = (bytes(colour) for colour in ((0, 0, 255, 0), (255, 0, 0, 0), (0, 255, 0, 0)))  # as VNC has them
+RED, BLUE, GREEN = (bytes(colour) for colour in ((0, 0, 255, 0), (255, 0, 0, 0), (0, 255, 0, 0)))  # in VNC's byte order
 
 
 class Screen(socketserver.StreamRequestHandler):
-    """Two pixels wide, one high: sent in two parts, then changed."""
+    """A VNC server with a 2x1 pixel screen. It sends the screen in two rectangles, then changes it."""
 
     def handle(self) -> None:
         self.wfile.write(b"RFB 003.008\n")
@@ -40,14 +40,14 @@ class Screen(socketserver.StreamRequestHandler):
 
 
 def shown(line: bytes) -> bytes:
-    """The colours of a picture."""
+    """Return the pixel data of a PNG image."""
     picture = base64.b64decode(line)
     start = picture.index(b"IDAT")
     (length,) = struct.unpack(">I", picture[start - 4 : start])
     return zlib.decompress(picture[start + 4 : start + 4 + length])
 
 
-def test_a_screen_comes_as_pictures() -> None:
+def test_vnc_screen_is_sent_as_images() -> None:
     port = free_port()
     with (
         socketserver.TCPServer(("127.0.0.1", 0), Screen) as vnc,

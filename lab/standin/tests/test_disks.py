@@ -1,4 +1,4 @@
-"""Disks in Ceph and on the share: what the leader runs, and what libvirt is told."""
+"""Disks in Ceph and on shared storage: the leader's commands and the libvirt XML."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ CEPH = (
 FOLDER = "/var/lib/one/datastores/0/7"
 
 
-def test_an_image_goes_into_ceph(solo: Oned) -> None:
-    """Its source is that of a real 7.4.0, and a datastore has a number from 100 on."""
+def test_image_in_ceph_datastore_gets_rbd_source(solo: Oned) -> None:
+    """The source has the format of a real 7.4.0, and new datastores get IDs from 100."""
     assert solo.call("one.datastore.allocate", CEPH, -1) == [True, 100, 0]
     assert solo.call("one.datastore.allocate", CEPH, -1)[0] is False
     number = solo.call("one.image.allocate", 'NAME = "b"\nPATH = "/a"', 100, False)[1]
@@ -30,7 +30,7 @@ def test_a_cd_rom_image_is_read_in_place(solo: Oned) -> None:
     assert [act(disk, FOLDER) for act in (disks.own, disks.copy, disks.remove)] == ["one/one-3", "true", "true"]
 
 
-def test_a_disk_is_the_virtual_machines_own() -> None:
+def test_each_vm_gets_its_own_disk_copy() -> None:
     store = Datastore(100, "", "", "", "ceph", IMAGE_DS, [(name, name.lower()) for name in disks.INHERITED])
     disk = {"DISK_ID": "1", "SOURCE": "one/one-3", **disks.inherited(store)}
     rbd = "rbd --conf ceph_conf --id ceph_user --no-progress"

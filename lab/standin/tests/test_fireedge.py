@@ -1,4 +1,4 @@
-"""The double of FireEdge, with an oned behind it: as recorded, and as a real 7.4.0 was seen to behave."""
+"""FireEdge's test double, backed by an oned, behaves like the recorded and observed 7.4.0."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from lab.standin.tests.zone import NUMBERS, SESSION, Database, Oned, wait_for
 from tests.ports import free_port
 
 RECORDED = Path(__file__).parent / "recorded"
-# What only the real one sends, and what differs from call to call.
+# Headers that only the real FireEdge sends, or that differ between requests.
 LEFT_OUT = {"ETag", "Vary", "Date", "Content-Length", "Set-Cookie", "Server"}
 
 
@@ -26,7 +26,7 @@ def recorded(name: str) -> Reply:
 
 
 def compare(name: str, reply: Reply) -> None:
-    """Hold a reply to the recorded one; a time within it does not count."""
+    """Compare a response with the recorded one, ignoring timestamps."""
     want = recorded(name)
 
     def told(headers: dict[str, str]) -> dict[str, str]:
@@ -40,7 +40,7 @@ def compare(name: str, reply: Reply) -> None:
 
 @pytest.fixture(scope="module")
 def oned(maria: Database, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Oned]:
-    """Of 7.4, with a node that cannot be asked: ssh is played here, and fails. Its zone says where it answers."""
+    """An oned 7.4 whose zone has its real endpoint. A fake ssh fails, so its nodes cannot be monitored."""
     folder = tmp_path_factory.mktemp("oned")
     (folder / "ssh").write_text("#!/bin/sh\nexit 255\n")
     (folder / "ssh").chmod(0o755)
@@ -55,7 +55,7 @@ def oned(maria: Database, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
 
 @pytest.fixture
 def fireedge(oned: Oned) -> Iterator[Callable[..., FireEdge]]:
-    """Start FireEdges, and end them."""
+    """Return a function that starts a FireEdge. All are stopped at teardown."""
     started: list[FireEdge] = []
 
     def start(name: str = "", first: Path | None = None) -> FireEdge:
@@ -66,7 +66,7 @@ def fireedge(oned: Oned) -> Iterator[Callable[..., FireEdge]]:
     assert {one.stop() for one in started} == {0}
 
 
-def test_it_answers_as_recorded(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
+def test_responses_match_recording(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
     oned.call("one.host.allocate", "node-a", "kvm", "kvm", 0)
     wait_for("an error", lambda: "<STATE>3<" in oned.call("one.host.info", 0, False)[1])
     oned.call("one.host.status", 0, 1)
@@ -93,7 +93,7 @@ def test_it_answers_as_recorded(oned: Oned, fireedge: Callable[..., FireEdge]) -
     }
 
 
-def test_only_who_is_logged_in_gets_further(fireedge: Callable[..., FireEdge]) -> None:
+def test_api_requires_valid_login(fireedge: Callable[..., FireEdge]) -> None:
     one = fireedge()
     cookie = one.log_in(SESSION).cookie
     payload = cookie.split(".")[1]
@@ -104,8 +104,8 @@ def test_only_who_is_logged_in_gets_further(fireedge: Callable[..., FireEdge]) -
     assert (gone.status, gone.json) == (401, {"data": "expired"})
 
 
-def test_two_logins_share_a_token_that_no_logout_ends(fireedge: Callable[..., FireEdge]) -> None:
-    """As the real one has it: it keeps the token once for each login, and finds it for the first logout alone."""
+def test_token_shared_by_two_logins_survives_logout(fireedge: Callable[..., FireEdge]) -> None:
+    """Like the real FireEdge: it stores the token once per login, but finds it only for the first logout."""
     one = fireedge()
     first, second = one.log_in(SESSION).cookie, one.log_in(SESSION).cookie
     assert first == second
@@ -114,10 +114,8 @@ def test_two_logins_share_a_token_that_no_logout_ends(fireedge: Callable[..., Fi
         assert one.api("system/version", first).status == 200
 
 
-def test_another_process_knows_a_login_from_a_file_loaded_before(
-    fireedge: Callable[..., FireEdge], tmp_path: Path
-) -> None:
-    """That is how logins are shared between web machines; without it they are not."""
+def test_preloaded_script_shares_login_between_processes(fireedge: Callable[..., FireEdge], tmp_path: Path) -> None:
+    """This is how web servers share logins. Without the script, they do not."""
     dump, load = tmp_path / "dump.js", tmp_path / "load.js"
     dump.write_text(
         "const fs = require('fs'); process.on('exit', () => fs.writeFileSync("
@@ -153,7 +151,7 @@ def test_uploads_become_files(fireedge: Callable[..., FireEdge]) -> None:
     assert sorted(one.uploads.iterdir()) == sorted(paths)
 
 
-def test_after_a_login_it_asks_where_the_zone_says(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
+def test_zone_endpoint_is_used_after_login(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
     nobody = f"http://127.0.0.1:{free_port()}/RPC2"
     oned.call("one.zone.update", 0, f'ENDPOINT="{nobody}"', 1)
     try:
@@ -165,8 +163,8 @@ def test_after_a_login_it_asks_where_the_zone_says(oned: Oned, fireedge: Callabl
         oned.call("one.zone.update", 0, f'ENDPOINT="{oned.endpoint}"', 1)
 
 
-def test_the_page_needs_what_oneds_package_brings(fireedge: Callable[..., FireEdge]) -> None:
-    """Without it the real one never answers either, and goes on with other requests."""
+def test_page_hangs_without_probes_directory(fireedge: Callable[..., FireEdge]) -> None:
+    """The directory comes with oned's package. Without it, the real FireEdge also hangs but serves other requests."""
     one = fireedge()
     assert "NOT OpenNebula" in one.ask("GET", "/fireedge/sunstone").text
     assert 'data-inside="true"' in one.ask("GET", "/fireedge/sunstone", one.log_in(SESSION).cookie).text

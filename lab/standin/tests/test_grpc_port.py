@@ -1,4 +1,4 @@
-"""The double opens the gRPC port where oned.conf says, so that scenarios see the ports of a real 7.4."""
+"""The test double opens the gRPC port set in oned.conf, so that scenarios see the ports of a real 7.4."""
 
 from __future__ import annotations
 

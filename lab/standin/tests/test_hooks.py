@@ -1,4 +1,4 @@
-"""Hooks, against what a real zone answered, and the manager that runs them: whose it learns and whose it does not."""
+"""Hook calls compared with a real zone's responses, and which hooks the hook manager knows and runs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lab.standin.tests.zone import REPOSITORY, Oned, leader_of, wait_for
 
 @contextmanager
 def manager(server: Oned) -> Iterator[None]:
-    """The hook manager of a server, as its unit starts it: it knows the hooks once it says so."""
+    """Run a server's hook manager as its unit does, and wait until it has loaded the hooks."""
     environment = {**os.environ, "ONE_LOCATION": str(server.root), "ONE_XMLRPC": server.endpoint}
     command = [sys.executable, "-m", "lab.standin.oned.hem"]
     output = server.root / "hem.log"
@@ -38,7 +38,7 @@ def said(server: Oned) -> str:
 
 
 def hook(name: str) -> str:
-    """note appends its first word to hooks.log."""
+    """Return a hook template. Its command, `note`, appends its first argument to hooks.log."""
     return f'NAME="{name}"\nTYPE="api"\nCALL="one.document.allocate"\nCOMMAND="note"\nARGUMENTS="{name} $API"'
 
 
@@ -46,13 +46,13 @@ def document(server: Oned) -> None:
     assert server.call("one.document.allocate", 'NAME = "x"', 4200)[0] is True
 
 
-def test_hooks_are_kept_as_recorded(solo: Oned) -> None:
+def test_hook_creation_matches_recording(solo: Oned) -> None:
     replay(solo, "solo.hookpool.info", "ha3.hook.allocate.host-state", "ha3.hook.allocate.vm-state")
     replay(solo, "ha3.hook.allocate.api", "err.hook.allocate.duplicate", "err.hook.allocate.no-type")
     replay(solo, "ha3.hook.info", "ha3.hookpool.info")
 
 
-def test_a_hook_changes_as_recorded(solo: Oned) -> None:
+def test_hook_updates_match_recording(solo: Oned) -> None:
     replay(solo, "ha3.hook.allocate.probe", "ha3.hook.info.probe")
     replay(solo, "ha3.hook.update.merge", "ha3.hook.info.probe-updated")
     replay(solo, "ha3.hook.update.replace", "ha3.hook.info.probe-replaced")
@@ -69,7 +69,7 @@ def test_only_oneadmin_sees_hooks(solo: Oned) -> None:
     assert solo.call("one.hook.allocate", hook("hers"), session="eve:pw")[2] == 512
 
 
-def test_a_hook_gets_the_call_without_the_session() -> None:
+def test_hook_call_info_masks_session() -> None:
     found = ElementTree.fromstring(base64.b64decode(call_info(("<a>", 4200), (True, 247, 0))))
     values = [[leaf.text for leaf in parameter] for parameter in found.iterfind("PARAMETERS/PARAMETER")]
     assert values == [
@@ -78,13 +78,13 @@ def test_a_hook_gets_the_call_without_the_session() -> None:
     ]
 
 
-def test_events_are_where_the_driver_says() -> None:
+def test_event_address_is_read_from_hm_mad() -> None:
     driver = 'HM_MAD = [ EXECUTABLE = "one_hm", ARGUMENTS = "-p 2101 -l 2102 -b 127.0.0.1" ]'
     assert address(parse(driver)) == ("127.0.0.1", 2101)
     assert address(parse("PORT = 1")) is None
 
 
-def test_a_manager_runs_what_it_knew_and_what_is_made_while_it_runs(solo: Oned) -> None:
+def test_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
     assert solo.call("one.hook.allocate", hook("old"))[0] is True
     document(solo)
     with manager(solo):
@@ -96,7 +96,7 @@ def test_a_manager_runs_what_it_knew_and_what_is_made_while_it_runs(solo: Oned) 
         assert solo.call("one.hook.delete", made)[0] is True
         solo.call("one.document.info", 0, False)
         assert solo.call("one.document.allocate", "NAME=", 1, session="oneadmin:wrong")[0] is False
-        # A server that starts again is heard again; what the manager knows stays what it was.
+        # The manager reconnects after oned restarts, and keeps its list of hooks.
         assert solo.stop() == 0
         solo.start()
 
@@ -108,7 +108,7 @@ def test_a_manager_runs_what_it_knew_and_what_is_made_while_it_runs(solo: Oned) 
         assert set(solo.hooks()[3:]) == {"old"}
 
 
-def test_a_hook_that_another_leader_took_never_runs_until_the_manager_starts_again(trio: list[Oned]) -> None:
+def test_hook_created_under_other_leader_needs_manager_restart(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     others = [server for server in trio if server is not leader]
@@ -124,7 +124,7 @@ def test_a_hook_that_another_leader_took_never_runs_until_the_manager_starts_aga
         assert "made" in second.call("one.hookpool.info", -2, -1, -1)[1]
         wait_for("another hook", lambda: second.call("one.hook.allocate", hook("marker"))[0])
         document(second)
-        # Its own manager is alive and hears the call, but knows nothing of the first hook.
+        # The new leader's manager receives the event, but does not know the first hook.
         wait_for("the marker", lambda: "marker" in second.hooks())
         assert "made" not in second.hooks()
     with manager(second):

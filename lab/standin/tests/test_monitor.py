@@ -1,4 +1,4 @@
-"""How nodes are monitored: what is asked, when, by whom, and what becomes of it."""
+"""Host monitoring: what is probed, when and by which server, and how the results change hosts and VMs."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def shape(document: str) -> list[tuple[str, str]]:
     return [(token.kind, token.text if token.kind in {"start", "end"} else "") for token in tokens(document)]
 
 
-def test_a_monitored_host_has_the_recorded_shape() -> None:
+def test_monitored_host_has_recorded_structure() -> None:
     report = probe.read(ANSWER)
     document = report.into(HOST).render().replace("<MONITORING/>", report.measured(4, 1795277283))
     recorded = load()["ha3-kvm1.host.info.02-monitored"].answer
@@ -42,7 +42,7 @@ def test_a_monitored_host_has_the_recorded_shape() -> None:
     assert shape(document) == shape(recorded.payload)
 
 
-def test_what_a_node_says_is_what_is_kept() -> None:
+def test_probe_output_is_parsed_and_stored() -> None:
     report = probe.read(ANSWER)
     assert (report.cpu, report.memory, report.disks) == (200, 24684084, (258020, 69969, 33930))
     assert report.template["KVM_MACHINES"] == "pc-i440fx-7.2 pc pc-q35-5.2"
@@ -56,7 +56,7 @@ def test_what_a_node_says_is_what_is_kept() -> None:
 
 
 @pytest.mark.parametrize("cut", ["== capabilities", "== disks", "MemTotal", "<arch>"])
-def test_half_an_answer_is_an_error(cut: str) -> None:
+def test_truncated_probe_output_is_an_error(cut: str) -> None:
     with pytest.raises(ProbeError, match="cannot be read"):
         probe.read(ANSWER.partition(cut)[0])
 
@@ -72,8 +72,8 @@ def test_a_node_without_its_tools_is_an_error(tmp_path: Path, missing: str) -> N
     assert (done.returncode, done.stderr) == (1, f"{missing} is not there\n")
 
 
-def test_ssh_takes_no_key_on_trust_and_asks_no_question(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The configuration that a real ssh comes to, over one of oneadmin's that would allow both."""
+def test_ssh_rejects_unknown_host_keys_and_never_prompts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Check the effective options of a real ssh, with a user configuration that would allow both."""
     config = tmp_path / "config"
     config.write_text("Host *\n  StrictHostKeyChecking no\n  BatchMode no\n  ControlMaster auto\n")
     command = [*probe.COMMAND[:1], "-F", str(config), "-G", *probe.COMMAND[1:], "kvm1"]
@@ -85,13 +85,13 @@ def test_ssh_takes_no_key_on_trust_and_asks_no_question(tmp_path: Path, monkeypa
 
 
 def test_a_probe_has_the_timeout_of_opennebulas_driver():
-    """A shorter one fails a slow node that OpenNebula would monitor."""
+    """A shorter timeout would fail a slow node that OpenNebula can monitor."""
     config = Path(__file__).parents[1] / "packages/payload/opennebula/etc/one/monitord.conf"
     assert {float(seconds) for seconds in re.findall(r"-w (\d+)", config.read_text())} == {probe.ANSWER_S}
 
 
 class Cloud:
-    """A zone, its clock and its nodes, in one hand."""
+    """A fake zone, with its clock and its nodes."""
 
     def __init__(self, tmp_path: Path) -> None:
         self.term: int | None = 1
@@ -138,7 +138,7 @@ class Cloud:
         end = self.clock + seconds
         while self.clock < end:
             self.monitor.round()
-            # A look moved the node's next one: only a second round knows when it is.
+            # The first round rescheduled the probes, so only a second one returns the right delay.
             self.clock = min(end, self.clock + self.monitor.round())
 
     def state(self) -> int:
@@ -150,11 +150,11 @@ def cloud(tmp_path: Path) -> Cloud:
     return Cloud(tmp_path)
 
 
-def test_times_are_the_recorded_ones() -> None:
+def test_intervals_match_recording() -> None:
     assert Times.of(LOOK) == Times(LOOK, LOST, RETRY, RENEW)
 
 
-def test_a_node_is_monitored_at_once_and_makes_few_records(cloud: Cloud) -> None:
+def test_node_is_monitored_immediately_with_few_log_records(cloud: Cloud) -> None:
     cloud.run(3600)
     assert cloud.state() == MONITORED
     assert len(cloud.asked) == 3600 / LOOK
@@ -162,7 +162,7 @@ def test_a_node_is_monitored_at_once_and_makes_few_records(cloud: Cloud) -> None
     assert len(cloud.monitor.measured(4)) == len(cloud.asked)
 
 
-def test_a_silent_new_node_is_an_error_and_tried_again_as_recorded(cloud: Cloud) -> None:
+def test_unresponsive_new_node_gets_error_and_is_retried(cloud: Cloud) -> None:
     cloud.answers = {}
     cloud.run(2.5 * RETRY)
     assert [when - 1000 for when, _ in cloud.asked] == [0, RETRY, 2 * RETRY]
@@ -174,7 +174,7 @@ def test_a_silent_new_node_is_an_error_and_tried_again_as_recorded(cloud: Cloud)
     assert "<ERROR>" not in cloud.known[4].render()
 
 
-def test_a_lost_node_is_an_error_after_the_recorded_time(cloud: Cloud) -> None:
+def test_lost_node_gets_error_after_timeout(cloud: Cloud) -> None:
     cloud.run(1)
     cloud.answers = {}
     cloud.run(LOST - 2)
@@ -183,7 +183,7 @@ def test_a_lost_node_is_an_error_after_the_recorded_time(cloud: Cloud) -> None:
     assert cloud.state() == ERROR
 
 
-def test_what_people_said_of_a_host_is_not_undone(cloud: Cloud) -> None:
+def test_monitoring_keeps_disabled_and_offline_states(cloud: Cloud) -> None:
     cloud.run(1)
     cloud.known[4] = cloud.known[4].set_status(1)
     cloud.run(2 * RENEW)
@@ -201,8 +201,8 @@ def test_what_people_said_of_a_host_is_not_undone(cloud: Cloud) -> None:
     assert cloud.state() == MONITORED
 
 
-def test_virtual_machines_are_what_their_node_shows(tmp_path: Path) -> None:
-    """One that is not there is off, and nobody knows of those on a node that is lost."""
+def test_vm_states_follow_probe_results(tmp_path: Path) -> None:
+    """A missing VM becomes POWEROFF, and a VM on a lost node becomes UNKNOWN."""
     cloud = Cloud(tmp_path)
     stays = (Stay(4, "kvm1", 1),)
     cloud.carried = {oid: Guest(oid, ONEADMIN, f"vm{oid}", RUNNING, [], [], stays) for oid in (7, 8)}
@@ -219,7 +219,7 @@ def test_virtual_machines_are_what_their_node_shows(tmp_path: Path) -> None:
     assert [guest.state for guest in cloud.guests()] == [RUNNING, POWEROFF]
 
 
-def test_an_unknown_driver_and_a_follower_ask_nobody(cloud: Cloud) -> None:
+def test_no_probes_for_unknown_driver_or_on_follower(cloud: Cloud) -> None:
     cloud.known[5] = Host(5, "kvm9", INIT, "nosuch", "nosuch", [])
     cloud.run(1)
     assert {name for _, name in cloud.asked} == {"kvm1"}
@@ -232,7 +232,7 @@ def test_an_unknown_driver_and_a_follower_ask_nobody(cloud: Cloud) -> None:
     assert [name for _, name in cloud.asked] == ["kvm1"]
 
 
-def test_a_deleted_host_is_forgotten(cloud: Cloud) -> None:
+def test_deleted_host_loses_monitoring_data(cloud: Cloud) -> None:
     cloud.run(1)
     assert cloud.monitor.measured(4)
     cloud.known.clear()
@@ -243,7 +243,7 @@ def test_a_deleted_host_is_forgotten(cloud: Cloud) -> None:
 def test_the_leader_monitors_and_a_new_one_takes_over(
     trio: list[Oned], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """ssh is played here: that it is really ssh, with its keys, is what the contract test is for."""
+    """This uses a fake ssh. The contract test covers real SSH and its keys."""
     played = tmp_path / "ssh"
     played.write_text(f"#!/bin/sh\necho $PPID >>{tmp_path}/asked\ncat >/dev/null\ncat {tmp_path}/answer\n")
     played.chmod(0o755)
@@ -272,7 +272,7 @@ def test_the_leader_monitors_and_a_new_one_takes_over(
     def times(server: Oned) -> list[int]:
         return [int(text) for text in re.findall(r"<TIMESTAMP>(\d+)<", server.call("one.hostpool.monitoring", -1)[1])]
 
-    # Every server shows what it measured itself, so that one sees who looks.
+    # Each server returns only its own monitoring data, which shows which one probes.
     assert times(leader)
     assert [times(server) for server in others] == [[], []]
     killed = time.time()

@@ -1,4 +1,4 @@
-"""Single steps of the Raft core: the recorded habits, and what the safe core does where the recorded one does not."""
+"""Single steps of the Raft core: the recorded behaviour, and where the safe core differs from it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ SAFE_TAIL = replace(RECORDED, stale_tail=False)
 
 
 def server(me: int = 0, members: Iterable[int] = (0, 1, 2), records: Iterable[int] = (), applied: int = 0) -> Raft:
-    """A server whose log holds records of these terms."""
+    """Return a server whose log has one record for each term in `records`."""
     disk = MemoryDisk(Counter())
     for index, term in enumerate(records, 1):
         disk.append(Record(index, term, f"sql {index}"))
@@ -69,7 +69,7 @@ def test_first_election_comes_after_warm_up_and_timeout() -> None:
     assert (raft.status()["STATE"], raft.status()["VOTEDFOR"]) == (State.CANDIDATE, 0)
 
 
-def test_votes_are_asked_one_after_the_other_and_a_majority_ends_it() -> None:
+def test_votes_are_requested_sequentially_until_quorum() -> None:
     raft = server(members=range(5))
     raft.tick(120.0)
     asked = []
@@ -96,7 +96,7 @@ def test_a_lost_election_is_retried_at_random_and_shows_no_vote() -> None:
     assert raft.disk.term == 2
 
 
-def test_a_vote_answers_the_term_before_and_does_not_reset_the_timer() -> None:
+def test_vote_returns_previous_term_and_keeps_timer() -> None:
     raft = server(records=[3])
     assert raft.vote(101.0, 7, 1, 1, 3) == Answer(True, 3)
     assert raft.disk.term == 7
@@ -107,7 +107,7 @@ def test_a_vote_answers_the_term_before_and_does_not_reset_the_timer() -> None:
 
 
 @pytest.mark.parametrize(("index", "term"), [(1, 2), (9, 1), (0, 2)])
-def test_an_outdated_log_gets_no_vote_but_its_higher_term_deposes(index: int, term: int) -> None:
+def test_outdated_candidate_gets_no_vote_but_deposes_leader(index: int, term: int) -> None:
     raft = server(records=[1, 2])
     elect(raft)
     assert raft.vote(121.0, 9, 1, index, term) == Answer(False, 3, "Candidate's log is outdated")
@@ -117,14 +117,14 @@ def test_an_outdated_log_gets_no_vote_but_its_higher_term_deposes(index: int, te
     assert raft.wakeup() == 126.0
 
 
-def test_a_leader_of_one_server_needs_nobody() -> None:
+def test_single_server_commits_alone() -> None:
     raft = server(members=[0])
     raft.tick(120.0)
     assert raft.state is State.LEADER
     assert raft.propose(120.0, "sql") == raft.commit == 1
 
 
-def test_a_new_leader_writes_nothing_unless_its_tail_is_in_doubt() -> None:
+def test_new_leader_appends_no_op_only_for_uncommitted_tail() -> None:
     level = server(records=[1, 1], applied=2)
     elect(level)
     assert (level.disk.last(), level.commit, level.ready_index) == ((2, 1), 2, 2)
@@ -136,7 +136,7 @@ def test_a_new_leader_writes_nothing_unless_its_tail_is_in_doubt() -> None:
     assert filler.sql == FILLER
 
 
-def test_records_of_older_terms_count_only_with_one_of_this_term() -> None:
+def test_older_records_commit_only_with_record_of_current_term() -> None:
     raft = server(records=[1, 1], applied=0)
     elect(raft)
     (first,) = [send for send in sent(raft, Send) if isinstance(send, Send) and send.message.index and send.peer == 1]
@@ -148,7 +148,7 @@ def test_records_of_older_terms_count_only_with_one_of_this_term() -> None:
     assert raft.commit == 3
 
 
-def test_a_follower_that_lacks_records_is_walked_back_one_a_call() -> None:
+def test_leader_steps_back_one_record_per_request() -> None:
     raft = server(records=[1, 1, 1], applied=3)
     elect(raft)
     raft.take()
@@ -169,7 +169,7 @@ def test_a_follower_that_lacks_records_is_walked_back_one_a_call() -> None:
     assert raft.commit == 4
 
 
-def test_a_follower_whose_log_is_another_zones_is_not_hammered() -> None:
+def test_rejected_record_is_retried_after_delay() -> None:
     raft = server(records=[1, 1], applied=2)
     elect(raft)
     raft.take()
@@ -181,7 +181,7 @@ def test_a_follower_whose_log_is_another_zones_is_not_hammered() -> None:
     assert send in sent(raft, Send)
 
 
-def test_a_lost_record_is_sent_again_when_the_follower_is_heard() -> None:
+def test_lost_record_is_resent_when_follower_responds() -> None:
     raft = server(applied=0)
     elect(raft)
     beat = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
@@ -193,7 +193,7 @@ def test_a_lost_record_is_sent_again_when_the_follower_is_heard() -> None:
     assert [s.message.index for s in sent(raft, Send) if isinstance(s, Send)] == [1]
 
 
-def test_a_reset_follower_starts_behind_the_last_record() -> None:
+def test_reset_restarts_replication_after_last_record() -> None:
     raft = server(records=[1, 1], applied=2)
     elect(raft)
     raft.propose(121.0, "a")
@@ -204,7 +204,7 @@ def test_a_reset_follower_starts_behind_the_last_record() -> None:
     assert [s.message.index for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 2] == [4]
 
 
-def test_a_follower_replaces_a_stale_tail_and_never_what_is_committed() -> None:
+def test_follower_replaces_stale_tail_but_not_committed_records() -> None:
     raft = server(records=[1, 1, 1], applied=1)
     assert raft.replicate(101.0, record(3, 2, 2)) == Answer(False, 2, "Error loading previous log record")
     assert raft.replicate(101.0, record(2, 2, 1, commit=2)).ok
@@ -215,13 +215,13 @@ def test_a_follower_replaces_a_stale_tail_and_never_what_is_committed() -> None:
     assert raft.disk.term_at(3) == 2
 
 
-def test_a_heartbeat_commits_only_what_is_the_leaders() -> None:
+def test_heartbeat_commits_only_matching_log() -> None:
     raft = server(records=[1, 1], applied=0)
     assert raft.replicate(101.0, heartbeat(2, 2, 2)).ok
     assert raft.commit == 0
     raft.replicate(101.0, heartbeat(2, 1, 1))
     assert raft.commit == 1
-    # The recorded heartbeat's zeros say nothing about the log.
+    # The recorded heartbeat has zeros in prev_*, which do not identify a log.
     raft.replicate(101.0, Replicate(1, 2, 2, 0, 0, 0, 0, ""))
     assert raft.commit == 1
 
@@ -233,20 +233,20 @@ def test_a_restarted_server_shows_commit_0_until_it_hears_a_leader() -> None:
     assert raft.status()["COMMIT"] == 2
 
 
-def test_an_older_leader_is_told_the_term() -> None:
+def test_outdated_leader_is_rejected_with_current_term() -> None:
     raft = server(records=[5])
     assert raft.replicate(101.0, record(2, 4, 5)) == Answer(False, 5, "Leader term (4) is outdated (5)")
     assert raft.leader is None
 
 
-def test_a_record_of_an_index_and_term_that_are_there_is_not_looked_at() -> None:
+def test_record_with_known_index_and_term_is_ignored() -> None:
     raft = server(records=[1], applied=1)
     assert raft.replicate(101.0, Replicate(1, 1, 1, 2, 1, 1, 1, "by hand")).ok
     assert raft.replicate(101.0, Replicate(1, 1, 1, 2, 1, 1, 1, "the leader's")).ok
     assert raft.disk.record(2) == Record(2, 1, "by hand")
 
 
-def test_only_a_leader_takes_records_and_gives_its_role_back() -> None:
+def test_only_leader_can_propose_and_it_can_resign() -> None:
     raft = server()
     with pytest.raises(NotLeader):
         raft.propose(101.0, "sql")
@@ -257,7 +257,7 @@ def test_only_a_leader_takes_records_and_gives_its_role_back() -> None:
     assert raft.state is State.FOLLOWER
 
 
-def test_members_come_and_go() -> None:
+def test_quorum_follows_membership_changes() -> None:
     raft = server(members=[0])
     raft.tick(120.0)
     raft.set_members([0, 1])
@@ -273,8 +273,8 @@ def test_members_come_and_go() -> None:
     assert raft.commit == 1
 
 
-def test_who_gave_its_vote_stands_all_the_same_and_wins_the_next_term() -> None:
-    """Its timer ran on meanwhile; equal timeouts make two leaders of consecutive terms."""
+def test_voter_still_starts_election_and_wins_next_term() -> None:
+    """Voting does not reset the timer, so equal timeouts elect two leaders in consecutive terms."""
     first, second = server(1), server(2)
     first.tick(120.0)
     (ask, *_) = sent(first, AskVote)
@@ -292,7 +292,7 @@ def test_who_gave_its_vote_stands_all_the_same_and_wins_the_next_term() -> None:
     assert (second.state, second.disk.term, first.state) == (State.LEADER, 2, State.FOLLOWER)
 
 
-def test_a_follower_looks_at_its_clock_now_and_then() -> None:
+def test_follower_checks_timeout_at_intervals() -> None:
     disk = MemoryDisk(Counter())
     raft = Raft(0, (0, 1, 2), Timers(5.0, 0.5, 15.0, 0.05), disk, 100.0, lambda: 0.5, SAFE_TAIL)
     assert raft.wakeup() == pytest.approx(120.025)
@@ -302,15 +302,15 @@ def test_a_follower_looks_at_its_clock_now_and_then() -> None:
     assert raft.state is State.CANDIDATE
 
 
-# The recorded return of a leader that was cut off with a write pending (facts/ex-leader-tail-overwritten): servers 0
-# to 2 are fe1 to fe3; records 1 to 3 of term 16 are 751 to 753, 4 is the pending one, 4 to 11 of term 17 the new
-# leader's. A row is index, term, applied.
+# The recorded return of a partitioned leader with a pending write (facts/ex-leader-tail-overwritten). Servers 0 to 2
+# are fe1 to fe3. Records 1 to 3 of term 16 are 751 to 753, record 4 is the pending one, and records 4 to 11 of term 17
+# are the new leader's. A row is (index, term, applied).
 OLD = [(1, 16, 1), (2, 16, 1), (3, 16, 1)]
 NEW = [(index, 17) for index in range(4, 12)]
 
 
 class Row:
-    """A server with its applied records, as the daemon keeps them."""
+    """A server that tracks its applied records, as oned does."""
 
     def __init__(self, records: Iterable[int], traps: Traps) -> None:
         self.raft = server(0, records=records, applied=3)
@@ -332,35 +332,35 @@ class Row:
 
 
 def returned(traps: Traps, heartbeat_first: bool) -> list[tuple[int, int, int]]:
-    """The log of the one that was cut off, after it heard the new leader, by heartbeat or by record first."""
+    """Return the former leader's log after it rejoins, receiving either a heartbeat or a record first."""
     row = Row([16, 16, 16, 16], traps)
     assert row.rows() == [*OLD, (4, 16, 0)]
     beat = Replicate(1, 11, 17, 0, 0, 0, 0, "") if traps.stale_tail else heartbeat(17, 11, 17)
     records = [Replicate(1, 11, 17, index, 17, index - 1, 16 if index == 4 else 17, "new") for index, _ in NEW]
-    # The leader's own last record is too far ahead; it is walked back to the first that fits.
+    # The new leader's last record is too far ahead, so it steps back to the first one that fits.
     assert not row.hears(records[-1])
     if heartbeat_first:
         assert row.hears(beat)
-        # Up to its own last record, or to the last that is the leader's too.
+        # It commits up to its own last record, or to the last one that it shares with the leader.
         assert row.raft.commit == (4 if traps.stale_tail else 3)
     assert all(row.hears(record) for record in records)
     assert row.hears(beat)
     return row.rows()
 
 
-def test_the_recorded_return_of_a_leader_whose_record_came_first() -> None:
+def test_former_leader_recovers_if_record_arrives_first() -> None:
     assert returned(RECORDED, heartbeat_first=False) == [*OLD, *((index, 17, 1) for index, _ in NEW)]
 
 
-def test_a_heartbeat_that_comes_first_makes_it_skip_a_record() -> None:
-    """What was seen in 6 of 6 isolated leaders: nothing but the log's own column shows it."""
+def test_former_leader_skips_record_if_heartbeat_arrives_first() -> None:
+    """Observed on 6 of 6 isolated leaders. Only the log's `applied` column shows it."""
     assert returned(RECORDED, heartbeat_first=True) == [*OLD, (4, 17, 0), *((index, 17, 1) for index, _ in NEW[1:])]
     whole = [*OLD, *((index, 17, 1) for index, _ in NEW)]
     assert returned(SAFE_TAIL, heartbeat_first=True) == returned(SAFE_TAIL, heartbeat_first=False) == whole
 
 
-def test_a_leader_that_woke_sends_its_record_under_the_term_that_it_learns_of() -> None:
-    """Who takes it drops what the zone agreed on meanwhile: 1 of 31 leaders that had been frozen did this."""
+def test_resumed_leader_sends_record_under_newer_term() -> None:
+    """A follower that accepts it drops the records committed since. Observed on 1 of 31 frozen leaders."""
     woke = server(records=[1, 1], applied=2)
     woke.traps = RECORDED
     elect(woke)
@@ -377,7 +377,7 @@ def test_a_leader_that_woke_sends_its_record_under_the_term_that_it_learns_of() 
     assert other.disk.last() == (3, 2)
 
 
-def test_the_recorded_heartbeat_has_zeros() -> None:
+def test_recorded_heartbeat_has_zero_prev_fields() -> None:
     for traps, prev in ((RECORDED, (0, 0)), (SAFE_TAIL, (2, 1))):
         raft = server(records=[1, 1], applied=2)
         raft.traps = traps

@@ -1,4 +1,4 @@
-"""A connection that is reset before it is taken ends oned, as it does the recorded one; other ends do not."""
+"""A connection reset before accept() terminates oned, like the real one. Other disconnects do not."""
 
 from __future__ import annotations
 
@@ -27,32 +27,32 @@ def ended(server: Oned) -> int | None:
     return server.process.poll()
 
 
-def test_connect_and_reset_ends_it_with_a_failure(solo: Oned) -> None:
+def test_reset_before_accept_exits_with_failure(solo: Oned) -> None:
     for _ in range(40):
         try:
             reset(connect(solo))
         except ConnectionError:
             break
-    # Neither 0 nor a signal that systemd takes for a stop: Restart=on-failure starts it again.
+    # Neither 0 nor a signal that systemd treats as a clean stop, so Restart=on-failure restarts it.
     assert wait_for("its end", lambda: ended(solo)) == 1
     solo.start()
 
 
-def test_connect_and_close_does_no_harm(solo: Oned) -> None:
+def test_connect_and_close_is_harmless(solo: Oned) -> None:
     for _ in range(60):
-        # No more at a time than wait in its backlog: a full one makes the kernel drop the next for a second.
+        # Stay within the listen backlog: when it is full, the kernel delays the next connection by a second.
         for _ in range(10):
             connect(solo).close()
         assert solo.call("one.zone.info", 0, False)[0]
     assert ended(solo) is None
 
 
-def test_a_reset_in_the_backlog_counts_once_it_is_taken(solo: Oned) -> None:
-    """With all its connections in use it takes none, and dies of the first that it takes later."""
+def test_reset_in_backlog_terminates_oned_once_accepted(solo: Oned) -> None:
+    """While all connection slots are in use, oned accepts nothing. It exits when it later accepts the reset one."""
     with contextlib.ExitStack() as ends:
         held = [ends.enter_context(connect(solo)) for _ in range(15)]
         for connection in held:
-            # A first line that has no end: each is taken and waits for the rest of it.
+            # An incomplete request line keeps each accepted connection busy.
             connection.sendall(b"POST /RPC2")
         with connect(solo) as probe:
             probe.settimeout(0.5)
@@ -65,12 +65,12 @@ def test_a_reset_in_the_backlog_counts_once_it_is_taken(solo: Oned) -> None:
         assert wait_for("its end", lambda: ended(solo)) == 1
 
 
-def test_a_reset_after_the_call_was_read_does_no_harm(solo: Oned) -> None:
+def test_reset_after_accept_is_harmless(solo: Oned) -> None:
     head = f"POST /RPC2 HTTP/1.1\r\nContent-Length: {len(READ)}\r\nExpect: 100-continue\r\n\r\n".encode()
     for number in range(40):
         connection = connect(solo)
         connection.sendall(head)
-        # It has been taken, and its head is read: what comes now is a call, or half of one.
+        # The connection is accepted and the headers are read. Now send the whole body, or half of it.
         assert connection.recv(100).startswith(b"HTTP/1.1 100")
         connection.sendall(READ[: len(READ) // (1 + number % 2)])
         reset(connection)

@@ -1,4 +1,4 @@
-"""A server of 7.4 against what a real one answered, in the order in which a zone grows."""
+"""A 7.4 server compared with the responses of a real one, in the order in which a zone is built."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from tests.contract.recording import call, load
 
 RECORDED = load(REPOSITORY / "tests/contract/recordings/7.4.0.jsonl")
 SESSION = "oneadmin:throwaway-oneadmin"
-# Followers say what those of 6.10 say: the same code, held to more recordings of that one.
+# Followers respond as in 6.10. The code is the same, and is compared with more recordings of that release.
 FOLLOWERS = {name for name in RECORDED if "raftstatus.follower" in name}
 
 
 def shipped(server: Oned, server_id: int) -> str:
-    """The whole default configuration, with what a zone needs and this machine has."""
+    """Return the packaged oned.conf, adapted for an HA zone on this host."""
     text = (SHIPPED / "opennebula@7.4/etc/one/oned.conf").read_text()
     database = f"""DB = [ BACKEND = "mysql", SERVER = "localhost", PORT = 0, USER = "root", PASSWD = "",
         DB_NAME = "{server.name}", CONNECTIONS = 25, COMPARE_BINARY = "no" ]"""
@@ -33,13 +33,13 @@ def shipped(server: Oned, server_id: int) -> str:
 
 
 class Replay:
-    """Repeats recorded calls; each has to answer as the real server did."""
+    """Replays recorded calls and checks that each response matches the recording."""
 
     def __init__(self, server: Oned) -> None:
         self.server, self.left = server, set(RECORDED)
 
     def __call__(self, *names: str) -> None:
-        # What the recorded configuration names otherwise.
+        # Values that differ from the recorded configuration.
         own = {"2633": self.server.port, "2101": self.server.events, "opennebula": self.server.name}
         own |= {"oneadmin": "root", "0.0.0.0": "127.0.0.1"}  # noqa: S104 - nobody binds to it here
         for name in names:
@@ -53,7 +53,7 @@ class Replay:
 
 @pytest.fixture
 def server(maria: Database, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Oned]:
-    """Its nodes are never asked: ssh is played here, and fails."""
+    """An oned 7.4. A fake ssh fails, so that no node is ever contacted."""
     (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
     (tmp_path / "ssh").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
@@ -68,20 +68,20 @@ def start(server: Oned, server_id: int) -> None:
     server.start()
 
 
-def test_every_recorded_call_of_7_4_is_answered_as_recorded(server: Oned) -> None:
+def test_responses_match_7_4_recordings(server: Oned) -> None:
     replay = Replay(server)
     start(server, -1)
     replay(*(name for name in RECORDED if name.startswith("solo.")))
     replay("err.bad-auth", "err.unknown-method", "err.zone-not-found", "err.zone.addserver.wrong-zone")
     made = {path.name for path in (server.root / "var/.one").iterdir()}
     assert {"oneflow_auth", "onegate_auth", "oneform_auth", "oneks_auth", "sunstone_auth"} <= made
-    # Alone it makes a majority, and its log grows.
+    # As the only server it has a quorum, and its log grows.
     server.stop()
     start(server, 0)
     wait_for("a leader", lambda: server.raft(SESSION)["STATE"] == 3)
     replay("leader-with-empty-server-pool.raftstatus")
     replay("ha3.follower-write.group.allocate", "ha3.zone.raftstatus.leader-oc1", "follower.system.version")
-    # Solo again: it calls none of the servers that it knows.
+    # Back to solo mode, so that it does not contact the servers that are added.
     server.stop()
     start(server, -1)
     for number in (1, 2, 3):
@@ -89,7 +89,7 @@ def test_every_recorded_call_of_7_4_is_answered_as_recorded(server: Oned) -> Non
         text = f'SERVER=[NAME="oc{number}",ENDPOINT="http://{address}:2633/RPC2",ENDPOINT_GRPC="{address}:2634"]'
         assert server.call("one.zone.addserver", 0, text, session=SESSION) == [True, 0, 0]
         if number == 2:
-            # The third had not heard of itself yet.
+            # In the recording, the third server had not yet received its own entry.
             replay("ha.zone.info.oc2-not-started", "ha3.zone.info.from-follower-oc3")
     replay("ha.zone.info.oc3-not-started", "ha3.zone.info.from-leader-oc1", "ha3.zone.info.from-follower-oc2")
     replay("ha3.zonepool.info")
@@ -98,5 +98,5 @@ def test_every_recorded_call_of_7_4_is_answered_as_recorded(server: Oned) -> Non
     wait_for("an error", lambda: "<STATE>3<" in server.call("one.host.info", 0, False, session=SESSION)[1])
     replay("ha3.host.info", "ha3.hostpool.info", "ha3.clusterpool.info", "ha3.datastorepool.info")
     replay("ha3.host.status.disable")
-    # Its configuration is as that of the solo server, but for the id.
+    # ha3.system.config differs from the solo server's configuration only in the server ID.
     assert replay.left == {*FOLLOWERS, "ha3.system.config"}

@@ -1,4 +1,4 @@
-"""oned.conf, templates and XML-RPC: text in, structure out."""
+"""Parsing and rendering of oned.conf, templates and XML-RPC."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_conf_reads_comments_vectors_and_repetitions() -> None:
     assert found.single("ABSENT", "default") == "default"
 
 
-def test_conf_takes_compiled_timers_for_what_is_left_out() -> None:
+def test_conf_uses_built_in_defaults_for_omitted_timers() -> None:
     assert conf.Timers.of(conf.parse(CONF)) == conf.Timers(election=1.5, broadcast=0.2, rpc=0.1)
 
 
@@ -47,7 +47,7 @@ def test_conf_names_the_line_of_an_error(text: str, message: str) -> None:
         conf.parse(text)
 
 
-def test_conf_refuses_words_for_numbers() -> None:
+def test_conf_rejects_non_numeric_value() -> None:
     with pytest.raises(conf.ConfError, match="ELECTION_TIMEOUT_MS is 'soon'"):
         conf.Timers.of(conf.parse("RAFT = [ ELECTION_TIMEOUT_MS = soon ]"))
 
@@ -74,14 +74,14 @@ def test_running_configuration_is_sorted_and_complete() -> None:
         ("", []),
     ],
 )
-def test_template_is_read(text: str, expected: template.Template) -> None:
+def test_template_is_parsed(text: str, expected: template.Template) -> None:
     assert template.parse(text) == expected
 
 
 @pytest.mark.parametrize(
     "text", ["no equals sign", "<A><B></A>", "V=[A=1", "V=[A=1 B=2]", "A=two words", 'A="]]>"', 'A="b\\"\nC="d e"']
 )
-def test_template_that_is_none_is_refused(text: str) -> None:
+def test_invalid_template_is_rejected(text: str) -> None:
     with pytest.raises(template.TemplateError):
         template.parse(text)
 
@@ -92,7 +92,7 @@ def test_template_is_rendered_in_order_and_merged_by_name() -> None:
     assert template.body(merged) == text
 
 
-def test_answer_has_the_recorded_bytes() -> None:
+def test_response_matches_recorded_bytes() -> None:
     assert wire.render_answer([False, "a <b> & 'c'", 256, -1, wire.I8(-1)]).decode() == (
         '<?xml version="1.0" encoding="UTF-8"?>\r\n<methodResponse>\r\n<params>\r\n<param><value><array><data>\r\n'
         "<value><boolean>0</boolean></value>\r\n<value><string>a &lt;b&gt; &amp; 'c'</string></value>\r\n"
@@ -101,7 +101,7 @@ def test_answer_has_the_recorded_bytes() -> None:
     )
 
 
-def test_call_and_answer_come_back_as_they_were_sent() -> None:
+def test_call_and_response_round_trip() -> None:
     params = ("s:p", 1, wire.I8(2**40), True, "ü <sql> 'x'")
     call = wire.parse_call(wire.render_call("one.x", params))
     assert (call.method, call.params) == ("one.x", params)
@@ -132,6 +132,6 @@ def test_parameters_of_a_wrong_type_are_a_fault(params: tuple[wire.Scalar, ...],
     assert fault.value.code == -501
 
 
-def test_parameters_beyond_the_wanted_are_ignored() -> None:
+def test_extra_parameters_are_ignored() -> None:
     assert wire.check((1, True, "x"), "i?b") == (1, True)
     assert wire.check((1,), "i?b") == (1,)

@@ -1,6 +1,7 @@
-"""Each trap on, as recorded, and off: Raft's own in the simulated network, the others with oned and its database.
+"""Each quirk in raft.Traps, enabled as recorded and disabled.
 
-Stale tails are shown in test_raft and in the simulated network, colliding elections there.
+Raft's own quirks are tested in the simulated network, and the others with oned and its database. Stale tails are
+covered in test_raft.py and simulated/, and colliding elections in simulated/.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ def without(trap: str) -> Traps:
 
 
 def led(core: Callable[..., Raft], timers: Sequence[Timers] = TIMERS[:3]) -> tuple[Network, int]:
-    """A zone that has had a leader for a while."""
+    """Return a zone that has had a leader for a while, and that leader."""
     network = Network(1, core, timers, call_timeout=0.5)
     network.run(10.0)
     leader = network.leader()
@@ -33,20 +34,20 @@ def led(core: Callable[..., Raft], timers: Sequence[Timers] = TIMERS[:3]) -> tup
 
 
 @pytest.mark.parametrize(("traps", "state"), [(RECORDED, State.LEADER), (without("hanging_writes"), State.FOLLOWER)])
-def test_a_leader_without_a_majority_leads_on(traps: Traps, state: State) -> None:
+def test_leader_without_quorum_stays_leader(traps: Traps, state: State) -> None:
     network, leader = led(partial(Raft, traps=traps))
     network.lose(leader, "cut")
     network.run(network.now + 3.0)
     server = network.servers[leader]
     assert server is not None
     assert server.state is state
-    # What it took meanwhile waits in its log, and counts if it ever leads again.
+    # The writes that it accepted meanwhile stay in its log, and are committed if it becomes leader again.
     assert network.disks[leader].last()[0] > server.commit
 
 
 @pytest.mark.parametrize(("traps", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
-def test_a_deleted_server_drives_the_terms(traps: Traps, least: int, most: int) -> None:
-    """Recorded: from 53 to 66 in 27 s."""
+def test_deleted_server_keeps_raising_term(traps: Traps, least: int, most: int) -> None:
+    """Recorded: the term rose from 53 to 66 in 27 s."""
     network, leader = led(partial(Raft, traps=traps), TIMERS)
     deleted = next(me for me in network.members if me != leader)
     for me, server in enumerate(network.servers):
@@ -57,8 +58,8 @@ def test_a_deleted_server_drives_the_terms(traps: Traps, least: int, most: int) 
     assert least <= max(network.disks[me].term for me in network.members if me != deleted) - before <= most
 
 
-def test_an_id_that_two_have_makes_leaders_without_a_majority() -> None:
-    """The second asks its own endpoint for a vote, as that of another, and gets it."""
+def test_duplicate_server_id_elects_leader_without_quorum() -> None:
+    """The server with the duplicate ID requests a vote from its own endpoint, as if from a peer, and gets it."""
 
     core: Core = partial(Raft, traps=without("stale_tail"))
 
@@ -69,7 +70,7 @@ def test_an_id_that_two_have_makes_leaders_without_a_majority() -> None:
     assert found.count("leader completeness") > 5
 
 
-def test_a_server_with_another_s_id_does_not_start_without_the_trap(trio: list[Oned]) -> None:
+def test_wrong_server_id_prevents_startup_without_quirk(trio: list[Oned]) -> None:
     victim = next(server for server in trio if server is not leader_of(trio))
     victim.kill()
     victim.configure((trio.index(victim) + 1) % 3)
@@ -87,7 +88,7 @@ def groups(maria: Database, server: Oned) -> list[str]:
     return [name for (name,) in maria.query("SELECT name FROM group_pool WHERE oid > 99", server.name)]
 
 
-def test_a_solo_member_diverges_and_looks_well(trio: list[Oned], maria: Database) -> None:
+def test_solo_member_diverges_but_looks_healthy(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     solo = next(server for server in trio if server is not leader)
@@ -111,7 +112,7 @@ def test_a_solo_member_diverges_and_looks_well(trio: list[Oned], maria: Database
     assert (groups(maria, solo), groups(maria, leader)) == (["own"], [])
 
 
-def test_a_server_is_added_as_often_as_asked(solo: Oned) -> None:
+def test_addserver_creates_duplicates(solo: Oned) -> None:
     assert [solo.call("one.zone.addserver", 0, server_text(solo))[1] for _ in range(3)] == [0, 0, 0]
     assert solo.call("one.zone.info", 0, False)[1].count("<SERVER>") == 3
     assert solo.stop() == 0
@@ -126,7 +127,7 @@ def indexes(maria: Database, server: Oned) -> list[int]:
     return [index for (index,) in maria.query("SELECT log_index FROM logdb ORDER BY log_index", server.name)]
 
 
-def test_a_log_is_purged_whoever_lacks_it(trio: list[Oned], maria: Database) -> None:
+def test_log_is_purged_even_if_follower_lags(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     stale = next(server for server in trio if server is not leader)
@@ -145,7 +146,7 @@ def test_a_log_is_purged_whoever_lacks_it(trio: list[Oned], maria: Database) -> 
     assert others[0].call("one.group.allocate", "after")[0] is True
     wait_for("the leader's complaint", lambda: any("cannot be loaded" in log(server) for server in others))
     assert stale.raft()["LOG_INDEX"] == frozen
-    # A restart brings record 0 back: the lowest index is no proof that the log reaches back.
+    # A restart recreates record 0, so the lowest index does not show how far back the log goes.
     others[1].stop()
     others[1].log = "LOG_RETENTION = 3, LOG_PURGE_TIMEOUT = 600"
     others[1].configure(trio.index(others[1]))
@@ -157,8 +158,8 @@ def log(server: Oned) -> str:
     return (server.root / "var/oned.log").read_text()
 
 
-def test_a_refused_credential_is_read_as_the_highest_term(trio: list[Oned]) -> None:
-    """Seen on the recorded release: after a change of oneadmin's password that one_auth had not followed."""
+def test_rejected_credentials_are_read_as_highest_term(trio: list[Oned]) -> None:
+    """Observed on the real oned, after oneadmin's password changed and one_auth was not updated."""
 
     def forgets_its_password(trap: str) -> Oned:
         for server in trio:
@@ -177,7 +178,7 @@ def test_a_refused_credential_is_read_as_the_highest_term(trio: list[Oned]) -> N
     wait_for("the highest term", lambda: old.raft()["TERM"] == 2**32 - 1)
 
 
-def test_a_trap_that_is_none_is_refused(maria: Database, tmp_path: Path) -> None:
+def test_unknown_trap_name_is_rejected(maria: Database, tmp_path: Path) -> None:
     server = Oned(tmp_path, f"none{next(NUMBERS)}", maria)
     server.without = "nonsense"
     server.spawn()

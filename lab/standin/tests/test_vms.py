@@ -36,7 +36,7 @@ esac
 
 @pytest.fixture
 def oned(maria, tmp_path, monkeypatch):
-    """A server with two monitored hosts of two cores each. mkdir would make the VM's directory on this machine."""
+    """A server with two monitored hosts of two cores each. mkdir is faked so that no VM directory is created here."""
     for name, text in {"ssh": SSH.replace("PROBE", str(PROBE)), "virsh": VIRSH, "mkdir": "#!/bin/sh\n"}.items():
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
@@ -73,7 +73,7 @@ def log_in(oned):
 
 
 def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
-    """The refusal is that of a real 6.10.5."""
+    """The error message is that of a real 6.10.5."""
     image = oned.call("one.image.allocate", 'NAME = "a"\nPATH = "/a"', 1, False)[1]
     wait_for("the end of the copy", lambda: "<STATE>5</STATE>" in oned.call("one.image.info", image)[1])
     assert oned.call("one.vm.allocate", f"CPU = 1\nMEMORY = 96\nDISK = [ IMAGE_ID = {image} ]", True)[:2] == [True, 0]
@@ -84,7 +84,7 @@ def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
     assert oned.call("one.image.info", image)[0] is False
 
 
-def test_history_names_who_stopped_a_vm_but_the_owner_for_a_resume(oned, tmp_path):
+def test_history_records_caller_for_stop_but_owner_for_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
     oned.call("one.vm.action", "poweroff", 0, session=session)

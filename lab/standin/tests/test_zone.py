@@ -1,4 +1,4 @@
-"""oned processes with a real MariaDB: solo, then a zone of three, its leader killed, its majority lost."""
+"""oned processes with a real MariaDB: a solo server, and a zone of three that loses its leader or its quorum."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def log_of(maria: Database, server: Oned) -> list[tuple[Any, ...]]:
     return maria.query("SELECT log_index, term, sqlcmd, fed_index, applied FROM logdb ORDER BY log_index", server.name)
 
 
-def test_solo_answers(solo: Oned) -> None:
+def test_solo_server_status_and_errors(solo: Oned) -> None:
     zone = ElementTree.fromstring(solo.call("one.zone.info", 0, False)[1])
     assert zone.findtext("TEMPLATE/ENDPOINT") == "http://localhost:2633/RPC2"
     assert solo.raft() == {
@@ -133,7 +133,7 @@ def test_credentials_and_second_start(solo: Oned) -> None:
     assert solo.call("one.userpool.info")[1].count("<USER>") == 2
 
 
-def test_without_one_auth_it_does_not_start(maria: Database, tmp_path: Path) -> None:
+def test_missing_one_auth_prevents_startup(maria: Database, tmp_path: Path) -> None:
     server = Oned(tmp_path, f"bare{next(NUMBERS)}", maria)
     (server.root / "var/.one/one_auth").unlink()
     server.spawn()
@@ -142,7 +142,7 @@ def test_without_one_auth_it_does_not_start(maria: Database, tmp_path: Path) -> 
     assert "one_auth cannot be read" in (server.root / "var/oned.log").read_text()
 
 
-def test_configuration_shows_what_runs(solo: Oned) -> None:
+def test_system_config_shows_running_configuration(solo: Oned) -> None:
     root = ElementTree.fromstring(solo.call("one.system.config")[1])
     assert [child.tag for child in root] == sorted(child.tag for child in root)
     assert root.findtext("FEDERATION/SERVER_ID") == "-1"
@@ -186,8 +186,8 @@ def test_zone_elects_writes_fails_over_and_keeps_equal_logs(trio: list[Oned], ma
     assert len(written) == len(set(written))
 
 
-def test_a_new_password_counts_on_followers_once_somebody_uses_it(trio: list[Oned]) -> None:
-    """Read in the real one's source: who was let in is remembered for 15 minutes, and only the leader forgets him."""
+def test_followers_accept_old_password_until_new_one_is_used(trio: list[Oned]) -> None:
+    """From OpenNebula's source: a login is cached for 15 minutes, and only the leader clears that cache."""
     leader = leader_of(trio)
     assert leader is not None
     followers = [server for server in trio if server is not leader]
@@ -202,8 +202,8 @@ def test_a_new_password_counts_on_followers_once_somebody_uses_it(trio: list[One
     ]
     assert leader.call("one.user.passwd", 0, "another") == [True, 0, 0]
     assert [let_in(server) for server in trio] == [server is not leader for server in trio]
-    # What servers say to each other bears the password that is in one_auth at that moment; who has not applied the
-    # change yet refuses it.
+    # Requests between servers use the current password in one_auth. A server that has not yet applied the change
+    # rejects them.
     last = leader.raft(**new)["LOG_INDEX"]
     wait_for("the change on all", lambda: all(server.raft()["COMMIT"] >= last for server in followers))
     for server in trio:
@@ -213,7 +213,7 @@ def test_a_new_password_counts_on_followers_once_somebody_uses_it(trio: list[One
     assert followers[0].call("one.document.allocate", 'NAME = "after"', 4200, **new)[0] is True
 
 
-def test_the_harmless_write_leaves_nothing_but_a_record(solo: Oned, maria: Database) -> None:
+def test_empty_cluster_update_changes_nothing(solo: Oned, maria: Database) -> None:
     before = solo.call("one.clusterpool.info")
     assert solo.call("one.cluster.update", 0, "", 1) == [True, 0, 0]
     assert solo.call("one.clusterpool.info") == before
@@ -221,7 +221,7 @@ def test_the_harmless_write_leaves_nothing_but_a_record(solo: Oned, maria: Datab
     assert "<ZONE_OF><![CDATA[tests]]></ZONE_OF>" in solo.call("one.cluster.info", 0, False)[1]
 
 
-def test_without_a_majority_a_write_waits_and_counts_later(trio: list[Oned], maria: Database) -> None:
+def test_write_without_quorum_blocks_and_commits_later(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     others = [server for server in trio if server is not leader]
@@ -242,7 +242,9 @@ def test_without_a_majority_a_write_waits_and_counts_later(trio: list[Oned], mar
 
 
 def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -> tuple[Oned, list[Oned], int]:
-    """A leader that was killed with a record that nobody else has, and is back; the others; that record's index."""
+    """Kill a leader that has an unreplicated record, and restart it. Return it, the other servers and the record's
+    index.
+    """
     leader = leader_of(trio)
     assert leader is not None
     assert document(leader, f"{name}-before")[0] is True
@@ -278,20 +280,24 @@ def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -
     return leader, others, tail
 
 
-def test_a_leader_that_comes_back_with_writes_pending_skips_a_record(trio: list[Oned], maria: Database) -> None:
-    """The recorded trap: it looks well, and only its own log shows it. Nothing reaches it while it is away, as when it
-    is cut off: a frozen one finds the records in its sockets, before any heartbeat that commits them."""
+def test_former_leader_with_pending_writes_skips_record(trio: list[Oned], maria: Database) -> None:
+    """The recorded bug: the server looks healthy, and only its own log shows the gap.
+
+    The leader is killed so that, as in a partition, nothing reaches it. A frozen one would find the records in its
+    sockets before any heartbeat that commits them.
+    """
     for name in ("first", "second", "third", "fourth"):
         leader, others, tail = returned_with_writes_pending(trio, maria, name)
         skipped = maria.query(SKIPPED, leader.name)
-        # Heartbeats come ten times as often as records are sent again: seldom the record is first, and none is skipped.
+        # Heartbeats are ten times as frequent as retries. Only rarely does the record arrive first, so that none is
+        # skipped.
         if skipped:
             break
     assert skipped == [(tail,)]
     assert [maria.query(SKIPPED, server.name) for server in others] == [[], []]
     terms = [[row[:4] for row in log_of(maria, server)] for server in trio]
     assert terms[0] == terms[1] == terms[2]
-    # A restart changes nothing: it goes on behind the highest applied record.
+    # A restart does not repair it: oned continues after the highest applied record.
     assert leader.stop() == 0
     leader.start()
     assert document(others[0], "after")[0] is True
@@ -299,7 +305,7 @@ def test_a_leader_that_comes_back_with_writes_pending_skips_a_record(trio: list[
     assert maria.query(SKIPPED, leader.name) == [(tail,)]
 
 
-def test_a_call_passed_on_to_a_leader_that_vanished_takes_ten_seconds(trio: list[Oned]) -> None:
+def test_call_forwarded_to_frozen_leader_times_out(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     assert leader.process is not None
@@ -309,12 +315,12 @@ def test_a_call_passed_on_to_a_leader_that_vanished_takes_ten_seconds(trio: list
     answer = document(other, "x")
     assert 9 < time.monotonic() - started < 25
     assert (answer[0], answer[2]) == (False, 8192)
-    # One that is gone is refused at once, as long as it is remembered; the zone has another leader by now.
+    # A call forwarded to a killed leader fails immediately. By now the zone has another leader.
     leader.kill()
     wait_for("a write", lambda: document(other, "y")[0])
 
 
-def test_a_lost_lead_ends_a_waiting_write_without_a_text(trio: list[Oned]) -> None:
+def test_lost_leadership_fails_pending_write_with_empty_message(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     for server in trio:
@@ -342,7 +348,7 @@ def test_a_lost_lead_ends_a_waiting_write_without_a_text(trio: list[Oned]) -> No
     assert leader.call("one.user.info", -1, False)[0] is True
 
 
-def test_a_member_that_lost_its_place_is_let_in_again(trio: list[Oned]) -> None:
+def test_deleted_server_can_be_added_again(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     victim = trio[2]
@@ -356,7 +362,7 @@ def test_a_member_that_lost_its_place_is_let_in_again(trio: list[Oned]) -> None:
     wait_for("the new member's log", lambda: victim.raft()["COMMIT"] == leader.raft()["COMMIT"])
 
 
-def test_a_record_that_nobody_has_any_more_reaches_nobody(trio: list[Oned], maria: Database) -> None:
+def test_follower_cannot_catch_up_past_deleted_records(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     stale = next(server for server in trio if server is not leader)
@@ -370,7 +376,7 @@ def test_a_record_that_nobody_has_any_more_reaches_nobody(trio: list[Oned], mari
     assert names(maria, stale) == []
 
 
-def test_stop_gives_the_lead_back(trio: list[Oned]) -> None:
+def test_leader_steps_down_on_stop(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     assert leader.stop() == 0
@@ -378,7 +384,7 @@ def test_stop_gives_the_lead_back(trio: list[Oned]) -> None:
     wait_for("a new leader", lambda: leader_of([server for server in trio if server is not leader]))
 
 
-def test_raft_calls_by_hand(trio: list[Oned]) -> None:
+def test_invalid_raft_calls_are_rejected(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     follower = next(server for server in trio if server is not leader)
@@ -414,14 +420,14 @@ def test_http_is_post_only(solo: Oned) -> None:
     assert re.findall(r"(?m)^([A-Za-z-]+): ", answer) == ["Content-type", "Connection", "Date", "Server"]
 
 
-def test_it_listens_where_it_is_told(solo: Oned) -> None:
+def test_listens_only_on_listen_address(solo: Oned) -> None:
     socket.create_connection(("127.0.0.1", solo.port), 5).close()
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.2", solo.port), 5)
 
 
-def test_it_takes_no_more_connections_than_max_conn(solo: Oned) -> None:
-    """Whoever comes after them waits, whatever it asks; a connection that ends makes room."""
+def test_connections_are_limited_by_max_conn(solo: Oned) -> None:
+    """Any further client waits until a connection closes."""
     with contextlib.ExitStack() as ends:
         held = [socket.create_connection(("127.0.0.1", solo.port)) for _ in range(15)]
         for connection in held:
@@ -435,7 +441,7 @@ def test_it_takes_no_more_connections_than_max_conn(solo: Oned) -> None:
         assert solo.call("one.zone.info", 0, False)[0]
 
 
-def test_oned_says_what_it_is() -> None:
+def test_version_output_says_test_double() -> None:
     command = [sys.executable, "-m", "lab.standin.oned", "-v"]
     done = subprocess.run(command, check=True, capture_output=True, text=True, cwd=Path(__file__).parents[3])
     assert "test double" in done.stdout

@@ -1,4 +1,4 @@
-"""A zone on the loopback: a private MariaDB and oned processes of this checkout, all below one folder."""
+"""A zone on the loopback interface: a private MariaDB and oned processes from this checkout, under one directory."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ from tests.ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 SESSION = "oneadmin:secret"
-# Seconds for what has to come at all: a busy machine may take long.
+# The timeout in seconds for events that must happen eventually. It is generous, for busy hosts.
 PATIENCE = 60.0
 NUMBERS = itertools.count()
 SHIPPED = Path(__file__).parents[1] / "packages/payload"
 
 
 def drivers(series: str) -> str:
-    """What the shipped oned.conf says of drivers."""
+    """Return the driver blocks of the packaged oned.conf."""
     text = (SHIPPED / f"opennebula@{series}/etc/one/oned.conf").read_text()
     return "\n".join(re.findall(r"(?ms)^(?:TM|DS)_MAD_CONF = \[.*?^\]", text))
 
 
 def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> Any:
-    """The first true answer of check; calls that fail meanwhile count as not yet."""
+    """Poll `check` and return its first true result. Connection and database errors count as false."""
     end = time.monotonic() + seconds
     last: object = None
     while time.monotonic() < end:
@@ -51,7 +51,7 @@ def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> 
 
 
 class Transport(xmlrpc.client.Transport):
-    """A call that hangs fails its test instead of stopping all of them."""
+    """A transport with a timeout, so that a hanging call fails its test instead of blocking the suite."""
 
     def make_connection(self, host: Any) -> http.client.HTTPConnection:
         connection = super().make_connection(host)
@@ -62,9 +62,9 @@ class Transport(xmlrpc.client.Transport):
 class Database:
     def __init__(self, root: Path) -> None:
         self.socket = root / "mysqld.sock"
-        # The distribution's files run it as root only when told so, and with no network at all.
+        # MariaDB runs as root only with --user=root. It is started without networking.
         common = ["--no-defaults", f"--datadir={root / 'data'}", *(["--user=root"] if os.getuid() == 0 else [])]
-        # A server that starts removes the temporary tables of all who share the folder with it.
+        # At startup, MariaDB deletes the temporary tables of all servers that share its tmpdir.
         common.append(f"--tmpdir={root}")
         subprocess.run(
             ["mariadb-install-db", *common, "--auth-root-authentication-method=normal", "--skip-test-db"],
@@ -112,7 +112,7 @@ def database(root: Path) -> Iterator[Database]:
 
 
 class Oned:
-    """One server: a folder, a database of its own, a port."""
+    """An oned process with its own directory, database and port."""
 
     def __init__(
         self,
@@ -126,7 +126,7 @@ class Oned:
         self.port, self.events = free_port(), free_port()
         self.endpoint = f"http://127.0.0.1:{self.port}/RPC2"
         self.process: subprocess.Popen[bytes] | None = None
-        self.without = ""  # traps
+        self.without = ""  # the quirks to disable
         self.log = "LOG_RETENTION = 250000, LOG_PURGE_TIMEOUT = 60"
         for folder in ("etc", "var/.one", "var/remotes/hooks"):
             (self.root / folder).mkdir(parents=True)
@@ -137,7 +137,9 @@ class Oned:
         self.configure(-1)
 
     def sign_as(self, session: str) -> None:
-        """In one step: a call that read half a file would be refused, and a refusal ends a zone."""
+        """Replace one_auth atomically: a request with half a password would be rejected, which breaks the zone's
+        elections.
+        """
         new = self.root / "var/.one/one_auth.new"
         new.write_text(session + "\n")
         new.replace(new.with_suffix(""))
@@ -178,7 +180,7 @@ RAFT_FOLLOWER_HOOK = [ COMMAND = "note", ARGUMENTS = "follower" ]
         )
 
     def ready(self, seconds: float = PATIENCE) -> None:
-        """Wait until it answers; a process that has ended never will."""
+        """Wait until oned responds. Fail immediately if the process has exited."""
 
         def answers() -> bool:
             assert self.process is not None
@@ -198,7 +200,7 @@ RAFT_FOLLOWER_HOOK = [ COMMAND = "note", ARGUMENTS = "follower" ]
         try:
             return self.process.wait(PATIENCE)
         except subprocess.TimeoutExpired:
-            # With PYTHONFAULTHANDLER it says where each of its threads is.
+            # With PYTHONFAULTHANDLER, SIGABRT prints the stack of each thread.
             self.process.send_signal(signal.SIGABRT)
             raise
 

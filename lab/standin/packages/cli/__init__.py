@@ -1,1 +1,1 @@
-"""The stand-in's command line: as much of onezone and oneuser as a person needs to ask the zone."""
+"""The test double's CLI: the parts of onezone and oneuser that an operator needs to inspect the zone."""

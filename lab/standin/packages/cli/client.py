@@ -1,4 +1,4 @@
-"""Calls to oned as the recorded command line makes them, and its table layouts."""
+"""The CLI's calls to oned and its table layouts, as recorded."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class CommandError(Exception):
 
 
 class Transport(xmlrpc.client.Transport):
-    """A server that does not answer must not hang the terminal."""
+    """A transport with a timeout, so that an unresponsive server does not hang the terminal."""
 
     def make_connection(self, host: object) -> object:  # type: ignore[override]
         connection = super().make_connection(host)  # type: ignore[arg-type]
@@ -24,7 +24,7 @@ class Transport(xmlrpc.client.Transport):
 
 
 def credentials() -> str:
-    """name:password of ONE_AUTH, of the home folder, or of oneadmin when root asks."""
+    """Read name:password from ONE_AUTH, the home directory or, for root, oneadmin's home directory."""
     named = os.environ.get("ONE_AUTH")
     places = [Path(named)] if named else [Path.home() / ".one/one_auth", Path("/var/lib/one/.one/one_auth")]
     for place in places:
@@ -40,14 +40,14 @@ def default_endpoint() -> str:
 
 
 class Client:
-    """One endpoint, one session."""
+    """An XML-RPC client for one endpoint and session."""
 
     def __init__(self, endpoint: str, session: str) -> None:
         self.endpoint = endpoint
         self.session = session
 
     def call(self, method: str, *arguments: object) -> object:
-        """The payload of an answer; a refusal is a CommandError with the server's text."""
+        """Return the payload of the response. Raise CommandError with the server's message if the call fails."""
         proxy = xmlrpc.client.ServerProxy(self.endpoint, transport=Transport(), allow_none=True)
         try:
             answer = getattr(proxy, f"one.{method}")(self.session, *arguments)
@@ -66,7 +66,7 @@ class Client:
 
 
 def text(element: ET.Element, path: str, default: str = "-") -> str:
-    """An element's text; oned leaves elements empty, ElementTree then says None."""
+    """Return an element's text: "" for an empty element, for which ElementTree returns None."""
     found = element.find(path)
     return default if found is None else (found.text or "")
 

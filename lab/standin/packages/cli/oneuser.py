@@ -1,4 +1,4 @@
-"""oneuser show: the question with which a person tries that oneadmin's credentials work."""
+"""oneuser show, which operators use to check oneadmin's credentials."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ ERROR = 255
 
 
 class Parser(argparse.ArgumentParser):
-    """A wrong call ends with 255, as recorded."""
+    """Exits with 255 on a usage error, as recorded."""
 
     def error(self, message: str) -> NoReturn:
         self.print_usage(sys.stderr)
@@ -45,7 +45,7 @@ def parser() -> Parser:
 
 
 def zone_id(client: Client, zone: str) -> int:
-    """Zones are named by id or by name."""
+    """Return the ID of a zone that is given by ID or by name."""
     if zone.lstrip("-").isdigit():
         return int(zone)
     for element in client.document("zonepool.info"):
@@ -55,7 +55,7 @@ def zone_id(client: Client, zone: str) -> int:
 
 
 def with_raft(zone: ET.Element, session: str) -> ET.Element:
-    """The zone's document says nothing of Raft: every server is asked about itself and its answer merged."""
+    """Query each server's Raft status and merge it into the zone's document, which does not contain it."""
     for server in zone.findall("SERVER_POOL/SERVER"):
         try:
             raft = Client(text(server, "ENDPOINT"), session).document("zone.raftstatus")
@@ -95,7 +95,7 @@ def table(zone: ET.Element) -> str:
 
 
 def as_xml(element: ET.Element, depth: int = 0) -> str:
-    """Indented XML; what oned keeps in templates stays in CDATA, what it counts does not."""
+    """Render indented XML. Template values stay in CDATA, and Raft counters do not."""
     pad = "  " * depth
     if len(element):
         inner = "\n".join(as_xml(child, depth + 1) for child in element)

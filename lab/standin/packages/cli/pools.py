@@ -1,4 +1,4 @@
-"""onehost list and show, onedatastore list: what a person or a script asks of the cloud's pools."""
+"""onehost list, onehost show and onedatastore list."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _TOKEN = re.compile(r"<(/?)([^!<>/]+)(/?)>|((?:<!\[CDATA\[.*?\]\]>|[^<])+)", re.
 
 
 def indented(document: str) -> str:
-    """As the recorded command line prints a document: a leaf stands in a line, what is empty is one tag."""
+    """Indent XML like the real CLI: one line per leaf, and a self-closing tag for an empty element."""
     lines: list[str] = []
     depth, leaf = 0, False
     for closing, tag, empty, content in _TOKEN.findall(document):
@@ -47,7 +47,7 @@ def host_list(client: Client) -> str:
 
 
 def host_number(client: Client, host: str) -> int:
-    """A host by id or name."""
+    """Return the ID of a host that is given by ID or by name."""
     for found in client.document("hostpool.info"):
         if host in {text(found, "ID"), text(found, "NAME")}:
             return int(text(found, "ID"))

@@ -1,4 +1,4 @@
-"""The stand-in's command line prints the recorded tables and ends with the recorded status."""
+"""The test double's CLI prints the recorded tables and exits with the recorded status."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from lab.standin.packages.cli import onezone, pools
 RECORDED = Path(__file__).parent / "recorded/ha3.onezone-show.leader.txt"
 HOSTS = RECORDED.with_name("ha3.onehost-list.txt").read_text()
 HOST_TABLE, HOST_XML = HOSTS[: HOSTS.index("<HOST_POOL>")], HOSTS[HOSTS.index("<HOST_POOL>") :]
-# As oned sends it: without line ends, and what is empty has two tags.
+# As oned sends it: without line breaks or self-closing tags.
 HOST_POOL = re.sub(r"<((?!MONITORING)\w+)/>", r"<\1></\1>", "".join(line.strip() for line in HOST_XML.splitlines()))
 
 
 class Zone:
-    """Three servers behind one port: each path answers as one server of the recorded zone."""
+    """A fake oned that responds with the documents of the recorded three-server zone."""
 
     def __init__(self) -> None:
         self.calls: list[tuple[object, ...]] = []
@@ -72,16 +72,16 @@ def endpoint(zone: Zone, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Ite
         thread.join()
 
 
-def test_show_is_the_recorded_table_to_the_byte(zone: Zone) -> None:
+def test_show_matches_recorded_table(zone: Zone) -> None:
     assert onezone.table(ET.fromstring(zone.xml)) + "\n" == zone.table
 
 
-def test_show_as_xml_is_the_recorded_document(zone: Zone) -> None:
+def test_show_xml_matches_recorded_document(zone: Zone) -> None:
     document = ET.fromstring("".join(line.strip() for line in zone.xml.splitlines()))
     assert onezone.as_xml(document) == zone.xml
 
 
-def test_list_is_the_recorded_table(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_list_matches_recorded_table(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert onezone.main(["list", "--endpoint", endpoint]) == 0
     assert capsys.readouterr().out == (
         "C   ID NAME            ENDPOINT                                      FED_INDEX  STAT\n"
@@ -89,9 +89,7 @@ def test_list_is_the_recorded_table(zone: Zone, endpoint: str, capsys: pytest.Ca
     )
 
 
-def test_a_server_that_does_not_answer_is_shown_as_error(
-    zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_unreachable_server_is_shown_as_error(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     zone.xml = zone.xml.replace("http://10.98.0.", "http://127.0.0.1:9/")
     assert onezone.main(["show", "0", "--endpoint", endpoint]) == 0
     assert " 0 ob1             error      -          -          -          -     -\n" in capsys.readouterr().out
@@ -118,20 +116,20 @@ def test_server_del_and_reset(zone: Zone, endpoint: str, verb: str, method: str)
         (["server-add", "0", "-n", "x", "-r", "10.0.0.1"], "Wrong protocol specified. Only http or https allowed!\n"),
     ],
 )
-def test_a_wrong_call_ends_with_255(
+def test_invalid_arguments_exit_255(
     endpoint: str, capsys: pytest.CaptureFixture[str], arguments: list[str], said: str
 ) -> None:
     assert onezone.main([*arguments, "--endpoint", endpoint]) == 255
     assert capsys.readouterr().out == said
 
 
-def test_a_refusal_is_printed_and_ends_with_255(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_api_error_is_printed_and_exits_255(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     zone.refuse = "[one.zone.delserver] SERVER not found in zone"
     assert onezone.main(["server-del", "0", "9", "--endpoint", endpoint]) == 255
     assert capsys.readouterr().out == zone.refuse + "\n"
 
 
-def test_without_credentials_it_says_so(
+def test_missing_credentials_are_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setenv("ONE_AUTH", str(tmp_path / "none"))
@@ -139,20 +137,20 @@ def test_without_credentials_it_says_so(
     assert capsys.readouterr().out == "ONE_AUTH file not present\n"
 
 
-def test_a_missing_parameter_ends_with_255() -> None:
+def test_missing_parameter_exits_255() -> None:
     with pytest.raises(SystemExit) as ended:
         onezone.main(["server-del", "0"])
     assert ended.value.code == 255
 
 
-def test_hosts_are_the_recorded_table_and_document(endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_host_list_matches_recorded_table_and_xml(endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert pools.main("onehost", ["list", "--endpoint", endpoint]) == 0
     assert [line.rstrip() for line in capsys.readouterr().out.splitlines()] == HOST_TABLE.splitlines()
     assert pools.main("onehost", ["list", "-x", "--endpoint", endpoint]) == 0
     assert capsys.readouterr().out == HOST_XML
 
 
-def test_one_host_is_found_by_name_or_id(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_host_show_looks_up_host_by_name(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert pools.main("onehost", ["show", "node-b", "-x", "--endpoint", endpoint]) == 0
     assert zone.calls[-1] == ("one.host.info", "oneadmin:secret", 1, False)
     assert capsys.readouterr().out.startswith("<HOST>\n  <ID>1</ID>\n")

@@ -1,4 +1,4 @@
-"""The packages of each series against its recorded tables: owners, modes, units, configuration. Builds repeat."""
+"""Each series' packages match the recorded owners, modes, units and configuration, and builds are reproducible."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ PAYLOAD = Path(__file__).parents[1] / "payload"
 SERIES = {release.rpartition(".")[0]: release for release in RELEASES}
 EACH = pytest.mark.parametrize("series", SERIES)
 
-# What the stand-in ships and no recorded package does.
+# Paths that only the test double ships.
 OURS = (
     re.compile(rf"/{LIBRARY}(/.*)?"),
     re.compile(r"/usr/share/doc(/opennebula[^/]*(/README\.stand-in)?)?"),
     re.compile(r"/etc/default(/opennebula-standin)?"),
     re.compile(r"/lib/systemd/system/opennebula\.service\.d(/standin\.conf)?"),
-    # Recorded as a link: /usr-merge. As a folder in a package dpkg follows the link.
+    # The recording has a symlink here (merged /usr). dpkg follows it if a package ships a directory.
     re.compile(r"/lib"),
 )
 
@@ -66,7 +66,7 @@ def script(deb: Path, name: str) -> str:
 
 
 @EACH
-def test_every_shipped_path_has_the_recorded_owner_and_mode_or_is_ours(built: list[Path], series: str) -> None:
+def test_shipped_paths_have_recorded_owner_and_mode(built: list[Path], series: str) -> None:
     table = {(row[0], row[3]): (int(row[1], 8), row[2]) for row in recorded(series, "package-files.tsv")}
     wrong = []
     for deb in of(series, built):
@@ -77,7 +77,7 @@ def test_every_shipped_path_has_the_recorded_owner_and_mode_or_is_ours(built: li
             have = (octal(mode), owners.get(path, "root:root"))
             want = table.get((name_of(deb), path))
             if want is None and mode.startswith("d"):
-                # Parents that a package lists or not, as its installer pleased.
+                # The real packages do not list parent directories consistently.
                 want = next((value for (_, recorded_path), value in table.items() if recorded_path == path), None)
             if have != want:
                 wrong.append(f"{name_of(deb)} {path}: {have}, recorded {want}")
@@ -93,13 +93,13 @@ def test_postinst_sets_every_owner_that_is_not_root(built: list[Path]) -> None:
 
 
 def units_of(package: Package) -> list[Path]:
-    """Their drop-ins are folders, and the stand-in's own."""
+    """Return a package's unit files. Drop-in directories are skipped, because only the test double has them."""
     found = (path for folder in package.payload for path in folder.glob("lib/systemd/system/*.*"))
     return sorted((path for path in found if path.is_file()), key=lambda path: path.name)
 
 
 @EACH
-def test_units_say_what_the_recorded_ones_say(series: str) -> None:
+def test_units_match_recording(series: str) -> None:
     have: list[tuple[str, str, str]] = []
     for unit in (unit for package in packages([SERIES[series]]) for unit in units_of(package)):
         for line in unit.read_text().splitlines():
@@ -118,8 +118,8 @@ def test_units_say_what_the_recorded_ones_say(series: str) -> None:
     assert comparable(have) == comparable(want)
 
 
-def test_who_removes_a_package_stops_its_units(built: list[Path]) -> None:
-    """Others would keep their links, and a unit that is not there would end the removal."""
+def test_package_removal_stops_its_units(built: list[Path]) -> None:
+    """Otherwise their symlinks would remain. Naming a unit that does not exist would abort the removal."""
     for series, release in SERIES.items():
         debs = {name_of(deb): deb for deb in of(series, built)}
         for package in packages([release]):
@@ -129,7 +129,7 @@ def test_who_removes_a_package_stops_its_units(built: list[Path]) -> None:
 
 
 @EACH
-def test_the_default_configuration_has_the_recorded_names_and_values_in_their_order(series: str) -> None:
+def test_default_oned_conf_matches_recording(series: str) -> None:
     def squeezed(value: str) -> str:
         return re.sub(r"\s+", " ", value)
 
@@ -153,7 +153,7 @@ def test_the_default_configuration_has_the_recorded_names_and_values_in_their_or
 )
 def test_the_web_services_have_the_recorded_defaults(path: Path, tmp_path: Path) -> None:
     def plain(value: object) -> object:
-        """Ruby's symbols, which YAML takes for texts that begin with a colon."""
+        """Strip the colon from Ruby symbols, which YAML parses as strings."""
         if isinstance(value, dict):
             return {str(key).lstrip(":"): plain(inner) for key, inner in value.items()}
         return value
@@ -165,7 +165,7 @@ def test_the_web_services_have_the_recorded_defaults(path: Path, tmp_path: Path)
     assert plain(yaml.safe_load(found.read_text())) == json.loads(path.read_text())
 
 
-def test_equal_sources_give_equal_packages(built: list[Path], tmp_path: Path) -> None:
+def test_builds_are_reproducible(built: list[Path], tmp_path: Path) -> None:
     def digests(debs: list[Path]) -> dict[str, str]:
         return {deb.name: hashlib.sha256(deb.read_bytes()).hexdigest() for deb in debs}
 
@@ -191,8 +191,8 @@ def test_every_file_under_etc_is_a_conffile(built: list[Path]) -> None:
             assert set(shown.split()) == files
 
 
-def test_another_release_of_a_series_differs_in_its_version(tmp_path: Path) -> None:
-    """What a later one brings to a cloud that runs."""
+def test_other_release_of_series_has_its_own_version(tmp_path: Path) -> None:
+    """This is what an upgrade installs on a running cloud."""
     built = build_all(tmp_path, ["7.4.9"])
     assert {deb.name.split("_")[1] for deb in built} == {"7.4.9-1+standin1"}
     assert "opennebula-fireedge" in {name_of(deb) for deb in built}
@@ -203,6 +203,6 @@ def test_another_release_of_a_series_differs_in_its_version(tmp_path: Path) -> N
     assert said.startswith("oned 7.4.9 ")
 
 
-def test_a_release_without_a_double_is_refused(tmp_path: Path) -> None:
+def test_unknown_series_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(BuildError, match=r"no stand-in of OpenNebula 8\.0\.1: choose a release of 6\.10 or 7\.4"):
         build_all(tmp_path, ["8.0.1"])

@@ -1,4 +1,4 @@
-"""What the tests share: one oned, one memcached, Sunstone with either kind of session."""
+"""Shared fixtures: the services' directory, a log, a fake oned and memcached."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .services import RIGHT, Cache, Oned
 
 @pytest.fixture(autouse=True)
 def location(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where the services find their files."""
+    """Create the services' directory and point ONE_LOCATION to it."""
     (tmp_path / "etc").mkdir()
     (tmp_path / "var/.one").mkdir(parents=True)
     (tmp_path / "var/.one/one_auth").write_text(f"{RIGHT}\n")

@@ -1,4 +1,4 @@
-"""A private memcached, an oned that knows one user, and the services of this checkout, all on the loopback."""
+"""A private memcached, a fake oned with one user, and this checkout's services, all on the loopback interface."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class Cache:
             return False
 
     def ask(self, line: str) -> list[str]:
-        """The lines of an answer that ends with END, or the only line."""
+        """Send a command. Return the response lines up to END, or the only line."""
         with socket.create_connection(("127.0.0.1", self.port), 5) as connection, connection.makefile("rwb") as stream:
             stream.write(f"{line}\r\n".encode())
             stream.flush()
@@ -63,7 +63,7 @@ class Cache:
             return lines
 
     def keys(self) -> dict[str, int]:
-        """Every key and its end: -1 for none."""
+        """Return each key with its expiry time, or -1 if it has none."""
         found = {}
         for line in self.ask("lru_crawler metadump all"):
             fields = dict(part.split("=", 1) for part in line.split() if "=" in part)
@@ -93,7 +93,7 @@ class Handler(SimpleXMLRPCRequestHandler):
 
 
 class Oned:
-    """Answers a user's calls; `leader` says whether it answers those that need one."""
+    """A fake oned. Calls that need a leader succeed only while `leader` is true."""
 
     def __init__(self) -> None:
         self.leader = True
@@ -147,7 +147,7 @@ def listening(application: Application, log: Log) -> Iterator[Browser]:
 
 
 class Browser:
-    """Asks one service; keeps no cookie of its own."""
+    """An HTTP client for one service. It stores no cookies."""
 
     def __init__(self, port: int) -> None:
         self.port = port
@@ -178,7 +178,7 @@ class Browser:
         return Reply(answer.status, dict(answer.getheaders()), text, time.monotonic() - began)
 
     def login(self, **more: str) -> str:
-        """The cookie of a new session."""
+        """Log in and return the session cookie."""
         reply = self.ask("POST", "/login", user=RIGHT, headers=more)
         assert reply.status == 204
         return reply.cookie.partition(";")[0]

@@ -1,4 +1,4 @@
-"""The client gives up and comes back as recorded, and Sunstone without its cache never fails."""
+"""The memcached client times out and reconnects as recorded, and Sunstone returns no 5xx without its cache."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .services import RIGHT, Browser, Cache, Oned, listening
 
 
 class Clock:
-    """Time that passes when told."""
+    """A fake clock."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -47,12 +47,12 @@ def web(oned: Oned, cache: Cache, clock: Clock, log: Log) -> Iterator[Browser]:
 
 @pytest.fixture
 def connected(monkeypatch: pytest.MonkeyPatch) -> list[object]:
-    """Grows with every attempt to connect: a busy machine makes all of them slow, but no more of them."""
+    """Record the connection attempts. Unlike their duration, their number does not depend on the host's load."""
     attempts: list[object] = []
     connect = socket.create_connection
 
     def counted(address: tuple[str, int], seconds: float) -> socket.socket:
-        if seconds == memcached.SECONDS:  # the client's, not the test's own
+        if seconds == memcached.SECONDS:  # only the client's connections, not the test's own
             attempts.append(address)
         return connect(address, seconds)
 
@@ -67,7 +67,7 @@ def seconds_to_fail(client: Client) -> float:
     return time.monotonic() - began
 
 
-def test_values_are_kept_added_once_and_deleted(client: Client) -> None:
+def test_get_add_set_and_delete(client: Client) -> None:
     assert client.get("key") is None
     assert client.store("add", "key", b"one\r\nEND\r\n", 0)
     assert not client.store("add", "key", b"two", 0)
@@ -78,7 +78,7 @@ def test_values_are_kept_added_once_and_deleted(client: Client) -> None:
     assert client.get("key") is None
 
 
-def test_a_restarted_cache_is_reached_again_at_once(client: Client, cache: Cache) -> None:
+def test_reconnects_immediately_after_restart(client: Client, cache: Cache) -> None:
     for _ in range(2):  # one lost connection does not count towards the next
         assert client.store("set", "key", b"one", 0)
         cache.stop()
@@ -86,7 +86,7 @@ def test_a_restarted_cache_is_reached_again_at_once(client: Client, cache: Cache
         assert client.get("key") is None
 
 
-def test_a_dead_cache_is_asked_twice_and_then_left_alone_for_thirty_seconds(
+def test_stopped_cache_is_tried_twice_then_skipped_for_30_seconds(
     client: Client, cache: Cache, clock: Clock, connected: list[object]
 ) -> None:
     client.get("key")
@@ -102,7 +102,7 @@ def test_a_dead_cache_is_asked_twice_and_then_left_alone_for_thirty_seconds(
     assert client.get("key") is None
 
 
-def test_a_frozen_cache_costs_two_seconds_then_nothing_then_one(
+def test_frozen_cache_times_out_then_is_skipped_for_30_seconds(
     client: Client, cache: Cache, clock: Clock, connected: list[object]
 ) -> None:
     client.get("key")
@@ -122,13 +122,13 @@ def test_a_frozen_cache_costs_two_seconds_then_nothing_then_one(
     assert client.get("key") is None
 
 
-def test_what_is_no_memcached_is_a_cache_that_is_down() -> None:
+def test_unresponsive_listener_counts_as_down() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         client = Client("127.0.0.1", listener.getsockname()[1])
         assert seconds_to_fail(client) > 0.9
 
 
-def test_without_its_cache_sunstone_shows_the_login_page_and_nothing_fails(web: Browser, cache: Cache) -> None:
+def test_sunstone_without_cache_shows_login_page(web: Browser, cache: Cache) -> None:
     cookie = web.login()
     token = web.token(cookie)
     cache.stop()
@@ -142,9 +142,7 @@ def test_without_its_cache_sunstone_shows_the_login_page_and_nothing_fails(web: 
     assert web.ask("GET", "/version").status == 200
 
 
-def test_a_login_holds_again_thirty_seconds_after_a_request_without_a_cache(
-    web: Browser, cache: Cache, clock: Clock
-) -> None:
+def test_login_works_again_30_seconds_after_cache_failure(web: Browser, cache: Cache, clock: Clock) -> None:
     web.login()
     cache.stop()
     web.login()
@@ -155,7 +153,7 @@ def test_a_login_holds_again_thirty_seconds_after_a_request_without_a_cache(
     assert web.token(web.login())
 
 
-def test_a_session_outlives_a_frozen_cache(web: Browser, cache: Cache, clock: Clock) -> None:
+def test_session_survives_frozen_cache(web: Browser, cache: Cache, clock: Clock) -> None:
     cookie = web.login()
     token = web.token(cookie)
     cache.freeze()

@@ -1,4 +1,4 @@
-"""What a service reads when it starts, and what keeps it from starting; OneFlow and OneGate."""
+"""Service configuration and startup errors; OneFlow and OneGate."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_values_may_be_quoted_and_have_comments(location: Path) -> None:
 
 
 @pytest.mark.parametrize("text", ["sessions: memcache\n", ":sessions memcache\n", "{}\n"])
-def test_what_is_no_setting_keeps_it_from_starting(location: Path, text: str) -> None:
+def test_invalid_line_prevents_startup(location: Path, text: str) -> None:
     write(location, ":host: 127.0.0.1\n" + text)
     with pytest.raises(StartError, match="line 2") as caught:
         settings("sunstone-server.conf")
@@ -48,14 +48,14 @@ def test_what_is_no_setting_keeps_it_from_starting(location: Path, text: str) ->
 
 
 @pytest.mark.parametrize(("sessions", "status"), [("memcached", 255), ("memcache-dalli", 1)])
-def test_sessions_that_do_not_work_here_are_refused(sessions: str, status: int) -> None:
+def test_unsupported_session_store_is_rejected(sessions: str, status: int) -> None:
     with pytest.raises(StartError) as caught:
         store({"sessions": sessions})
     assert caught.value.status == status
 
 
 @pytest.mark.parametrize("account", [None, "", "\n"])
-def test_without_its_account_nothing_starts(
+def test_missing_credentials_prevent_startup(
     location: Path, account: str | None, capsys: pytest.CaptureFixture[str]
 ) -> None:
     write(location, ":host: 127.0.0.1\n:port: 1\n")
@@ -68,16 +68,14 @@ def test_without_its_account_nothing_starts(
 @pytest.mark.parametrize(
     "text", [":host: 127.0.0.1\n", ":host: 127.0.0.1\n:port: many\n", ":host: 192.0.2.1\n:port: 1\n"]
 )
-def test_without_an_address_of_its_own_nothing_starts(
-    location: Path, text: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_invalid_listen_address_prevents_startup(location: Path, text: str, capsys: pytest.CaptureFixture[str]) -> None:
     write(location, text)
     (location / "var/.one/sunstone_auth").write_text("serveradmin:x\n")
     assert run("sunstone", gate) == 1
     assert "keeps it from listening" in capsys.readouterr().err
 
 
-def test_it_runs_as_a_program_and_ends_when_told(location: Path) -> None:
+def test_runs_as_process_and_exits_on_sigterm(location: Path) -> None:
     port = free_port()
     write(location, f":host: 127.0.0.1\n:port: {port}\n:sessions: memory\n:one_xmlrpc: http://127.0.0.1:1/RPC2\n")
     (location / "var/.one/sunstone_auth").write_text("serveradmin:x\n")
@@ -101,7 +99,7 @@ def test_it_runs_as_a_program_and_ends_when_told(location: Path) -> None:
         assert process.wait(60) == -15
 
 
-def test_oneflow_asks_for_a_login_and_shows_its_pools(oned: Oned, log: Log) -> None:
+def test_oneflow_requires_login_and_serves_pools(oned: Oned, log: Log) -> None:
     with listening(flow({"one_xmlrpc": oned.endpoint}, log), log) as browser:
         for path in ("/", "/service"):
             reply = browser.ask("GET", path)
@@ -114,14 +112,14 @@ def test_oneflow_asks_for_a_login_and_shows_its_pools(oned: Oned, log: Log) -> N
         assert browser.ask("GET", "/service", user=RIGHT).body == "Invalid credentials"
 
 
-def test_onegate_refuses_everybody(log: Log) -> None:
+def test_onegate_rejects_all_requests(log: Log) -> None:
     with listening(gate({}, log), log) as browser:
         reply = browser.ask("GET", "/vm", headers={"X-ONEGATE-TOKEN": "bad", "X-ONEGATE-VMID": "0"})
         assert (reply.status, reply.body) == (401, "Not authorized")
         assert "X-Frame-Options" not in reply.headers
 
 
-def test_a_document_is_the_recorded_json() -> None:
+def test_xml_converts_to_recorded_json() -> None:
     found = tree("<P><A><ID>1</ID><E></E></A><A><ID>2</ID><T><![CDATA[<x>]]></T></A><N><ID>3</ID></N></P>")
     assert short(found) == '{"P":{"A":[{"ID":"1","E":{}},{"ID":"2","T":"<x>"}],"N":{"ID":"3"}}}'
     assert pretty(tree("<P><E></E><T>{}</T></P>")) == '{\n  "P": {\n    "E": {\n    },\n    "T": "{}"\n  }\n}'

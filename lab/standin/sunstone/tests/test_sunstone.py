@@ -1,4 +1,4 @@
-"""Sunstone's double: login, page, pools, logout; where sessions are, whose they are, when they end."""
+"""Sunstone's test double: login, main page, pools, logout, and the storage, ownership and expiry of sessions."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def cached(oned: Oned, cache: Cache, log: Log) -> Iterator[Browser]:
         yield browser
 
 
-def test_a_stranger_gets_the_login_page_and_a_user_the_one_behind_it(web: Browser) -> None:
+def test_login_page_before_login_and_main_page_after(web: Browser) -> None:
     for path in ("/", "/login"):
         assert 'id="login_form"' in web.ask("GET", path).body
     cookie = web.login()
@@ -55,15 +55,13 @@ def test_a_stranger_gets_the_login_page_and_a_user_the_one_behind_it(web: Browse
 
 
 @pytest.mark.parametrize("user", [WRONG, "nobody:x", ""])
-def test_a_wrong_login_is_refused_without_words_and_without_a_session(web: Browser, user: str) -> None:
+def test_failed_login_has_no_body_or_session(web: Browser, user: str) -> None:
     reply = web.ask("POST", "/login", user=user)
     assert (reply.status, reply.body, reply.cookie) == (401, "", "")
 
 
-def test_an_oneadmin_with_another_password_since_its_start_ends_every_login(
-    oned: Oned, log: Log, location: Path
-) -> None:
-    """It has read the file at its start, and looks up with it whether a user has a key."""
+def test_stale_oneadmin_password_breaks_all_logins(oned: Oned, log: Log, location: Path) -> None:
+    """Sunstone reads one_auth at startup, and uses it to check whether a user has a two-factor key."""
     (location / "var/.one/one_auth").write_text(f"{WRONG}\n")
     with listening(sunstone(conf(oned), log), log) as browser:
         (location / "var/.one/one_auth").write_text(f"{RIGHT}\n")
@@ -90,7 +88,7 @@ def test_the_first_page_after_a_start_needs_a_leader(cached: Browser, cache: Cac
         assert other.ask("GET", "/", cookie).status == 200
 
 
-def test_a_pool_wants_the_token_and_pool_filter(web: Browser) -> None:
+def test_pool_requires_csrf_token_and_pool_filter(web: Browser) -> None:
     cookie = web.login()
     token = web.token(cookie)
     for path in ("/host", "/host?pool_filter=-2", f"/host?pool_filter=-2&csrftoken={'0' * 64}", "/nothing"):
@@ -112,7 +110,7 @@ def test_an_object_is_shown_indented(web: Browser) -> None:
     assert body == '{\n  "USER": {\n    "ID": "0",\n    "NAME": "oneadmin",\n    "TEMPLATE": {\n    }\n  }\n}'
 
 
-def test_without_oned_a_page_and_a_call_say_so(web: Browser, oned: Oned) -> None:
+def test_pages_and_calls_fail_without_oned(web: Browser, oned: Oned) -> None:
     cookie = web.login()
     token = web.token(cookie)
     oned.stop()
@@ -123,7 +121,7 @@ def test_without_oned_a_page_and_a_call_say_so(web: Browser, oned: Oned) -> None
     assert web.ask("GET", "/").status == 200
 
 
-def test_a_logout_wants_the_token_and_ends_the_session(cached: Browser, cache: Cache) -> None:
+def test_logout_requires_csrf_token_and_ends_session(cached: Browser, cache: Cache) -> None:
     cookie = cached.login()
     token = cached.token(cookie)
     assert cached.ask("POST", "/logout", cookie).status == 401
@@ -135,20 +133,20 @@ def test_a_logout_wants_the_token_and_ends_the_session(cached: Browser, cache: C
     assert not {f"{NAMESPACE}:{cookie.partition('=')[2]}"} & set(cache.keys())
 
 
-def test_a_session_is_in_memcached_under_the_namespace_and_the_cookie(cached: Browser, cache: Cache) -> None:
+def test_memcached_key_is_namespace_and_cookie(cached: Browser, cache: Cache) -> None:
     cookie = cached.login()
     name, _, value = cookie.partition("=")
     assert name == "rack.session"
     assert cache.keys() == {f"{NAMESPACE}:{value}": -1}
 
 
-def test_any_web_machine_knows_a_session_in_memcached(cached: Browser, cache: Cache, oned: Oned, log: Log) -> None:
+def test_memcached_session_is_shared_between_servers(cached: Browser, cache: Cache, oned: Oned, log: Log) -> None:
     cookie = cached.login()
     with listening(sunstone(in_memcached(oned, cache), log), log) as other:
         assert other.token(cookie) == cached.token(cookie) != ""
 
 
-def test_no_other_machine_knows_a_session_in_memory(web: Browser, oned: Oned, log: Log) -> None:
+def test_memory_session_is_not_shared_between_servers(web: Browser, oned: Oned, log: Log) -> None:
     cookie = web.login()
     assert cookie.startswith("sunstone=")
     with listening(sunstone(conf(oned), log), log) as other:
@@ -158,7 +156,7 @@ def test_no_other_machine_knows_a_session_in_memory(web: Browser, oned: Oned, lo
         assert reply.cookie.partition(";")[0] != cookie
 
 
-def test_a_session_ends_after_its_last_call_and_never_after_a_page(cached: Browser, cache: Cache) -> None:
+def test_api_call_sets_session_expiry_and_page_clears_it(cached: Browser, cache: Cache) -> None:
     cookie = cached.login()
     token, key = cached.token(cookie), f"{NAMESPACE}:{cookie.partition('=')[2]}"
     call = cached.ask("GET", f"/host?pool_filter=-2&csrftoken={token}", cookie)
@@ -171,14 +169,14 @@ def test_a_session_ends_after_its_last_call_and_never_after_a_page(cached: Brows
 
 
 @pytest.mark.parametrize(("path", "body"), [("/login?remember=true", None), ("/login", "remember=true")])
-def test_a_remembered_session_ends_after_a_month(cached: Browser, cache: Cache, path: str, body: str | None) -> None:
+def test_remembered_session_expires_after_30_days(cached: Browser, cache: Cache, path: str, body: str | None) -> None:
     form = {"Content-Type": "application/x-www-form-urlencoded"} if body else None
     reply = cached.ask("POST", path, user=RIGHT, body=body, headers=form)
     assert "expires=" in reply.cookie
     assert MONTH - 10 < next(iter(cache.keys().values())) - time.time() < MONTH + 5
 
 
-def test_a_strange_cookie_is_never_a_key(cached: Browser, cache: Cache) -> None:
+def test_malformed_cookie_is_not_used_as_key(cached: Browser, cache: Cache) -> None:
     strange = "x".center(300, "y") + "%0d%0aflush_all"
     reply = cached.ask("GET", "/", f"rack.session={strange}")
     assert (reply.status, reply.token) == (200, "")
@@ -199,7 +197,7 @@ CLIENT, OTHER = "203.0.113.5", "203.0.113.6"
         ("", False),
     ],
 )
-def test_a_session_is_the_client_s_whom_the_proxy_names(web: Browser, hops: str, same: bool) -> None:
+def test_session_is_bound_to_forwarded_client_address(web: Browser, hops: str, same: bool) -> None:
     first = {"X-Forwarded-For": CLIENT}
     cookie = web.login(**first)
     token = web.token(cookie, **first)
@@ -212,20 +210,20 @@ def test_a_session_is_the_client_s_whom_the_proxy_names(web: Browser, hops: str,
     assert reply.status == (200 if same else 401)
 
 
-def test_behind_private_addresses_only_the_first_hop_is_the_client(web: Browser) -> None:
+def test_first_hop_is_client_if_all_hops_are_private(web: Browser) -> None:
     headers = {"X-Forwarded-For": "10.213.91.1, 10.213.91.31"}
     cookie = web.login(**headers)
     assert web.token(cookie, **{"X-Forwarded-For": "10.213.91.1"})
     assert not web.token(cookie, **{"X-Forwarded-For": "10.213.91.31"})
 
 
-def test_behind_tls_the_cookie_is_for_tls_only(web: Browser) -> None:
+def test_cookie_is_secure_behind_tls_proxy(web: Browser) -> None:
     secure = web.ask("POST", "/login", user=RIGHT, headers={"X-Forwarded-Proto": "https"}).cookie
     assert secure.endswith("; path=/; secure; HttpOnly")
     assert "secure" not in web.ask("POST", "/login", user=RIGHT).cookie
 
 
-def test_the_log_has_the_recorded_shape(web: Browser, location: Path) -> None:
+def test_log_has_recorded_format(web: Browser, location: Path) -> None:
     web.ask("GET", "/version", headers={"X-Forwarded-For": CLIENT})
     web.ask("POST", "/login", user=WRONG)
     path = location / "var/sunstone.log"

@@ -1,6 +1,7 @@
-"""The simulated network with a machine around each server: power, an agent, and the guard in front of every start.
+"""The simulated network with a host around each server: power, an agent, and the guard that runs before each start.
 
-Guard, agent and fence decide with the collection's own code. What an agent says is as old as in a zone, in proportion.
+The guard, the agent and the fence use the collection's own decision code. Relative to the Raft timers, an agent's data
+is as old as in a real zone.
 """
 
 from __future__ import annotations
@@ -17,9 +18,9 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.tail import Decisio
 from lab.standin.oned.raft import RECORDED, AskVote, NotLeader, Raft, Send
 from lab.standin.tests.simulated.network import BROADCAST, CALL_TIMEOUT, ELECTION, MemoryDisk, Network, Violation
 
-# How often an agent asks the others, and reads its log; how long systemd waits before it starts oned again.
+# How often an agent polls its peers and reads its log, and systemd's delay before it restarts oned.
 ASKS, READS, RESTART = 0.04, 0.12, 0.3
-# As in the role: the others cannot have elected another leader by then.
+# As in the role: within this time, the peers cannot have elected another leader.
 OUTLIVED = ELECTION - BROADCAST - CALL_TIMEOUT
 SILENCE = Limits(outlived=OUTLIVED).silence
 
@@ -27,7 +28,7 @@ Judge = Callable[[LogFacts, list[Peer], float], Decision]
 
 
 def facts(disk: MemoryDisk) -> LogFacts:
-    """What an agent reads of a log."""
+    """Return the facts that an agent reads from a log."""
     newest, _ = disk.last()
     terms: list[tuple[int, int]] = []
     for index in range(newest + 1):
@@ -38,7 +39,7 @@ def facts(disk: MemoryDisk) -> LogFacts:
 
 
 class Machines(Network):
-    """Servers with the recorded trap: a heartbeat applies a stale tail."""
+    """Servers with the recorded bug: a heartbeat applies a stale log tail."""
 
     def __init__(
         self,
@@ -49,18 +50,18 @@ class Machines(Network):
         fenced: bool = True,
     ) -> None:
         self._judge, self._outlived, self._rough, self._fenced = judge, outlived, rough, fenced
-        # Machines without power; guards at work, since when; oneds that sleep, until when.
+        # Powered-off hosts; running guards with their start times; paused oneds with their resume times.
         self._off: set[int] = set()
         self._guards: dict[int, float] = {}
         self._asleep: dict[int, float] = {}
-        # Those of them whose whole machine sleeps.
+        # The paused oneds whose whole host is frozen.
         self._frozen: set[int] = set()
         self._logs: dict[int, LogFacts] = {}
         self._rafts: dict[int, RaftStatus] = {}
-        # From whom each machine keeps its oned, and whose starts it says have to end.
+        # Per host: the peers that it has fenced, and the peer processes that it reports as having to stop.
         self._fences: dict[int, dict[str, Fence]] = {}
         self._overtaken: dict[int, tuple[str, ...]] = {}
-        # Server and index of records that were not the zone's; and by server and index the term of what was applied.
+        # The server and index of each wrongly applied record, and the applied term by server and index.
         self.skipped: list[tuple[int, int]] = []
         self._applied: dict[tuple[int, int], int | None] = {}
         super().__init__(seed, partial(Raft, traps=RECORDED))
@@ -90,7 +91,7 @@ class Machines(Network):
         return Peer(f"one{me}", True, self._rafts[me], self._logs[me])
 
     def _agent(self, me: int) -> None:
-        """Hear the others; end an oned that leads without a majority and holds what only it may have."""
+        """Poll the peers. Stop an oned that leads without a quorum and has records that the peers may lack."""
         self.at(ASKS * self.random.uniform(0.8, 1.2), partial(self._agent, me))
         if me in self._off | self._frozen:
             return
@@ -128,7 +129,7 @@ class Machines(Network):
             self.at(RESTART, partial(self._restart, me))
 
     def _fence(self, me: int) -> None:
-        """Let nothing through to a leader that fell silent, nor anything from it."""
+        """Block all traffic to and from an unresponsive leader."""
         sights = [
             PeerState(str(peer), said.raft, moment, self._starts[me][peer], moment, self._since[me][peer])
             for peer, (moment, said) in self._heard[me].items()
@@ -184,7 +185,7 @@ class Machines(Network):
             self.at(ASKS, partial(self._guard, me, since))
 
     def _remove(self, me: int, last: int) -> None:
-        """What the guard removes must not be what this server helped to commit."""
+        """Remove a log tail, and check that it has no record that this server helped to commit."""
         self.counts["removed"] += 1
         disk = self.disks[me]
         for index in range(last + 1, disk.last()[0] + 1):
@@ -192,7 +193,7 @@ class Machines(Network):
                 raise Violation("commit forgotten", f"server {me} removes record {index}, which is committed")
         disk.cut(last + 1)
 
-    # What was applied
+    # Applied records
 
     def _apply(self, me: int, server: Raft) -> None:
         disk = self.disks[me]
@@ -210,8 +211,10 @@ class Machines(Network):
             self._applied[me, index] = disk.term_at(index)
 
     def unapplied(self, me: int) -> list[int]:
-        """The records below its highest applied one that were not, as the log's own column says: a record that takes
-        another's place is a new one there."""
+        """Return the indexes below the highest applied one that the log's `applied` column shows as not applied.
+
+        A record that replaces another is a new row there.
+        """
         disk = self.disks[me]
         return [index for index in range(1, disk.applied) if self._applied.get((me, index)) != disk.term_at(index)]
 
@@ -227,7 +230,7 @@ class Machines(Network):
             for me in self.members:
                 self._end(me)
                 self._off.add(me)
-                # One of five comes late.
+                # One host in five boots late.
                 self.at(
                     self.random.uniform(0.05, 0.6) * self.random.choice((1, 1, 1, 1, 4)), partial(self._restart, me)
                 )
@@ -237,13 +240,13 @@ class Machines(Network):
             before = {me for me in self.members if self.servers[me] is None}
             super()._fault()
             fell = {me for me in self.members if self.servers[me] is None} - before
-            # With its machine, or alone.
+            # A crash takes down either the whole host or only oned.
             self._off |= {me for me in fell if self.random.random() < 0.5}
             return
         self.at(self.random.uniform(0.1, 1.0), self._fault)
 
     def _pause(self) -> None:
-        """An oned that sleeps hears everything later; often its machine sleeps with it."""
+        """Pause an oned, which receives its messages late. In half of the cases, freeze its whole host."""
         self.sleep(self.random.choice(self.members), self.random.uniform(0.05, 1.5), self.random.random() < 0.5)
 
     def sleep(self, me: int, seconds: float, machine: bool) -> None:
@@ -266,7 +269,7 @@ class Machines(Network):
 
     def _later(self, me: int, life: int, event: Callable[[], object]) -> None:
         if life == self.lives[me]:
-            # A client's write may find that it leads no more.
+            # The server may have lost leadership before a client's write runs.
             with suppress(NotLeader):
                 self._step(me, event)
 
@@ -280,7 +283,7 @@ class Machines(Network):
 
 
 class FrozenLeaders(Machines):
-    """One leader's machine after the other sleeps for longer than an election takes; nothing else happens."""
+    """The only fault: each leader's host in turn is frozen for longer than an election takes."""
 
     def _fault(self) -> None:
         leader = self.leader()

@@ -1,7 +1,8 @@
-"""A simulated network for the Raft core: one seed, one run, the same run every time.
+"""A deterministic simulated network for the Raft core: the same seed always gives the same run.
 
-Calls are lost, late, doubled, answered late or not at all; servers are cut off in groups, crash and come back with
-their disk. Four checks watch every step (Ongaro, "Consensus: Bridging Theory and Practice", figure 3.2).
+Requests are lost, delayed or duplicated, and responses are delayed or lost. Servers are partitioned, crash, and restart
+with their disk. Four invariants are checked at every step (Ongaro, "Consensus: Bridging Theory and Practice", figure
+3.2).
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ ELECTION, BROADCAST, CALL_TIMEOUT = 0.5, 0.2, 0.1
 
 
 class MemoryDisk:
-    """The disk of one server; remembers for the checks what was appended, and behind which term."""
+    """A server's disk. For the checks, it tracks each appended record and the term of its predecessor."""
 
     def __init__(self, counts: Counter[str]) -> None:
         self.term, self.voted_for, self.applied = 0, -1, 0
@@ -66,7 +67,7 @@ class Checks:
     applied: dict[int, Record] = field(default_factory=dict)
 
     def elected(self, server: int, term: int, disk: MemoryDisk) -> None:
-        """Election safety: one leader a term. Leader completeness: it holds whatever older terms committed."""
+        """Election safety: one leader per term. Leader completeness: it has all records committed in older terms."""
         if self.leaders.setdefault(term, server) != server:
             raise Violation("election safety", f"servers {self.leaders[term]} and {server} lead in term {term}")
         for index, (record_term, in_term) in self.committed.items():
@@ -74,7 +75,7 @@ class Checks:
                 raise Violation("leader completeness", f"server {server}, leader of term {term}, lacks record {index}")
 
     def appended(self, record: Record, before: int | None) -> None:
-        """Log matching: equal index and term mean an equal record behind an equal one, and so on down to the first."""
+        """Log matching: records with the same index and term are equal, and so are all records before them."""
         found = self.records.setdefault((record.index, record.term), (record.sql, before))
         if found != (record.sql, before):
             raise Violation(
@@ -95,7 +96,7 @@ Core = Callable[..., Raft]
 
 
 class Network:
-    """One run. Given timers, it is a zone of so many servers in which nothing happens by itself."""
+    """One simulation run. With `timers`, it is a zone of one server per timer, without random faults."""
 
     def __init__(
         self, seed: int, core: Core = Raft, timers: Sequence[Timers] = (), call_timeout: float = CALL_TIMEOUT
@@ -110,17 +111,17 @@ class Network:
         self.members = range(len(timers) or self.random.choice((3, 3, 3, 5)))
         self.loss = 0.0 if timers else self.random.choice((0.0, 0.02, 0.1))
         self.late = 0.0 if timers else self.random.choice((0.0, 0.05, 0.2))
-        # The timers are distinct, as in a zone; two of five are equal now and then, so that elections collide.
+        # The timeouts differ, as in a real zone. With five servers, two are equal, so that elections sometimes collide.
         self._times = timers or [Timers(ELECTION + 0.12 * (me % 4), BROADCAST, 0.0) for me in self.members]
         self._call_timeout = call_timeout
-        # On the way one way; of a zone in peace it is the recorded time: a vote takes 5 ms.
+        # The one-way latency. Without faults it is the recorded one: a vote takes 5 ms.
         self._usual = (0.001, 0.004) if timers else (0.002, 0.02)
         self.groups: dict[int, int] = {}
-        # Who has no oned that could take a call: it is refused at once, where one cut off or frozen is silent.
+        # Servers whose oned is down. They refuse requests immediately, whereas a partitioned or frozen one times out.
         self.refusing: set[int] = set()
         self.disks = [MemoryDisk(self.counts) for _ in self.members]
         self.servers: list[Raft | None] = [None for _ in self.members]
-        # A server that restarts is another one: calls and answers of its former life do not reach it.
+        # A counter of restarts, so that requests and responses of an earlier process do not reach the new one.
         self.lives = [0 for _ in self.members]
         self.ids = list(self.members)
         self.commits = [0 for _ in self.members]
@@ -138,7 +139,7 @@ class Network:
         heapq.heappush(self._queue, (self.now + delay, self._sequence, event))
 
     def run(self, seconds: float) -> None:
-        """Up to this time, or to the first violation."""
+        """Run until this time, or until the first violation."""
         while self._queue and self._queue[0][0] <= seconds:
             self.now, _, event = heapq.heappop(self._queue)
             event()
@@ -167,7 +168,7 @@ class Network:
             self._step(me, partial(server.tick, self.now))
 
     def _step(self, me: int, event: Callable[[], object]) -> object:
-        """Let a server see one event, watch what it did, carry out what it wants."""
+        """Deliver one event to a server, check the invariants, and perform its actions."""
         server, disk = self.servers[me], self.disks[me]
         if server is None:
             return None
@@ -246,10 +247,10 @@ class Network:
         failed = server.vote_failed if isinstance(action, AskVote) else server.replicate_failed
         self._step(me, partial(failed, self.now, action, "timed out"))  # type: ignore[arg-type]
 
-    # What happens to the zone
+    # Faults and client writes
 
     def leader(self) -> int | None:
-        """Who leads in the highest term of those that are up and reach most."""
+        """Return the leader with the highest term among the running servers of the main partition."""
         up = [me for me in self.members if self.servers[me] is not None and self.groups.get(me, 0) == 0]
         leads = {self.disks[me].term: me for me in up if self.servers[me].state is State.LEADER}  # type: ignore[union-attr]
         return leads[max(leads)] if leads else None
@@ -264,7 +265,7 @@ class Network:
             self.refusing.add(me)
 
     def calm(self, seconds: float) -> None:
-        """No more faults: every server is up and hears the others; clients write for so long, then a second no more."""
+        """End all faults and start all servers. Run with client writes for `seconds`, then one second without."""
         self.loss = self.late = 0.0
         self.groups, self._faults = {}, False
         for me in self.members:
@@ -274,7 +275,7 @@ class Network:
         self.run(self.now + 1.0)
 
     def _write(self) -> None:
-        """A client writes where somebody believes to lead; a cut-off leader is as good as another."""
+        """Write to every server that considers itself the leader, even a partitioned one."""
         if not self._writes:
             return
         for me in self.members:
@@ -286,7 +287,7 @@ class Network:
     def _fault(self) -> None:
         if not self._faults:
             return
-        # More often than not it is the leader's turn: it is what faults are about.
+        # Prefer the leader as the victim, because its faults matter most.
         leaders = [me for me in self.members if (one := self.servers[me]) and one.state is State.LEADER]
         victim = self.random.choice(leaders or list(self.members))
         choice = self.random.random()
@@ -332,7 +333,7 @@ def outcome(seed: int, network: Network, seconds: float = 4.0) -> Result:
 
 
 def run_many(simulation: Callable[[int], Result], runs: int) -> list[Result]:
-    """A run for each seed, on all processors."""
+    """Run one simulation per seed, on all CPUs."""
     with multiprocessing.get_context("fork").Pool(
         int(os.environ.get("STANDIN_PROCESSES", os.cpu_count() or 1))
     ) as pool:
@@ -340,7 +341,7 @@ def run_many(simulation: Callable[[int], Result], runs: int) -> list[Result]:
 
 
 def assert_faults_bite(results: Sequence[Result], at_least: Mapping[str, float]) -> None:
-    """Runs in which nothing happens would prove nothing. `at_least`: how often in a run, on the average."""
+    """Check that the runs had enough faults to prove anything. `at_least` is the minimum average count per run."""
     counts = sum((Counter(result.counts) for result in results), Counter())
     violations = sum(bool(result.violation) for result in results)
     print(f"\n{len(results)} runs, {violations} violations: {dict(sorted(counts.items()))}")

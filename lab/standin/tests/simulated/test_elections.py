@@ -1,4 +1,4 @@
-"""After the loss of its leader a zone whose timers are equal collides, one whose timers are distinct does not."""
+"""After the leader fails, elections collide if the timeouts are equal, and do not if they differ."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ FAULTS = ("killed", "cut", "frozen")
 
 @dataclass(frozen=True)
 class Election:
-    """By how much the term rose after the loss, who won in those terms, and how long it took the first."""
+    """The outcome of a leader failure: the increase in the term, the winners, and the time until the first one won."""
 
     terms: int
     winners: list[int]
@@ -49,7 +49,7 @@ def lose_the_leader(seed: int, timeouts: tuple[float, ...], rpc: float, fault: s
 def test_equal_timers_collide(fault: str, timeout: float, rpc: float) -> None:
     found = [lose_the_leader(seed, (timeout,) * 3, rpc, fault) for seed in range(RUNS)]
     collided = sum(election.terms > 1 for election in found)
-    # Recorded: 9 of 18 when killed, 25 of 44 when cut off or frozen.
+    # Recorded: 9 of 18 when the leader was killed, 25 of 44 when it was partitioned or frozen.
     assert RUNS // 5 <= collided <= 9 * RUNS // 10
 
 
@@ -58,11 +58,11 @@ def test_equal_timers_collide(fault: str, timeout: float, rpc: float) -> None:
 def test_distinct_timers_do_not_collide(fault: str, timeouts: tuple[float, ...]) -> None:
     found = [lose_the_leader(seed, timeouts, 0.5, fault) for seed in range(RUNS)]
     assert {(election.terms, len(election.winners)) for election in found} == {(1, 1)}
-    # Whoever is asked first may have vanished: that costs one call's timeout, and no more.
+    # The first vote request may go to the failed server, which adds one RPC timeout at most.
     assert max(election.seconds for election in found) < timeouts[1] + 0.5 + 0.2
 
 
-def test_a_step_no_longer_than_a_call_s_timeout_collides() -> None:
-    """What preflight refuses: the second timer ends while the first candidate waits for the one that vanished."""
+def test_timeout_step_within_rpc_timeout_collides() -> None:
+    """Preflight rejects this: the second timeout expires while the first candidate waits for the failed server."""
     found = [lose_the_leader(seed, (4.0, 5.0, 6.0), 1.0, "cut") for seed in range(RUNS)]
     assert sum(election.terms > 1 for election in found) >= RUNS // 4

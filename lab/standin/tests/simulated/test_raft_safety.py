@@ -1,4 +1,4 @@
-"""Raft in the simulated network: the four safety checks hold, each can fail, and a zone left in peace recovers."""
+"""Raft in the simulated network: the four safety checks hold, each can fail, and a zone recovers once faults stop."""
 
 from __future__ import annotations
 
@@ -18,32 +18,32 @@ MUTANT_RUNS = 300
 
 
 class VotesTwice(Raft):
-    """Gives its vote to whoever asks, however often in a term."""
+    """Mutant: grants any number of votes in a term."""
 
     def _promised_to_another(self, candidate: int) -> bool:
         return False
 
 
 class TakesAnyRecord(Raft):
-    """Takes a record without looking at the one before."""
+    """Mutant: accepts a record without checking the previous one."""
 
     def _fits(self, message: Replicate) -> bool:
         return True
 
 
 class VotesForOldLogs(Raft):
-    """Helps a candidate to the lead whose log lacks what this server has."""
+    """Mutant: votes for a candidate whose log is outdated."""
 
     def _outdated(self, log_index: int, log_term: int) -> bool:
         return False
 
 
-# The two recorded traps that break a zone whose ids are right are left out.
+# The recorded quirks, except the two that break safety even if all server IDs are correct.
 HABITS = replace(RECORDED, stale_tail=False, borrowed_term=False)
 
 
 def test_safety_holds() -> None:
-    """With every trap off, and with the recorded habits that cost time but no write."""
+    """Tested without quirks, and with the recorded quirks that cost time but lose no writes."""
     cores = [partial(Raft, traps=traps) for traps in (Traps(), HABITS)]
     results = [result for core in cores for result in run_many(partial(simulate, core=core), RUNS // 2)]
     broken = [result for result in results if result.violation]
@@ -76,19 +76,19 @@ def test_each_check_can_fail(core: Core, check: str) -> None:
     assert found[check] >= MUTANT_RUNS // 30
 
 
-def test_a_borrowed_term_breaks_logs(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_borrowed_term_breaks_log_matching(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(raft, "BORROWERS", 1.0)
     core = partial(Raft, traps=replace(HABITS, borrowed_term=True))
     found = Counter(result.violation for result in run_many(partial(simulate, core=core), 4 * MUTANT_RUNS))
     assert found["log matching"] >= 4
 
 
-def test_a_run_can_be_repeated() -> None:
+def test_simulation_is_deterministic() -> None:
     assert simulate(42) == simulate(42)
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_a_zone_left_in_peace_recovers(seed: int) -> None:
+def test_zone_recovers_after_faults_stop(seed: int) -> None:
     network = Network(seed, partial(Raft, traps=HABITS))
     network.run(4.0)
     before = max(network.checks.committed, default=0)

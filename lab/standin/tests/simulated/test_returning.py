@@ -1,14 +1,12 @@
-"""Servers that return, in the simulated network with the recorded trap: a heartbeat applies a stale tail.
+"""Servers that rejoin, in the simulated network with the recorded bug: a heartbeat applies a stale log tail.
 
-Shown: the guard in front of every start, and the end of a leader that outlived its majority, make it rare that a server
-applies what was not committed, whatever crashes, sleeps, is cut off, loses power and comes back, fault after fault: 3
-of 400 runs, where it is 30 without a guard and 17 where no leader is ended nor kept out. No guard removes what was
-committed.
+Two measures make it rare for a server to apply an uncommitted record: the guard before each start, and stopping a
+leader that has lost its quorum. With repeated crashes, pauses, partitions and power losses it happens in 3 of 400 runs,
+against 30 without the guard, and 17 if leaders are neither stopped nor fenced. The guard never removes a committed
+record. A leader whose whole host was frozen rejoins safely in every run, because its peers fence it.
 
-A leader whose whole machine slept returns like the others in every run, as they keep their oneds from it (the fence).
-
-Not to be had from outside of oned: two elections may follow each other so fast that a server that never left has a
-stale tail. That it shows in its log is tested here, and health names it (record_skipped).
+One case cannot be prevented from outside oned: two elections in quick succession can leave a stale tail on a server
+that never left. A test here shows that its log reveals this, and the health check reports it as record_skipped.
 """
 
 from __future__ import annotations
@@ -26,10 +24,10 @@ from lab.standin.oned.raft import State
 from lab.standin.tests.simulated.machines import FrozenLeaders, Machines
 from lab.standin.tests.simulated.network import Result, assert_faults_bite, outcome, run_many
 
-# These take five times as long as those of Raft alone.
+# These runs take five times as long as those of Raft alone.
 RUNS = int(os.environ.get("STANDIN_RUNS", "2000")) // 5
 FEW = 200
-# One in so many runs may end with a server that differs; without one of the two parts it is more.
+# At most one in RARE runs may end with a diverged server. Without either measure, more do.
 RARE = 50
 
 
@@ -42,13 +40,15 @@ def freeze(seed: int, fenced: bool) -> Result:
 
 
 def hasty(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
-    """Removes all that was not applied as soon as somebody leads: also what this server helped to commit."""
+    """A faulty guard: once there is a leader, it removes all unapplied records, even those that this server helped to
+    commit.
+    """
     if own.newest > own.applied and any(peer.leads for peer in peers):
         return Decision(Step.REMOVE, "", own.applied)
     return decide(own, peers, waited)
 
 
-def test_hardly_a_returning_server_diverges() -> None:
+def test_returning_servers_rarely_diverge() -> None:
     results = run_many(partial(simulate, options={}), RUNS)
     broken = [result for result in results if result.violation]
     assert {result.violation for result in broken} <= {"state-machine safety"}, "a guard removed what was committed"
@@ -74,15 +74,15 @@ def test_hardly_a_returning_server_diverges() -> None:
     ],
     ids=["no guard", "a leader without its majority goes on", "a guard that removes too much"],
 )
-def test_each_part_is_needed(options: dict[str, Any], check: str, at_least: int) -> None:
+def test_each_safeguard_is_needed(options: dict[str, Any], check: str, at_least: int) -> None:
     found = Counter(
         result.violation for result in run_many(partial(simulate, options=options), FEW) if result.violation
     )
     assert found[check] >= at_least, found
 
 
-def test_a_leader_that_slept_with_its_machine_returns_like_the_others() -> None:
-    """Also where it wakes into the election of the next one."""
+def test_frozen_leader_rejoins_safely() -> None:
+    """This also holds if it resumes during the election of its successor."""
     results = run_many(partial(freeze, fenced=True), RUNS // 10)
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {len(results)} runs broke a check; the first: {broken[0]}"
@@ -92,8 +92,8 @@ def test_a_leader_that_slept_with_its_machine_returns_like_the_others() -> None:
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_everybody_comes_back(seed: int) -> None:
-    """No guard waits for another that waits for it, also where calls are lost and a server skipped a record."""
+def test_all_servers_rejoin(seed: int) -> None:
+    """Guards do not deadlock, even if requests are lost and a server has skipped a record."""
     network = Machines(seed, rough=True)
     network.run(4.0)
     network.calm(8.0)
@@ -103,8 +103,8 @@ def test_everybody_comes_back(seed: int) -> None:
     assert len({disk.last() for disk in network.disks}) == 1
 
 
-def test_what_is_left_shows_in_the_log() -> None:
-    """Calls are lost and late. Whoever skips a record goes on, and its log says so to its agent."""
+def test_skipped_record_is_visible_in_log() -> None:
+    """With lost and delayed requests, a server that skips a record keeps running, and its agent can see the gap."""
     skipped = 0
     for seed in range(FEW):
         network = Machines(seed, rough=True)
