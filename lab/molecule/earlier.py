@@ -1,6 +1,6 @@
-"""python -m lab.molecule.earlier PLAYBOOK INVENTORY: a playbook as an earlier release of this collection has it.
+"""python -m lab.molecule.earlier PLAYBOOK INVENTORY: run a playbook of an earlier release of this collection.
 
-versions.yml names the commit of each format; NEBULA_FORMAT chooses another than the newest.
+versions.yml names the commit of each format. NEBULA_FORMAT selects one other than the newest.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def commit() -> str:
 
 
 def checkout() -> Path:
-    """That commit's files, with the collections of this checkout beside its own."""
+    """Return a directory with the earlier commit's files, and links to this checkout's other collections."""
     folder = CHECKOUT / ".cache" / "formats" / commit()
     if folder.exists():
         return folder

@@ -1,4 +1,4 @@
-"""The stand-in's packages as those of another release."""
+"""Build the test double's packages under another release number."""
 
 from __future__ import annotations
 
@@ -8,6 +8,6 @@ from lab.standin.packages import build_all
 
 
 def build(release: str, folder: Path) -> Path:
-    """Build them in this folder, and give the one in which they lie."""
+    """Build the packages under this directory, and return the directory that contains them."""
     build_all(folder / "packages", [release])
     return folder / "packages"

@@ -1,4 +1,4 @@
-"""python -m lab.molecule.secrets [INVENTORY]: the secrets of the scenarios' inventory, made once."""
+"""python -m lab.molecule.secrets [INVENTORY]: generate the secrets of a scenario's inventory, unless they exist."""
 
 from __future__ import annotations
 
