@@ -69,7 +69,7 @@ class Answering:
 
 
 def digest(session: str) -> str:
-    """What oned keeps of a password."""
+    """Return the password hash that oned stores."""
     return hashlib.sha256(session.partition(":")[2].encode()).hexdigest()
 
 

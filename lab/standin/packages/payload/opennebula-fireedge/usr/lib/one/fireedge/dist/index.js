@@ -1,5 +1,5 @@
-// Stand-in: a test double of FireEdge 7.4.0 for the collection nebula.ha, NOT OpenNebula. Node.js alone, 18 or later.
-// lab/standin/packages/README.md in its repository says what it does and what is not there.
+// A test double of FireEdge 7.4.0 for the collection nebula.ha, NOT OpenNebula. It needs only Node.js 18 or later.
+// lab/standin/packages/README.md in its repository lists what is implemented and what is not.
 "use strict";
 
 const { createHash, createHmac, randomBytes, timingSafeEqual } = require("crypto");
@@ -10,7 +10,7 @@ const net = require("net");
 const path = require("path");
 const { createInterface } = require("readline");
 
-// Who is logged in. Made like this a file that was loaded before (NODE_OPTIONS=--require) can bring its own.
+// The current logins. They are globals, so that a preloaded script (NODE_OPTIONS=--require) can supply its own.
 global.sessionStore ??= {};
 global.tokenIndex ??= {};
 
@@ -22,10 +22,10 @@ const MAX_BODY = 4 * 1024 ** 2;
 const root = process.env.ONE_LOCATION;
 const ETC = root ? `${root}/etc` : "/etc/one";
 const VAR = root ? `${root}/var` : "/var/lib/one";
-// A page needs what the package `opennebula` has there; without it nobody gets an answer, as recorded.
+// The page needs files from the package `opennebula`. As recorded, the request hangs without them.
 const PROBES = `${VAR}/remotes/etc/im`;
 
-// The plain `key: value` lines of a file, whose end a comment may be.
+// Reads the plain `key: value` lines of a file. A line may end in a comment.
 const settings = (file) => {
   const lines = fs.readFileSync(`${ETC}/${file}`, "utf8").matchAll(/^(\w+):[ \t]+(?:'([^']*)'|"([^"]*)"|([^#\s]+))/gm);
 
@@ -45,7 +45,7 @@ const fireedgeKey = () => {
 };
 const key = fireedgeKey();
 
-// Answers
+// Responses
 
 class Refused extends Error {}
 
@@ -60,7 +60,7 @@ const unescaped = (text) =>
   );
 const escaped = (text) => String(text).replace(/[<&]/g, (char) => (char === "<" ? "&lt;" : "&amp;"));
 
-// An object of oned's as JSON: an element is a text, or has others below it; of equal names it makes a list.
+// Converts oned's XML to JSON. An element becomes a string or an object, and repeated elements become a list.
 const tree = (document) => {
   const above = [{}];
   let text = "";
@@ -93,7 +93,7 @@ const value = (item) => {
   return `<param><value><${kind}>${escaped(kind === "boolean" ? Number(item) : item)}</${kind}></value></param>`;
 };
 
-// A call's result; Refused with oned's words, or any other error where it does not answer.
+// Returns a call's result. Throws Refused with oned's message, or another error if oned does not respond.
 const call = (rpc, session, method, ...args) =>
   new Promise((resolve, reject) => {
     const params = [session, ...args].map(value).join("");
@@ -117,7 +117,7 @@ const call = (rpc, session, method, ...args) =>
     request.end(body);
   });
 
-// After the first login the zone itself says where its oned is, as recorded.
+// As recorded, oned's endpoint is taken from the zone after the first login.
 const endpoint = (zone = "0") => {
   const zones = global.zones ?? [{ id: "0", rpc: conf.one_xmlrpc }];
 
@@ -155,7 +155,7 @@ const remove = (token) => {
   delete global.tokenIndex[token];
 };
 
-// All logins of a user share one token while it lasts, and each is kept: a logout removes one of them.
+// All logins of a user share one token until it expires. Each login is stored, and a logout removes one.
 const begin = (admin, user, remember) => {
   const minutes = (remember && conf.session_remember_expiration) || conf.session_expiration || 180;
   const reused = now() + (conf.minimum_opennebula_expiration ?? 30) * MINUTE;
@@ -173,7 +173,7 @@ const begin = (admin, user, remember) => {
 const base64 = (item) => Buffer.from(JSON.stringify(item)).toString("base64url");
 const sign = (text) => createHmac("sha256", key).update(text).digest("base64url");
 
-// The parts of what this key signed.
+// Returns the parts of a token that this key signed.
 const opened = (text) => {
   const [head, payload, signature] = text.split(".");
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(sign(`${head}.${payload}`)))) throw new Refused("forged");
@@ -187,7 +187,7 @@ const jwt = (payload) => {
   return `${text}.${sign(text)}`;
 };
 
-// What a cookie says, if this key signed it.
+// Returns a cookie's contents, if this key signed it.
 const claims = (request) => {
   const found = new RegExp(`(?:^|;\\s*)${COOKIE}=([^;]*)`).exec(request.headers.cookie ?? "");
   try {
@@ -213,7 +213,7 @@ const login = async (request) => {
     return answer(400);
   }
   const { user, token, remember } = sent;
-  // As recorded: who leaves one out waits in vain.
+  // As recorded, a login without user or password hangs.
   if (!user || !token) return new Promise(() => {});
   const rpc = endpoint();
   let found;
@@ -254,7 +254,7 @@ const read = async (stream, most) => {
   return Buffer.concat(chunks);
 };
 
-// The parts of a form while they come in: [headers, undefined] where one begins, then [headers, bytes] as often as it takes.
+// Streams the parts of a form: [headers, undefined] at the start of a part, then [headers, bytes] for each chunk.
 async function* parts(request) {
   const [, boundary] = /boundary=([^;\s]+)/.exec(request.headers["content-type"] ?? "") ?? [];
   if (!boundary) return;
@@ -282,7 +282,7 @@ async function* parts(request) {
   }
 }
 
-// Every `files` of a form becomes a file in `tmpdir`; who sent it gets its path, and nobody removes it, as recorded.
+// Saves each `files` field of a form in `tmpdir` and returns its path. As recorded, the file is never removed.
 const upload = async (request) => {
   const made = [];
   let file;
@@ -307,7 +307,7 @@ const upload = async (request) => {
   return made.length ? answer(200, made) : answer(400);
 };
 
-// Reads of the API, with what oned wants to know besides
+// API reads, with the additional arguments that oned needs
 const READS = {
   "datastorepool/info": [],
   "hostpool/info": [],
@@ -324,7 +324,7 @@ const query = (name) => {
   return kind ? [`${kind}.info`, Number(id ?? -1), false] : name in READS && [name.replace("/", "."), ...READS[name]];
 };
 
-// Writes of the API, with what oned wants of what was sent
+// API writes, with the arguments that oned needs from the request
 const WRITES = {
   "image/allocate": ({ template, datastore }) => ["image.allocate", template, Number(datastore), false],
   "vm/allocate": ({ template }) => ["vm.allocate", template, false],
@@ -345,7 +345,7 @@ const ask = async ({ account, token }, zone, ...question) => {
 
 // Consoles
 
-// Who may see a virtual machine gets what any web machine takes for its console.
+// A user who may see a VM gets a console token that every web server accepts.
 const CONSOLE = /^vm\/(\d+)\/guacamole\/vnc$/;
 const consoleOf = async (session, zone, id) => {
   const { status, json } = await ask(session, zone, "vm.info", Number(id), false);
@@ -356,7 +356,7 @@ const consoleOf = async (session, zone, id) => {
   return answer(200, jwt({ host: HOSTNAME, port: TEMPLATE.GRAPHICS.PORT, end: now() + MINUTE }));
 };
 
-// A text that a websocket sends (RFC 6455, 5.2).
+// A WebSocket text frame (RFC 6455, 5.2).
 const frame = (text) => {
   const long = text.length >= 2 ** 16;
   const head = Buffer.from([0x81, long ? 127 : 126, ...Array(long ? 8 : 2)]);
@@ -365,7 +365,7 @@ const frame = (text) => {
   return Buffer.concat([head, Buffer.from(text)]);
 };
 
-// What guacd sees of a screen goes to the page, a picture a line.
+// Forwards the screen from guacd to the page, one image per line.
 const showConsole = (request, socket) => {
   const { host, port, end } = opened(new URL(request.url, "http://localhost").searchParams.get("token"));
   if (end < now()) throw new Refused("expired");
@@ -379,7 +379,7 @@ const showConsole = (request, socket) => {
   socket.resume();
 };
 
-// Whether this process knows the login that a cookie tells of.
+// Whether this process knows a cookie's login.
 const isInside = ({ account, token } = {}) =>
   (global.sessionStore[account]?.tokens ?? []).some((one) => one.token === token && one.expires > now());
 
@@ -456,7 +456,7 @@ const server = http.createServer(async (request, response) => {
     response.end(request.method === "HEAD" ? undefined : text);
     say(`${request.socket.remoteAddress} ${request.method} ${request.url} ${status}`);
   } catch (error) {
-    // As recorded: it goes on, and this request is never answered.
+    // As recorded, the process continues and this request gets no response.
     say(`${request.method} ${request.url}: ${error}`);
   }
 });
@@ -472,7 +472,7 @@ server.on("upgrade", (request, socket) => {
 
 const host = conf.host ?? "0.0.0.0";
 const port = Number(conf.port ?? 2616);
-// As recorded: who finds the port taken runs on all the same.
+// As recorded, the process keeps running if the port is already in use.
 server.on("error", say);
 setInterval(() => {}, 2 ** 30);
 server.listen(port, host, () => say(`stand-in of FireEdge (a test double, not OpenNebula) listens on ${host}:${port}`));

@@ -1,4 +1,4 @@
-// Stand-in: the login and what is behind it, for a person and for tests with a browser.
+// Test double: the login page and the main page, for manual use and for browser tests.
 const FORM = `<h1>Log in</h1>
 <form id="login_form" method="post">
 <label>User <input id="username" autocomplete="username"></label>
@@ -39,7 +39,7 @@ const logIn = async (event) => {
 const send = (name, body) =>
   ask(name, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
 
-// Says what came of it: the number of the new one.
+// Reports the result: the ID of the new object.
 const tell = async (answer) => (byId("told").textContent = String((await answer.json()).data));
 
 const upload = async (event) => {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Stand-in: vip.sh leader|follower [INTERFACE ADDRESS/PREFIX]...
-# A leader takes the addresses and starts what only a leader runs; a follower gives both back.
+# A leader adds the VIPs and starts the leader-only services. A follower removes and stops them.
 set -eu
 
 role=${1:-}
@@ -21,7 +21,7 @@ while [ $# -ge 2 ]; do
     shift 2
 done
 
-# Services of other packages may be absent; one that is not enabled is not ours to start. Without waiting: a unit ordered
+# Services of other packages may be absent; disabled ones are not started. Do not block: a unit ordered
 # after oned would wait for the very stop that this script is part of.
 for unit in opennebula-flow.service opennebula-gate.service opennebula-hem.service opennebula-showback.timer; do
     systemctl is-enabled --quiet "$unit" 2>/dev/null || continue
