@@ -1,1 +1,1 @@
-"""A virtual machine for tests: for every question it writes a numbered record to its disk, and answers with it."""
+"""A VM for tests: for every request it writes a numbered record to its disk, and returns that record."""

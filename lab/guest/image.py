@@ -1,4 +1,4 @@
-"""The guest's kernel and its only file system, out of Debian's packages; its disk is empty."""
+"""Build the guest's kernel and initramfs from Debian's packages. Its disk is empty."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ HERE = Path(__file__).resolve().parent
 PROGRAMS = ("init", "record", "records", "shutdown", "tpm", "efivar")
 KERNEL, BUSYBOX = "linux-image-cloud-amd64", "busybox-static"
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "button", "evdev", "efivarfs")
-DEPENDS = re.compile(rb"\0depends=([\w,-]*)\0")  # in a module's own description
+DEPENDS = re.compile(rb"\0depends=([\w,-]*)\0")  # in a kernel module's modinfo section
 DISK_MIB = 4
 FILE, FOLDER = 0o100755, 0o040755
 
 
 def built() -> Path:
-    """The folder with the files kernel, initrd and disk."""
+    """Return the cached directory with the files kernel, initrd and disk, building it if necessary."""
     recipe = b"".join((HERE / name).read_bytes() for name in (*PROGRAMS, "image.py"))
     folder = CACHE / f"guest-{hashlib.sha256(recipe).hexdigest()[:12]}"
     with locked(CACHE / ".guest.lock"):
@@ -38,7 +38,7 @@ def built() -> Path:
 
 
 def unpack(package: str, scratch: Path) -> Path:
-    """A package's files, without installing it."""
+    """Download and extract a package without installing it."""
     folder = scratch / package
     folder.mkdir()
     run(["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "download", package], cwd=folder)
@@ -64,7 +64,7 @@ def build(scratch: Path, folder: Path) -> None:
 
 
 def loaded(modules: Path) -> list[Path]:
-    """The wanted modules' files, each after those that it needs."""
+    """Return the files of the wanted kernel modules, each after its dependencies."""
     found = {path.stem.replace("-", "_"): path for path in modules.glob("kernel/**/*.ko")}
     order: list[str] = []
 
@@ -81,7 +81,7 @@ def loaded(modules: Path) -> list[Path]:
 
 
 def archive(files: dict[str, bytes]) -> bytes:
-    """An initial file system as the kernel reads it (Documentation/driver-api/early-userspace/buffer-format.rst)."""
+    """Pack an initramfs archive (see Documentation/driver-api/early-userspace/buffer-format.rst in Linux)."""
     folders = sorted({str(parent) for name in files for parent in Path(name).parents if parent.name})
     entries = [*((name, FOLDER, b"") for name in folders), *((name, FILE, text) for name, text in files.items())]
     packed = bytearray()
