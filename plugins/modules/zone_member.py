@@ -199,6 +199,7 @@ UNIT = "opennebula.service"
 BLOCKING_UNIT = "nebula-lost-servers.service"
 # dpkg rewrites this file whenever it unpacks the package.
 PACKAGE = "/var/lib/dpkg/info/opennebula.list"
+OTHER_CONFIGS = ("monitord.conf", "defaultrc")
 DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
 
 
@@ -365,7 +366,7 @@ def main() -> None:
                     PACKAGE,
                     DATASTORE_GUARD,
                     module.params["config"],
-                    os.path.join(os.path.dirname(module.params["config"]), "monitord.conf"),
+                    *(os.path.join(os.path.dirname(module.params["config"]), name) for name in OTHER_CONFIGS),
                     os.path.join(home, ".one/one_auth"),
                     os.path.join(home, ".one/one_key"),
                 )

@@ -39,6 +39,7 @@ RANGES: Mapping[str, Range] = {
     "balancer_waiting_calls": NON_NEGATIVE,
     "common_apt_cache_valid_time": NON_NEGATIVE,
     "datastore_ids": NON_NEGATIVE,
+    "frontend_driver_nice": NON_NEGATIVE,
     "frontend_rank": NON_NEGATIVE,
     "health_agent_min_free_mb": NON_NEGATIVE,
     "health_agent_min_free_percent": Range(0, 100),

@@ -86,6 +86,9 @@ frontend_log_purge_timeout: "{{ 'one_log_purge_timeout' | nebula.ha.setting }}"
 # VLAN of an Open vSwitch trunk. 7.0 and later restrict it by default (https://github.com/OpenNebula/one/commit/cee0b7a75d).
 frontend_restrict_vlan_trunks: true
 
+# Nice value of OpenNebula's drivers, from 0 to 19. With OpenNebula's 19, logins and oned's start fail on a busy host.
+frontend_driver_nice: 0
+
 # Seconds after which systemd kills an oned that does not stop.
 frontend_stop_timeout_s: 15
 

@@ -128,6 +128,10 @@ argument_specs:
           every VLAN of an Open vSwitch trunk. 7.0 and later restrict it by default (https://github.com/OpenNebula/one/commit/cee0b7a75d).
         type: bool
         default: true
+      frontend_driver_nice:
+        description: Nice value of OpenNebula's drivers, from 0 to 19. With OpenNebula's 19, logins and oned's start fail on a busy host.
+        type: int
+        default: 0
       frontend_stop_timeout_s:
         description: Seconds after which systemd kills an oned that does not stop.
         type: int

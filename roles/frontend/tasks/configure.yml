@@ -13,6 +13,13 @@
     files: "{{ __frontend_guard_files | combine({__frontend_drop_in: lookup('ansible.builtin.template', 'unit.conf.j2')}) }}"
     obsolete: ["{{ __frontend_guard | dirname }}/lib-*"]
 
+# At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
+- name: Set the priority of OpenNebula's drivers
+  ansible.builtin.lineinfile:
+    path: /etc/one/defaultrc
+    regexp: ^PRIORITY=
+    line: PRIORITY={{ frontend_driver_nice | int }}
+
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing
   ansible.builtin.include_tasks:

@@ -157,7 +157,7 @@ def test_staleness_arguments_are_passed_through(run: Run, machine: Path, given: 
 
 
 @pytest.mark.parametrize("seconds", [-60, 60])
-@pytest.mark.parametrize("younger", ["oned.conf", "monitord.conf", ".one/one_auth", ".one/one_key"])
+@pytest.mark.parametrize("younger", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"])
 def test_server_is_stale_if_a_file_is_newer_than_oned(
     run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch, younger: str, seconds: int
 ) -> None:
@@ -172,7 +172,8 @@ def test_server_is_stale_if_a_file_is_newer_than_oned(
         },
     )
     (machine / "monitord.conf").touch()
-    for name in ("oned.conf", "monitord.conf", ".one/one_auth", ".one/one_key"):
+    (machine / "defaultrc").touch()
+    for name in ("oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"):
         os.utime(machine / name, (time.time() - 3600, time.time() - 3600))
     os.utime(machine / younger, (time.time() + seconds, time.time() + seconds))
     with Oned() as oned:
