@@ -97,6 +97,7 @@ def test_a_failed_export_fails_the_driver(tmp_path):
     [
         ("<SOURCE>0a1b2c3d</SOURCE><TEMPLATE><BACKUP_JOB_ID><![CDATA[3]]></BACKUP_JOB_ID></TEMPLATE>", True),
         ("<TEMPLATE><BACKUP_JOB_ID><![CDATA[3 4]]></BACKUP_JOB_ID></TEMPLATE>", False),
+        ("<SOURCE>0a</SOURCE>", False),
         ("<BACKUP_INCREMENTS><INCREMENT><SOURCE>latest</SOURCE></INCREMENT></BACKUP_INCREMENTS>", False),
     ],
 )

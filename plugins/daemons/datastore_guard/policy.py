@@ -18,9 +18,11 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 ADMINISTRATOR = "0"
 BACKUP_DRIVERS = ("restic", "rsync")
 BACKUP_SCHEME = re.compile(r"(restic|rsync)[+:]")
-# SCHEME://DATASTORE/JOB/INCREMENT:SNAPSHOT,.../FILE. The drivers pass these parts to a shell.
+# INCREMENT:SNAPSHOT. restic accepts any prefix of an ID, with which a user could find IDs digit by digit.
+LINK = r"\d+:(?(restic)[0-9a-f]{8,}|[0-9a-f]+)"
+# SCHEME://DATASTORE/JOB/LINK,.../FILE. The drivers pass these parts to a shell.
 BACKUP_URL = re.compile(
-    r"(?:restic|rsync)(?:\+rbd)?://(?P<datastore>\d+)/\d*/(?P<chain>\d+:[0-9a-f]+(?:,\d+:[0-9a-f]+)*)/[\w./@+-]+",
+    rf"(?:(?P<restic>restic)|rsync)(?:\+rbd)?://(?P<datastore>\d+)/\d*/(?P<chain>{LINK}(?:,{LINK})*)/[\w./@+-]+",
     re.ASCII,
 )
 CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")

@@ -4,7 +4,8 @@
 # The restic driver passes the IDs of a backup image's job and snapshots to a shell, and the image's owner can edit them.
 module NebulaBackupIds
 
-    FORMATS = { 'BACKUP_JOB_ID' => /\A\d*\z/, 'SOURCE' => /\A\h*\z/ }.freeze
+    # restic would also accept a short prefix of a snapshot's ID, which is easy to guess.
+    FORMATS = { 'BACKUP_JOB_ID' => /\A\d*\z/, 'SOURCE' => /\A(\h{8,})?\z/ }.freeze
 
     def initialize(action, *)
         root = REXML::Document.new(action).root

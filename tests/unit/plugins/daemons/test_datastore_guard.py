@@ -76,6 +76,10 @@ def test_restore_admits_no_other_copy(restoring, text):
     assert not admits(restoring, "CP", text)
 
 
+def test_rsync_backup_has_shorter_ids():
+    assert admits(Policy(), "STAT", stat("rsync://100//0:0a1b2c/disk.0.0", "rsync"))
+
+
 def test_grant_expires(restoring):
     assert not admits(restoring, "CP", copy(), GRANT_LIFETIME_S + 1)
 
@@ -118,6 +122,7 @@ def test_format_and_file_system_of_an_empty_image_must_be_one_word(image_format,
         (f"{URL}'", "restic"),
         (f"{URL} $(date)", "restic"),
         (f"restic://100/3/0:latest{FILE}", "restic"),
+        (f"restic://100/3/0:0a{FILE}", "restic"),
         (f"ssh://100/3/0:0a1b2c3d{FILE}", "restic"),
         (f"{URL};", "fs"),
         ("ssh://node:/file\nhttp://images.invalid/", "fs"),

@@ -98,7 +98,7 @@ def test_input_is_normalized(variable: str, typed: Any, clean: Any) -> None:
         (
             "one_workarounds_off",
             ["parting", "partin"],
-            "no workaround named partin; choose from backup_secrets, ",
+            "no workaround named partin; choose from backup_ids, ",
         ),
         ("one_zone_name", ["a"], "a single value"),
         ("one_datastore_source", "a\nb", "one line"),
