@@ -23,6 +23,8 @@
 - name: Update the zone
   delegate_to: "{{ kvm_node_frontend }}"
   run_once: true
+  # Otherwise an unreachable front-end would fail only the first node, and the others would continue without a result.
+  any_errors_fatal: true
   vars:
     __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
   block:
