@@ -18,10 +18,11 @@ HOOKS = ("pre-up", "up", "post-up", "pre-down", "down", "post-down")
 SET_MTU = "post-up ip link set dev $IFACE mtu "
 ADD_VLAN = "pre-up test -d /sys/class/net/$IFACE || ip link add name $IFACE "
 _DEVICE_OPTION = re.compile(r"mtu|hwaddress|slaves|(bond|bridge|vlan|ethernet|link|offload|hardware)-.*")
-# The options of the families inet and inet6, and those of the packages resolvconf and vlan.
+# The options of the families inet and inet6, and those of the packages resolvconf and vlan, and cloud-init's dns.
 _IP_OPTION = re.compile(
     r"address|netmask|network|broadcast|gateway|metric|pointopoint|scope|accept-ra|autoconf|privext|preferred-lifetime"
-    r"|dhcp|request-prefix|hostname|leasetime|vendor|client|(dad|ll)-(attempts|interval)|dns-.*|ip-(proxy-arp|rp-filter)"
+    r"|dhcp|request-prefix|hostname|leasetime|vendor|client|(dad|ll)-(attempts|interval)|dns(-.*)?"
+    r"|ip-(proxy-arp|rp-filter)"
 )
 _DEVICE_PROGRAMS = ("ethtool", "mii-tool", "tc", "brctl", "bridge", "ifenslave")
 _IP_PROGRAMS = ("route", "arp", "arping", "resolvconf", "resolvectl")
@@ -149,9 +150,9 @@ def _find_effect(words: Sequence[str]) -> _Effect:
         return _Effect.UNKNOWN if any(map(_OPAQUE_RULE.fullmatch, " ".join(arguments).split())) else _Effect.RULE
     operands = [word for word in arguments if not word.startswith("-")]
     if program == "ip" and operands:
-        return _find_ip_effect(operands[0], operands[1:])
+        return _find_ip_effect(operands)
     if program == "ifconfig":
-        has_address = any(re.match(r"(?!0\.0\.0\.0)\d+\.\d+\.|inet6", word) for word in operands)
+        has_address = any(re.match(r"(?!0\.0\.0\.0)\d+\.\d+\.|inet6|(add|del)$", word) for word in operands)
         return _Effect.IP if has_address or ":" in "".join(operands[:1]) else _Effect.DEVICE
     if program == "sysctl" and operands and all("=" in word for word in operands):
         return _Effect.SYSCTL if any(map(sysctl.PER_INTERFACE.search, operands)) else _Effect.NONE
@@ -164,8 +165,10 @@ def _find_file_effect(path: str) -> _Effect:
     return _Effect.DEVICE if path.startswith(("/sys/", "/proc/irq/")) else _Effect.UNKNOWN
 
 
-def _find_ip_effect(subject: str, arguments: Sequence[str]) -> _Effect:
+def _find_ip_effect(operands: Sequence[str]) -> _Effect:
     """Classify a call of ip, which takes any abbreviation, and tries its subjects in this order."""
+    # The value of the option -family precedes the subject.
+    subject, *arguments = operands[1:] if operands[0] in ("inet", "inet6") and operands[1:] else operands
     subjects = ("address", "route", "rule", "neighbor", "neighbour", "link", "nexthop", "token")
     subject = next((known for known in subjects if known.startswith(subject)), "")
     if subject == "link":

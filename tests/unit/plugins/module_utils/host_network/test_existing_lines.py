@@ -44,6 +44,7 @@ def refusal(machine: Machine, bridge: str = "br0", declared: str = "") -> str:
         "up for feature in tso gso; do ethtool -K $IFACE $feature off; done",
         "up echo ff > /sys/class/net/eno1/queues/rx-0/rps_cpus",
         "description uplink",
+        "pre-up ip -family inet addr flush dev eno1",
     ],
 )
 def test_device_lines_stay_on_the_nic(line: str) -> None:
@@ -67,6 +68,12 @@ def test_device_lines_stay_on_the_nic(line: str) -> None:
         "pre-up iptables -A INPUT -i {} -p tcp --dport 111 -j DROP",
         "post-down ip route del 10.0.0.0/8 dev {}",
         "down ip addr flush dev {}",
+        "up ifconfig {} add 2001:db8::11/64",
+        # From OVHcloud's guide to IPv6.
+        "post-up /sbin/ip -f inet6 route add 2001:db8::ff dev {}",
+        "pre-down /sbin/ip -f inet6 route del default via 2001:db8::ff",
+        # Some releases of cloud-init write this line, which ifupdown ignores.
+        "dns {'nameservers': ['192.0.2.2'], 'search': []}",
     ],
 )
 def test_ip_commands_follow_the_address(line: str) -> None:
