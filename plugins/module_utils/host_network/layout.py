@@ -212,8 +212,9 @@ class Layout:
         return tuple(other for other in candidates if self._find_successor(other) == name)
 
     def _find_mode(self, name: str) -> str:
-        """Return a declared bond's mode. The switch expects the one that an existing bond has."""
-        current = self._links.get(name, Link()).mode
+        """Return a declared bond's mode. The switch expects the current one, unless the bond has no ports."""
+        has_ports = name in self._links and list_lower(name, self._links)
+        current = self._links[name].mode if has_ports else ""
         return self._interfaces[name].mode or current or self._find_configured_mode(name) or bonds.DEFAULT_MODE
 
     def _build_bond(self, name: str, link: Link) -> Link:

@@ -94,6 +94,13 @@ def test_bond_that_no_file_defines_keeps_the_kernels_options(fresh: Machine) -> 
     )
 
 
+def test_bond_without_ports_does_not_keep_the_kernels_mode(fresh: Machine) -> None:
+    """Loading the module bonding can create an empty bond0 in the mode balance-rr, which no switch expects."""
+    fresh.links["bond0"] = Link("bond", mode="balance-rr", up=False)
+    fresh.apply(declared=declare())
+    check_settings(fresh, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
+
+
 def test_declared_option_changes_a_running_bond_and_is_rolled_back(bonded: Machine) -> None:
     plan = bonded.apply(declared=declare("lacp_rate: slow"))
     check_settings(
