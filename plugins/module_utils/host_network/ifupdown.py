@@ -282,7 +282,10 @@ class Ifupdown:
         current = list(filter(is_device_setting, self._list_options(name)))
         # bridge-utils would apply the option mtu to the ports too, where VLANs may need a larger one.
         own = [f"{SET_MTU}{link.mtu}" if link.kind == BRIDGE else f"mtu {link.mtu}"]
-        replaced = {"mtu", *(["bond-master"] if target.rewired else [])}
+        replaced = {"mtu"}
+        if target.rewired and _list_values(current, "bond-master"):
+            # A port may repeat its bond's options. Without bond-master, ifenslave would take that port for a bond.
+            replaced |= {key for key in map(get_key, current) if key.startswith("bond-")}
         defaults = []
         if target.defined:
             replaced |= {*_PORT_LISTS, "bond-mode", "vlan-raw-device"}
@@ -296,6 +299,7 @@ class Ifupdown:
                 if self.find_bond_mode(name) != link.mode:
                     replaced |= {key for key in map(get_key, current) if not _suits_mode(key, link.mode)}
                 defaults = [] if "bond-arp-interval" in set(map(get_key, current)) - replaced else ["bond-miimon 100"]
+                defaults += self._find_primary(name, target.ports) if _suits_mode("bond-primary", link.mode) else []
             # ifupdown itself creates a VLAN that is named PARENT.ID.
             elif link.kind == VLAN and "." not in name:
                 own.append(f"{ADD_VLAN}link {link.parent} type vlan id {link.id}")
@@ -305,6 +309,13 @@ class Ifupdown:
         kept = [option for option in current if get_key(option) not in replaced and not option.startswith(prefixes)]
         kept += [option for option in defaults if get_key(option) not in map(get_key, kept)]
         return own + kept + ([f"hwaddress {target.mac}"] if target.mac else [])
+
+    def _find_primary(self, bond: str, ports: Sequence[str]) -> List[str]:
+        """Return the bond-primary line, if any, of the ports that add themselves to a bond with bond-master."""
+        members = (
+            options for options in map(self._list_options, ports) if bond in _list_values(options, "bond-master")
+        )
+        return [option for options in members for option in options if get_key(option) == "bond-primary"][:1]
 
     def after(self, files: Mapping[str, Optional[str]]) -> Ifupdown:
         """Return the configuration with these files in place."""

@@ -101,6 +101,19 @@ def test_bond_without_ports_does_not_keep_the_kernels_mode(fresh: Machine) -> No
     check_settings(fresh, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
 
 
+@pytest.mark.parametrize("own", ["", " bond-primary eno3\n"])
+def test_bond_options_leave_the_ports_with_bond_master(own: str) -> None:
+    """ifenslave takes a stanza with bond-mode and without bond-master for that of a bond."""
+    port = "auto {0}\niface {0} inet manual\n bond-master bond0\n bond-mode 1\n bond-primary eno2 eno3\n"
+    bond = f"auto bond0\niface bond0 inet manual\n bond-slaves none\n bond-mode 1\n{own}"
+    machine = add_bond(Machine({MAIN: INSTALLED + port.format("eno2") + port.format("eno3") + bond}))
+    machine.links["bond0"] = Link("bond", mode="active-backup")
+    machine.apply(declared=declare())
+    check_settings(machine, f"mode active-backup, miimon 100, primary {'eno3' if own else 'eno2 eno3'}", "")
+    ports = [stanza.options for stanza in parse(machine.files[MAIN]) if stanza.interface in ("eno2", "eno3")]
+    assert ports == [("mtu 1500",)] * 2
+
+
 def test_declared_option_changes_a_running_bond_and_is_rolled_back(bonded: Machine) -> None:
     plan = bonded.apply(declared=declare("lacp_rate: slow"))
     check_settings(
