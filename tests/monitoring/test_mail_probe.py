@@ -14,8 +14,9 @@ from ansible_collections.nebula.ha.plugins.module_utils.monitoring import config
 
 from tests.monitoring.mailbox import Mailbox
 from tests.monitoring.test_notifications import HERE, PASSWORD, settings
-from tests.monitoring.timeline import configure
+from tests.monitoring.timeline import Timeline, configure
 from tests.ports import free_port
+from tests.unit.plugins.module_utils.cloud.clouds import says
 
 OPTIONS = {"servers": True, "timeout": 60}
 
@@ -95,3 +96,20 @@ def test_a_wrong_password_is_not_repeated_but_a_corrected_one_is_tried_at_once(w
     assert "535" in probe()
     os.utime(path, ns=(written, written + 10**9))
     assert probe() == ""
+
+
+@pytest.mark.parametrize(
+    ("changed", "interval", "subject"),
+    [({"one_smtp_password": "wrong"}, 3600, config.LOGIN_SUBJECT), ({"one_smtp_hello": "fe1"}, 600, "")],
+)
+def test_rejected_login_is_retried_hourly_and_labeled(write, tmp_path, changed, interval, subject):
+    write(**changed)
+    found = monitoring.probe_mail(OPTIONS)
+    assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (interval - 1, interval)] == [False, True]
+    (series,) = Timeline(tmp_path).run(10, says("fe1", "mail", **found)).series("nebula_problem")
+    assert f'subject="{subject}"' in series
+
+
+def test_timed_out_probe_is_not_repeated_in_every_round():
+    """A server may delay its reply to a wrong password."""
+    assert [prober.is_due("mail", age, {"failure": "no response"}) for age in (20, 120)] == [False, True]

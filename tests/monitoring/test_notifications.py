@@ -204,6 +204,15 @@ def test_silenced_and_ignored_alerts_and_the_heartbeat_send_no_mail(start):
     assert subjects(cloud, 2) == ["[One] node2 has failed", "[One] node1 has failed"]
 
 
+def test_alert_about_a_rejected_login_is_not_mailed(start):
+    cloud = start()
+    labels = {"alertname": "NebulaAdvice", "severity": "advice", "code": "alerts_undelivered"}
+    fire(cloud, "fe2", subject=config.LOGIN_SUBJECT, **labels)
+    assert wait_for(lambda: cloud.hooks, bool, WAIT_S)[0][2]["receiver"] == "no_mail"
+    fire(cloud, "fe3", **labels)
+    assert subjects(cloud, 1) == ["[One] fe3 has failed"]
+
+
 def test_a_test_alert_passes_the_silence_of_a_shutdown(start):
     cloud = start()
     assert silence(cloud, "", 600)
@@ -342,6 +351,6 @@ def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, int
 def test_a_url_in_no_proxy_is_requested_directly():
     values = settings(one_alert_webhook="https://hooks.example.org/x", one_heartbeat_url="https://example.com/x")
     proxy = Proxy.build("http://proxy:3128", ["example.org"])
-    operators, _events, heartbeat, _nobody = config.configure_alertmanager(values, "fe1", "", proxy)["receivers"]
+    operators, _events, heartbeat, *_rest = config.configure_alertmanager(values, "fe1", "", proxy)["receivers"]
     assert "http_config" not in operators["webhook_configs"][0]
     assert heartbeat["webhook_configs"][0]["http_config"] == {"proxy_url": "http://proxy:3128"}

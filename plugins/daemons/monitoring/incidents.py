@@ -13,6 +13,8 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ...module_utils.monitoring.config import LOGIN_SUBJECT
+from ...module_utils.monitoring.smtp import is_login_rejected
 from ...module_utils.zone.protection import DOWN
 from .. import events
 from ..events import Event
@@ -200,7 +202,9 @@ class Tracker:
 
 
 def find_subject(problem: Problem) -> str:
-    """Return what tells a problem from others with its code and host: its VM, or the name of Ceph's health check."""
+    """Return what tells a problem from others with its code and host: its VM, Ceph's health check, or the login."""
+    if problem["code"] == "alerts_undelivered" and is_login_rejected(problem["sentence"]):
+        return LOGIN_SUBJECT
     check = re.match(r"Ceph reports (\w+),", problem["sentence"])
     return check[1] if check else str(problem.get("vm", ""))
 

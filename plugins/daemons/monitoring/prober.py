@@ -15,6 +15,7 @@ from xml.etree import ElementTree
 
 from ...module_utils.cloud import checks
 from ...module_utils.cloud.probes import ProbeError, Probes, ProbeValues, run_probes
+from ...module_utils.monitoring.smtp import is_login_rejected
 from ...module_utils.zone.client import (
     CallError,
     Client,
@@ -35,13 +36,14 @@ INTERVAL_S = 20.0
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "share"), 60.0),
     **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
+    "mail": 600.0,
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
-    # So does a mail server.
-    "mail": 600.0,
 }
 # After a temporary error, the mail server is probed again before the missing heartbeat raises an alarm.
 TEMPORARY_S = 120.0
+# A mail server locks an account too, and may reset its count of failed logins only after a pause.
+REJECTED_LOGIN_S = 3600.0
 # The probe `protection` reads all VMs from oned, at no more than this average rate.
 VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
@@ -91,8 +93,10 @@ def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
     failed = result is not None and result["failure"] is not None
     if name == "protection" and result and result.get("status"):
         return age >= len(result["status"]["vms"]) / VMS_PER_S
-    if name == "mail" and result and result.get("temporary"):
+    if name == "mail" and result and (failed or result.get("temporary")):
         return age >= TEMPORARY_S
+    if name == "mail" and result and is_login_rejected(result.get("error", "")):
+        return age >= REJECTED_LOGIN_S
     return failed or age >= SLOW_S.get(name, 0.0)
 
 

@@ -23,6 +23,8 @@ SMTP_PORT, SUBMISSION_PORT, IMPLICIT_TLS_PORT = 25, 587, 465
 NO_PROXY = Proxy()
 # Alerts that report something that happened. Their end is no news.
 EVENT_ALERTS = "NebulaVmRestarted|NebulaTest"
+# The label `subject` of the alert about a login that the mail server rejects.
+LOGIN_SUBJECT = "SMTP login"
 ALERT_VARIABLES = (
     "one_alert_email",
     "one_alert_format",
@@ -97,6 +99,7 @@ def configure_alertmanager(
     values: Mapping[str, Any], host: str, address: str = "", proxy: Proxy = NO_PROXY
 ) -> dict[str, Any]:
     """Return the configuration for the ALERT_VARIABLES, with the operators' receiver first. It contains secrets."""
+    advice = {"group_by": ["cloud"], "group_wait": "1m", "repeat_interval": "7d"}
     routes: list[dict[str, Any]] = [
         {
             "matchers": ['alertname="NebulaHeartbeat"'],
@@ -121,7 +124,9 @@ def configure_alertmanager(
             "receiver": "events",
             "group_by": ["cloud", "alertname", "test"],
         },
-        {"matchers": ['severity="advice"'], "group_by": ["cloud"], "group_wait": "1m", "repeat_interval": "7d"},
+        # Alertmanager would try to mail this alert several times a minute, with the password that is rejected.
+        {"matchers": ['code="alerts_undelivered"', f'subject="{LOGIN_SUBJECT}"'], "receiver": "no_mail", **advice},
+        {"matchers": ['severity="advice"'], **advice},
     ]
     if values["one_alerts_ignored"]:
         codes = "|".join(values["one_alerts_ignored"])
@@ -143,6 +148,7 @@ def configure_alertmanager(
             _configure_receiver("events", values, hello, proxy, resolved=False),
             {"name": "heartbeat", "webhook_configs": heartbeat},
             {"name": "nobody"},
+            _configure_receiver("no_mail", {**values, "one_alert_email": []}, hello, proxy, resolved=True),
         ],
     }
 

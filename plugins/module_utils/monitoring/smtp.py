@@ -27,6 +27,11 @@ class MailError(Exception):
         self.permanent = permanent
 
 
+def is_login_rejected(message: str) -> bool:
+    """Return whether a message reports a rejected login, each repetition of which may count toward a lockout."""
+    return "the server rejects the login" in message
+
+
 def verify_mail(mail: Mapping[str, Any], timeout: float) -> None:
     """Hold Alertmanager's dialog for an entry of its email_configs, and quit before the message."""
     host, _colon, port = mail["smarthost"].rpartition(":")
