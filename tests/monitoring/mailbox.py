@@ -77,5 +77,5 @@ class Mailbox:
         return "250 OK"
 
     def since(self, moment: float, subject_end: str = "") -> list[Mail]:
-        """Return the mail that arrived after a moment, if its subject has this end."""
+        """Return the mail that arrived after a moment, if its subject ends with `subject_end`."""
         return [mail for mail in self.mails if mail.at >= moment and mail.subject.endswith(subject_end)]

@@ -93,7 +93,7 @@ def test_outdated_results_are_not_served(config, server):
     assert "outdated" in collector.fetch(HERE, config.port)["msg"]
 
 
-def test_a_stopped_exporter_is_not_a_failed_host(config):
+def test_stopped_exporter_does_not_count_as_host_failure(config):
     assert collector.fetch(HERE, config.port) == {"msg": "nebula-exporter does not respond (connection refused)"}
 
 
@@ -105,7 +105,7 @@ def test_costly_probes_run_less_often_until_they_fail(name, age, failure, due):
     assert prober.is_due(name, age, {"failure": failure}) == due
 
 
-def test_a_large_cloud_is_read_less_often():
+def test_vm_poll_interval_grows_with_the_vm_count():
     result = {"failure": None, "status": {"vms": [{}] * 2000}}
     assert [prober.is_due("protection", age, result) for age in (20, 100)] == [False, True]
 
@@ -126,12 +126,12 @@ def test_the_page_needs_a_login(config, server, path, session):
 
 @settings(max_examples=100)
 @given(st.one_of(st.text(), st.binary().map(lambda raw: f"Basic {base64.b64encode(b':' + raw).decode()}")))
-def test_any_authorization_header_gives_a_printable_session_or_none(header):
+def test_authorization_header_parses_to_a_printable_session_or_none(header):
     session = parse_authorization(header)
     assert not session or (":" in session and session.isprintable())
 
 
-def test_the_page_is_live_and_shows_html_as_text(config, server, tmp_path):
+def test_page_refreshes_and_escapes_html(config, server, tmp_path):
     cloud = Timeline(tmp_path)
     cloud.record("node1", f"Restarting {HTML} on node2", HTML)
     cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))

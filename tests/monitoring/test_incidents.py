@@ -1,4 +1,4 @@
-"""A host's failure is one incident, from which nothing unrelated disappears."""
+"""A host failure and its symptoms form one incident, which hides no unrelated problems."""
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons import events
@@ -22,12 +22,12 @@ def uncovered(cloud):
     return [line.split('"')[1] for line in cloud.series("nebula_problem") if 'covered="false"' in line]
 
 
-def test_a_brief_gap_is_no_incident(cloud):
+def test_brief_outage_opens_no_incident(cloud):
     assert cloud.run(30, down("node1")).series("nebula_host_failed") == []
     assert cloud.run(10).run(30, down("node1")).series("nebula_host_failed") == []
 
 
-def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
+def test_incident_reports_vms_fencing_and_restarts(cloud):
     cloud.run(10, down("node1"), vms(WEB)).record("node1", "node1 was fenced")
     cloud.run(10, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
     (incident,) = cloud.run(20, down("node1"), vms(MOVED)).series("nebula_host_failed")
@@ -37,7 +37,7 @@ def test_an_incident_names_the_vms_the_fencing_and_the_restarts(cloud):
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_one_that_left(cloud, restarted):
+def test_incident_accounts_for_migrations_after_the_last_probe(cloud, restarted):
     cloud.record("node1", "node1 was fenced")
     if restarted:
         cloud.record("node1", "Restarting db (8) on node2", "db (8)")
@@ -45,26 +45,26 @@ def test_an_incident_names_the_vm_that_arrived_after_the_last_probe_and_not_the_
     assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
 
 
-def test_an_incident_that_begins_without_a_vm_status_uses_the_last_one(cloud):
+def test_incident_falls_back_to_the_last_known_vm_status(cloud):
     """A front-end that regains its link causes an election, during which no host reports the VMs."""
     cloud.run(30, down("node1"), vms(MOVED, VmStatus(8, "db", "node1")))
     (incident,) = cloud.run(10, down("node1"), vms(), fails("fe1", "protection")).series("nebula_host_failed")
     assert "These VMs ran on it: db (8)." in incident
 
 
-def test_an_incident_names_no_vm_that_arrived_during_the_recovery(cloud):
+def test_incident_omits_vms_that_arrive_during_recovery(cloud):
     cloud.run(60, down("node1")).run(120, fails("node1", "libvirt"))
     cloud.record("node1", "Restarting new (9) on node1", "new (9)")
     (incident,) = cloud.run(10, fails("node1", "libvirt")).series("nebula_host_failed")
     assert "These VMs ran on it: web (7)." in incident
 
 
-def test_an_incident_names_a_vm_that_was_moved_and_is_still_down(cloud):
+def test_incident_lists_a_moved_vm_that_is_still_down(cloud):
     cloud.run(40, down("node1"), vms(VmStatus(7, "web", "node2", "down", "restart", "keeps failing", "Fix it.")))
     assert "These VMs ran on it: web (7)." in cloud.series("nebula_host_failed")[0]
 
 
-def test_a_host_that_is_fenced_and_back_at_once_is_reported(cloud):
+def test_fenced_host_is_reported_despite_a_quick_reboot(cloud):
     cloud.record("node1", "node1 was fenced")
     cloud.record("node1", "Restarting web (7) on node2", "web (7)")
     (incident,) = cloud.run(40, vms(MOVED)).series("nebula_host_failed")
@@ -80,7 +80,7 @@ def test_an_incident_lasts_until_the_host_has_recovered(cloud):
     assert cloud.run(50).series("nebula_host_failed") == []
 
 
-def test_a_problem_that_outlasts_the_recovery_is_reported_by_itself(cloud):
+def test_problem_that_outlasts_recovery_is_reported_separately(cloud):
     cloud.run(60, down("node1")).run(900, fails("node1", "libvirt"))
     assert (cloud.series("nebula_host_failed"), uncovered(cloud)) == ([], ["hypervisor_down"])
 
@@ -93,7 +93,7 @@ def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
 
 
 def test_an_earlier_problem_is_not_covered(cloud):
-    """Nor is it resolved, although the host no longer reports it."""
+    """The problem also stays unresolved, although the failed host no longer reports it."""
     cloud.run(120, fails("node1", "libvirt")).run(60, down("node1"))
     assert uncovered(cloud) == ["hypervisor_down"]
     assert uncovered(cloud.run(10)) == []
@@ -106,7 +106,7 @@ def test_a_vm_stays_down_while_its_state_is_unknown(cloud):
     assert uncovered(cloud.run(10, vms(WEB))) == []
 
 
-def test_a_certificate_that_expires_sooner_resolves_nothing(cloud):
+def test_certificate_escalation_keeps_the_earlier_alert(cloud):
     for days in (20, 3):
         cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
     assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
@@ -114,7 +114,7 @@ def test_a_certificate_that_expires_sooner_resolves_nothing(cloud):
 
 
 @pytest.mark.parametrize(("dead", "blamed"), [("node1", "node1"), ("cache1", "")])
-def test_an_effect_is_attributed_to_a_host_of_its_kind_even_if_it_came_first(cloud, dead, blamed):
+def test_early_symptom_is_attributed_to_a_failed_host_with_the_matching_role(cloud, dead, blamed):
     cloud.run(10, vms(EXPOSED)).run(60, down(dead), vms(EXPOSED))
     assert f'code="vm_unprotected",severity="advice",host="{blamed}"' in cloud.history[-1]
 
@@ -124,14 +124,14 @@ def test_a_later_restart_of_a_dead_hosts_vm_is_reported(cloud):
     assert len(cloud.run(10, down("node1"), vms(MOVED)).series("nebula_vm_restarted")) == 1
 
 
-def test_fencing_from_before_monitoring_changes_nothing(tmp_path):
+def test_fencing_before_monitoring_started_is_ignored(tmp_path):
     cloud = Timeline(tmp_path)
     cloud.events.append(events.Event(NOW - DAY, "node1", "node1 was fenced"))
     (incident,) = cloud.run(10, vms(WEB)).run(40, down("node1")).series("nebula_host_failed")
     assert ("web (7)" in incident, "fenced" in incident) == (True, False)
 
 
-def test_an_isolated_frontend_blames_no_other_host(cloud):
+def test_isolated_frontend_reports_no_host_failures(cloud):
     cloud.run(120, down("fe2", "fe3", "node1", "node2"))
     assert cloud.series("nebula_host_failed") == cloud.series("nebula_problem") == []
     assert 'host="fe1"' in cloud.series("nebula_isolated")[0]

@@ -69,7 +69,7 @@ def test_an_untrusted_certificate_is_reported(write, monkeypatch):
     assert "the certificate of 127.0.0.1 is not trusted" in monitoring.probe_mail(OPTIONS)["error"]
 
 
-def test_a_closed_port_and_one_that_waits_for_tls_are_temporary_errors(write):
+def test_closed_port_and_missing_greeting_are_temporary_errors(write):
     with socket.create_server((HERE, 0)) as listener:
         write(one_smtp_server=f"{HERE}:{listener.getsockname()[1]}")
         assert "if it begins with TLS, use port 465" in monitoring.probe_mail({**OPTIONS, "timeout": 0.5})["error"]
@@ -78,7 +78,7 @@ def test_a_closed_port_and_one_that_waits_for_tls_are_temporary_errors(write):
     assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (60, 120)] == [False, True]
 
 
-def test_a_wrong_password_is_not_repeated_but_a_corrected_one_is_tried_at_once(write, tmp_path, monkeypatch):
+def test_rejected_login_is_retried_early_only_after_a_config_change(write, tmp_path, monkeypatch):
     path = write(one_smtp_password="wrong-password")
     options = complete_probes({"timeout": 60, "monitoring": {"address": HERE, "servers": True}})
     mail = checks.probes(options)["mail"]

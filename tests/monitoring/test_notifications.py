@@ -134,8 +134,8 @@ def silence(cloud, host, duration, create=True, check_mode=False):
     return alert_silence.silence(cloud.api, module)
 
 
-def test_the_last_of_five_alertmanagers_waits_less_than_the_interval_of_any_resolved_message():
-    """Otherwise Alertmanager 0.25 sends most alerts, and their ends, a second time."""
+def test_peer_wait_of_five_alertmanagers_is_below_every_group_interval():
+    """Otherwise Alertmanager 0.25 sends most alerts, and their resolutions, a second time."""
     unit = (FILES.parent / "templates/nebula-alertmanager.service.j2").read_text()
     wait = 4 * int(re.search(r"--cluster.peer-timeout=(\d+)s", unit)[1])
     root = config.configure_alertmanager(settings(), "fe1")["route"]
@@ -144,7 +144,7 @@ def test_the_last_of_five_alertmanagers_waits_less_than_the_interval_of_any_reso
     assert wait < min(int(interval[:-1]) * {"s": 1, "m": 60}[interval[-1]] for interval in intervals)
 
 
-def test_prometheus_leaves_its_own_hosts_failure_to_the_others(tmp_path):
+def test_prometheus_drops_the_failure_alert_of_its_own_host(tmp_path):
     """The webhook takes Alertmanager's place. Two deliveries of the last rule's alert span a whole evaluation."""
     own = "fe-1.lab"
     alerts = [("NebulaHostFailed", host) for host in (own, f"{own}2", "fe-1-lab")] + [("NebulaQuorumLost", own)]
@@ -166,7 +166,7 @@ def test_prometheus_leaves_its_own_hosts_failure_to_the_others(tmp_path):
         assert set(wait_for(list_received, lambda got: got.count(alerts[-1]) > 1, WAIT_S)) == set(alerts[1:])
 
 
-def test_alertmanager_leaves_its_own_hosts_failure_to_the_others(start):
+def test_alertmanager_drops_the_failure_alert_of_its_own_host(start):
     cloud = start()
     fire(cloud, "fe1")
     fire(cloud, "fe10")
@@ -175,7 +175,7 @@ def test_alertmanager_leaves_its_own_hosts_failure_to_the_others(start):
     assert subjects(cloud, 2) == ["[One] fe10 has failed", "[One] Resolved: fe10 has failed"]
 
 
-def test_a_failure_and_its_end_are_one_plain_mail_each(start):
+def test_firing_and_resolved_alert_each_send_one_plain_text_mail(start):
     cloud = start()
     fire(cloud, "node1")
     subjects(cloud, 1)
@@ -213,7 +213,7 @@ def test_alert_about_a_rejected_login_is_not_mailed(start):
     assert subjects(cloud, 1) == ["[One] fe3 has failed"]
 
 
-def test_a_test_alert_passes_the_silence_of_a_shutdown(start):
+def test_shutdown_silence_does_not_mute_the_test_alert(start):
     cloud = start()
     assert silence(cloud, "", 600)
     fire(cloud, "node1")
@@ -225,7 +225,7 @@ def test_a_test_alert_passes_the_silence_of_a_shutdown(start):
     ("wrong", "kind", "cause"),
     [({"password": "wrong-password"}, "email", "535"), ({"path": "/broken/token123"}, "webhook", "400")],
 )
-def test_a_failed_delivery_names_its_cause_and_no_secret(start, tmp_path, wrong, kind, cause):
+def test_delivery_failure_reports_its_cause_without_secrets(start, tmp_path, wrong, kind, cause):
     cloud = start(**wrong)
     with pytest.raises(AlertmanagerError, match=f"Sending by {kind} failed"):
         alert_test.deliver(cloud.api, "One", ["email", "webhook"], WAIT_S)
@@ -266,7 +266,7 @@ def test_the_greeting_is_a_full_name_or_an_address_literal(host, given, greeting
     assert mail["hello"] == greeting
 
 
-def test_the_log_names_what_is_undelivered_until_the_next_reload(start):
+def test_failed_integrations_are_read_from_the_log_until_a_reload(start):
     cloud = start(path="/broken/token123", password="wrong-password")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     fire(cloud, "node1")
@@ -278,7 +278,7 @@ def test_the_log_names_what_is_undelivered_until_the_next_reload(start):
     assert wait_for(lambda: find_undelivered(cloud.log()), lambda got: not got, WAIT_S) == {}
 
 
-def test_a_failed_heartbeat_is_not_taken_for_the_alerts_webhook(start):
+def test_heartbeat_failure_is_distinguished_from_webhook_failure(start):
     cloud = start(beat="/broken")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     assert list(wait_for(lambda: find_undelivered(cloud.log()), bool, WAIT_S)) == ["heartbeat"]
@@ -312,7 +312,7 @@ def require_release(integration):
 
 
 @pytest.mark.parametrize("integration", CHATS)
-def test_a_chat_gets_the_alert_and_its_end_as_text_of_limited_length(start, integration):
+def test_chat_gets_firing_and_resolved_alerts_escaped_and_truncated(start, integration):
     require_release(integration)
     parse, escaped = CHATS[integration]
     path = "/bot1:token/sendMessage?chat_id=-100" if integration == "telegram" else "/hook?sp=%2Ftriggers&sig=a_b"

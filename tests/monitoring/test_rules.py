@@ -68,7 +68,7 @@ def test_a_failed_host_is_one_alert_until_it_has_recovered(cloud, expect):
     expect(convert(cloud.history), {40: [], **dict.fromkeys(range(60, 940, 40), failed), 980: [], 1090: []})
 
 
-def test_a_restarted_prometheus_ignores_what_has_ended_meanwhile(cloud, expect):
+def test_restarted_prometheus_ignores_stale_series(cloud, expect):
     """Prometheus marks a series as ended only if it sees that happen."""
     series = convert(cloud.run(60, down("node1")).run(200).history)
     series = [{**one, "values": one["values"].replace("stale", "_")} for one in series]
@@ -76,13 +76,13 @@ def test_a_restarted_prometheus_ignores_what_has_ended_meanwhile(cloud, expect):
     expect([*series, recorded], {100: ['{alertname="NebulaHostFailed",host="node1"}'], 160: []})
 
 
-def test_an_election_is_no_alert_but_a_lasting_outage_is(cloud, expect):
+def test_lasting_outage_alerts_but_an_election_does_not(cloud, expect):
     cloud.run(60, login("login")).run(60).run(120, login("login"))
     outage = ['{alertname="NebulaOutage",code="web_login_refused"}']
     expect(convert(cloud.history), {55: [], 100: [], 200: outage})
 
 
-def test_an_alert_says_what_happened_and_what_to_do(cloud, expect):
+def test_alert_includes_message_and_action(cloud, expect):
     cloud.run(100, fails("node2", "libvirt", "timed out")).run(100, fails("node2", "libvirt", 'a "b" {{ c }} \\'))
     message = 'libvirt on node2 does not respond: a "b" {{ c }} \\.'
     alert = {
@@ -98,7 +98,7 @@ def test_an_alert_says_what_happened_and_what_to_do(cloud, expect):
 
 
 @pytest.mark.parametrize(("days", "alerted"), [(31, False), (29, True)])
-def test_a_certificate_is_alerted_a_month_ahead(cloud, expect, days, alerted):
+def test_certificate_alert_fires_a_month_before_expiry(cloud, expect, days, alerted):
     cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
     alert = ['{alertname="NebulaAdvice",host="lb1",code="certificate_aging"}']
     expect(convert(cloud.history * 370), {3500: [], 3650: alert * alerted})
@@ -117,7 +117,7 @@ def test_a_restarted_vm_is_reported(cloud, expect):
 
 
 def test_the_frontend_with_the_longest_history_reports(cloud, expect, tmp_path_factory):
-    """A front-end that has just booted takes its own recovery for a new problem."""
+    """A front-end that has just booted would report its own recovery as a new problem."""
     cloud.run(60, down("fe2")).run(300, fails("fe2", "web"))
     booted = Timeline(tmp_path_factory.mktemp("fe2")).run(300, fails("fe2", "web"))
     series = convert(cloud.history) + convert([""] * 6 + booted.history, "fe2")
@@ -160,7 +160,7 @@ def test_the_heartbeat_stops_only_while_no_alert_can_be_delivered(cloud, expect,
     expect(series, firing, query='count(ALERTS{alertname="NebulaHeartbeat"})')
 
 
-def test_stopped_exporters_and_a_full_disk_are_alerts(expect):
+def test_stopped_exporters_and_a_full_disk_raise_alerts(expect):
     disk = '{cloud="One",job="nebula-node",instance="node1",mountpoint="/"}'
     values = {
         'up{cloud="One",job="nebula-health",instance="fe1"}': 0,

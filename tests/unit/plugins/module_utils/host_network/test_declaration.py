@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""one_interfaces as people type it."""
+"""Parsing and validation of one_interfaces."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 BOND = "bond0: {type: bond, ports: [a, b]}"
 
 
-def test_loose_spellings_give_the_clean_result() -> None:
+def test_alternative_spellings_are_normalized() -> None:
     typed = """
     bond0: {Type: Bond, ports: "eno1, eno2", mode: LACP, mtu: "9000", LACP-rate: 1}
     bond1: {type: bond, ports: eno3, xmit_hash_policy: Layer 3+4}
@@ -65,7 +65,7 @@ def test_loose_spellings_give_the_clean_result() -> None:
         ("a: {mtu: 1500}\na.5: {mtu: 9000}", "a.5 has mtu 9000, but a below it has 1500; set mtu: 9000 for a"),
     ],
 )
-def test_an_error_is_named_once_with_its_fix(typed: str, message: str) -> None:
+def test_error_is_reported_once_with_its_fix(typed: str, message: str) -> None:
     (error,) = parse(yaml.safe_load(typed))[1]
     assert message in f"{error.problem}; {error.fix}"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What becomes of the lines that an operator has in a host's network configuration."""
+"""Existing lines of a host's network configuration stay, move or are refused."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .test_plan import NETPLAN, NICS, Machine
+from .test_plan import NETPLAN, NICS, FakeHost
 
 STATIC = "auto eno1\niface eno1 inet static\n    address 192.0.2.11/24\n    gateway 192.0.2.1\n"
 STANDBY = "iface eno1:standby inet static\n    address 192.0.2.50/24\n"
 SYSCTL = "/etc/sysctl.d/60-site.conf"
 
 
-def list_options(machine: Machine, name: str) -> list[str]:
-    return [option for stanza in parse(machine.files[MAIN]) if stanza.words[1] == name for option in stanza.options]
+def list_options(host: FakeHost, name: str) -> list[str]:
+    return [option for stanza in parse(host.files[MAIN]) if stanza.words[1] == name for option in stanza.options]
 
 
-def refusal(machine: Machine, bridge: str = "br0", declared: str = "") -> str:
-    plan = machine.plan(bridge, declared)
+def refusal(host: FakeHost, bridge: str = "br0", declared: str = "") -> str:
+    plan = host.plan(bridge, declared)
     assert not plan.changed
     (error,) = plan.problems
     return f"{error.problem}; {error.fix}"
@@ -48,10 +48,10 @@ def refusal(machine: Machine, bridge: str = "br0", declared: str = "") -> str:
     ],
 )
 def test_device_lines_stay_on_the_nic(line: str) -> None:
-    machine = Machine({MAIN: f"{STATIC}    {line}\n"})
-    machine.apply("br0")
-    assert list_options(machine, "eno1") == ["mtu 1500", line]
-    assert not {line, line.replace("eno1", "br0")} & set(list_options(machine, "br0"))
+    host = FakeHost({MAIN: f"{STATIC}    {line}\n"})
+    host.apply("br0")
+    assert list_options(host, "eno1") == ["mtu 1500", line]
+    assert not {line, line.replace("eno1", "br0")} & set(list_options(host, "br0"))
 
 
 @pytest.mark.parametrize(
@@ -77,20 +77,20 @@ def test_device_lines_stay_on_the_nic(line: str) -> None:
     ],
 )
 def test_ip_commands_follow_the_address(line: str) -> None:
-    machine = Machine({MAIN: f"{STATIC}    {line.replace('{}', 'eno1')}\n"})
-    machine.apply("br0")
-    assert line.replace("{}", "br0") in list_options(machine, "br0")
-    assert list_options(machine, "eno1") == ["mtu 1500"]
+    host = FakeHost({MAIN: f"{STATIC}    {line.replace('{}', 'eno1')}\n"})
+    host.apply("br0")
+    assert line.replace("{}", "br0") in list_options(host, "br0")
+    assert list_options(host, "eno1") == ["mtu 1500"]
 
 
 def test_sysctl_keys_spell_a_vlan_with_a_slash() -> None:
-    machine = Machine({MAIN: f"{STATIC}    up sysctl -w net.ipv4.conf.eno1.rp_filter=2\n"})
-    machine.apply(declared="eno1.5: {networks: management}")
-    assert "up sysctl -w net.ipv4.conf.eno1/5.rp_filter=2" in list_options(machine, "eno1.5")
-    machine.apply("br0", "eno1.5: {networks: management}")
-    assert "up sysctl -w net.ipv4.conf.br0.rp_filter=2" in list_options(machine, "br0")
-    machine = Machine({MAIN: f"{STATIC}    up sysctl -w net.ipv4.conf.$IFACE.rp_filter=2\n"})
-    assert "conf.$IFACE.rp_filter" in refusal(machine, "", "eno1.5: {networks: management}")
+    host = FakeHost({MAIN: f"{STATIC}    up sysctl -w net.ipv4.conf.eno1.rp_filter=2\n"})
+    host.apply(declared="eno1.5: {networks: management}")
+    assert "up sysctl -w net.ipv4.conf.eno1/5.rp_filter=2" in list_options(host, "eno1.5")
+    host.apply("br0", "eno1.5: {networks: management}")
+    assert "up sysctl -w net.ipv4.conf.br0.rp_filter=2" in list_options(host, "br0")
+    host = FakeHost({MAIN: f"{STATIC}    up sysctl -w net.ipv4.conf.$IFACE.rp_filter=2\n"})
+    assert "conf.$IFACE.rp_filter" in refusal(host, "", "eno1.5: {networks: management}")
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_sysctl_keys_spell_a_vlan_with_a_slash() -> None:
     ],
 )
 def test_pre_up_that_needs_the_bridge_is_refused(line: str) -> None:
-    message = refusal(Machine({MAIN: f"{STATIC}    {line}\n"}))
+    message = refusal(FakeHost({MAIN: f"{STATIC}    {line}\n"}))
     assert f"br0, which may not exist when `{line}` in {MAIN} runs; write up instead of pre-up" in message
 
 
@@ -125,15 +125,15 @@ UNKNOWN = [
 
 @pytest.mark.parametrize("line", UNKNOWN)
 def test_unknown_line_is_quoted_only_if_the_address_moves(line: str) -> None:
-    machine = Machine({MAIN: f"{STATIC}    {line}\n"})
-    assert f"site does not know where `{line}` in {MAIN} belongs" in refusal(machine)
-    machine.apply(declared="eno1: {mtu: 9000}")
-    assert line in list_options(machine, "eno1")
+    host = FakeHost({MAIN: f"{STATIC}    {line}\n"})
+    assert f"site does not know where `{line}` in {MAIN} belongs" in refusal(host)
+    host.apply(declared="eno1: {mtu: 9000}")
+    assert line in list_options(host, "eno1")
 
 
 def test_all_unknown_lines_are_reported_without_secrets() -> None:
     lines = ["wpa-psk hunter2", "ucarp-password hunter2", "up curl https://me:hunter2@example.org", "\xa0metric 5"]
-    problems = Machine({MAIN: STATIC + "\n".join(lines)}).plan("br0").problems
+    problems = FakeHost({MAIN: STATIC + "\n".join(lines)}).plan("br0").problems
     assert len(problems) == len(lines)
     assert "hunter2" not in str(problems)
     assert r"`\xa0metric 5`" in problems[-1].problem
@@ -141,58 +141,58 @@ def test_all_unknown_lines_are_reported_without_secrets() -> None:
 
 def test_commands_keep_their_order_on_an_interface_that_keeps_its_address() -> None:
     lines = ["up ip link add shim link eno1 type macvlan", "up ip addr add 10.0.0.1/32 dev shim"]
-    machine = Machine({MAIN: STATIC + "\n".join(lines)})
-    machine.apply(declared="eno1: {mtu: 9000}")
-    assert [option for option in list_options(machine, "eno1") if option.startswith("up")] == lines
+    host = FakeHost({MAIN: STATIC + "\n".join(lines)})
+    host.apply(declared="eno1: {mtu: 9000}")
+    assert [option for option in list_options(host, "eno1") if option.startswith("up")] == lines
 
 
 def test_new_port_without_an_address_keeps_its_commands() -> None:
     lines = ["up /usr/local/sbin/tune eno2", "up sysctl -w net.ipv6.conf.eno2.disable_ipv6=1"]
-    machine = Machine({MAIN: f"{STATIC}iface eno2 inet manual\n" + "\n".join(lines)})
-    machine.apply(declared="bond0: {type: bond, ports: eno2}")
-    assert list_options(machine, "eno2") == ["mtu 1500", *lines]
+    host = FakeHost({MAIN: f"{STATIC}iface eno2 inet manual\n" + "\n".join(lines)})
+    host.apply(declared="bond0: {type: bond, ports: eno2}")
+    assert list_options(host, "eno2") == ["mtu 1500", *lines]
 
 
 def test_flush_runs_before_the_address_that_moves_back_to_the_nic() -> None:
-    machine = Machine({MAIN: f"{STATIC}    pre-up ip addr flush dev eno1\n"})
-    machine.apply("br0")
-    machine.apply(declared="eno1: {networks: management}")
-    (stanza,) = (stanza for stanza in parse(machine.files[MAIN]) if stanza.interface == "eno1")
+    host = FakeHost({MAIN: f"{STATIC}    pre-up ip addr flush dev eno1\n"})
+    host.apply("br0")
+    host.apply(declared="eno1: {networks: management}")
+    (stanza,) = (stanza for stanza in parse(host.files[MAIN]) if stanza.interface == "eno1")
     assert {"pre-up ip addr flush dev eno1", "address 192.0.2.11/24"} <= set(stanza.options)
 
 
 def test_prefix_length_of_a_declared_address_can_change() -> None:
-    machine = Machine({MAIN: f"{STATIC}iface eno2 inet manual\n    up ethtool -K eno2 tso off\n"})
-    machine.apply(declared="eno2: {addresses: 203.0.113.11/24}")
-    machine.apply(declared="eno2: {addresses: 203.0.113.11/25}")
-    assert [option for option in list_options(machine, "eno2") if "203" in option] == ["address 203.0.113.11/25"]
+    host = FakeHost({MAIN: f"{STATIC}iface eno2 inet manual\n    up ethtool -K eno2 tso off\n"})
+    host.apply(declared="eno2: {addresses: 203.0.113.11/24}")
+    host.apply(declared="eno2: {addresses: 203.0.113.11/25}")
+    assert [option for option in list_options(host, "eno2") if "203" in option] == ["address 203.0.113.11/25"]
 
 
 def test_standby_alias_is_refused_until_it_is_renamed() -> None:
-    message = refusal(Machine({MAIN: STATIC + STANDBY}))
+    message = refusal(FakeHost({MAIN: STATIC + STANDBY}))
     assert "`iface eno1:standby inet static`" in message
     assert "rename it to br0:standby" in message
-    machine = Machine({MAIN: STATIC + STANDBY.replace("eno1", "br0")})
-    machine.apply("br0")
-    assert list_options(machine, "br0:standby") == ["address 192.0.2.50/24"]
-    assert machine.files[MAIN].count("192.0.2.50") == 1
+    host = FakeHost({MAIN: STATIC + STANDBY.replace("eno1", "br0")})
+    host.apply("br0")
+    assert list_options(host, "br0:standby") == ["address 192.0.2.50/24"]
+    assert host.files[MAIN].count("192.0.2.50") == 1
 
 
 def test_standby_alias_stays_off_on_an_interface_that_keeps_its_address() -> None:
-    machine = Machine({MAIN: f"{STATIC}allow-failover eno1:standby\n{STANDBY}"})
-    machine.apply(declared="eno1: {mtu: 9000}")
-    assert machine.files[MAIN].endswith(f"\nallow-failover eno1:standby\n{STANDBY}")
-    assert machine.files[MAIN].count("192.0.2.50") == 1
+    host = FakeHost({MAIN: f"{STATIC}allow-failover eno1:standby\n{STANDBY}"})
+    host.apply(declared="eno1: {mtu: 9000}")
+    assert host.files[MAIN].endswith(f"\nallow-failover eno1:standby\n{STANDBY}")
+    assert host.files[MAIN].count("192.0.2.50") == 1
 
 
 @pytest.mark.parametrize(
     "start", ["auto eno1:standby", "allow-auto eno1:standby", "allow-hotplug eno1:standby", "auto"]
 )
 def test_started_alias_follows_the_address(start: str) -> None:
-    machine = Machine({MAIN: f"{STATIC}{STANDBY}{start}\n"})
-    machine.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.50/24"))
-    machine.apply("br0")
-    assert "address 192.0.2.50/24" in list_options(machine, "br0")
+    host = FakeHost({MAIN: f"{STATIC}{STANDBY}{start}\n"})
+    host.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.50/24"))
+    host.apply("br0")
+    assert "address 192.0.2.50/24" in list_options(host, "br0")
 
 
 @pytest.mark.parametrize(
@@ -216,49 +216,49 @@ def test_started_alias_follows_the_address(start: str) -> None:
     ],
 )
 def test_line_whose_meaning_would_change_is_quoted(text: str, declared: str, line: str) -> None:
-    assert f"`{line}` in {MAIN}" in refusal(Machine({MAIN: STATIC + text}), "br0", declared)
+    assert f"`{line}` in {MAIN}" in refusal(FakeHost({MAIN: STATIC + text}), "br0", declared)
 
 
 def test_options_after_a_bare_auto_belong_to_the_stanza() -> None:
-    machine = Machine({MAIN: "iface eno1 inet static\n auto\n address 192.0.2.11/24\n gateway 192.0.2.1\n"})
-    machine.apply("br0")
-    assert list_options(machine, "br0")[:2] == ["address 192.0.2.11/24", "gateway 192.0.2.1"]
-    assert all(line.startswith("#") for line in machine.files[MAIN].partition(END)[2].splitlines() if line)
+    host = FakeHost({MAIN: "iface eno1 inet static\n auto\n address 192.0.2.11/24\n gateway 192.0.2.1\n"})
+    host.apply("br0")
+    assert list_options(host, "br0")[:2] == ["address 192.0.2.11/24", "gateway 192.0.2.1"]
+    assert all(line.startswith("#") for line in host.files[MAIN].partition(END)[2].splitlines() if line)
 
 
 @pytest.mark.parametrize("name", ["br0:standby", "eno3"])
 def test_operators_stanza_in_the_block_is_not_deleted(name: str) -> None:
-    machine = Machine({MAIN: STATIC})
-    machine.apply("br0")
-    machine.files[MAIN] = machine.files[MAIN].replace(END, f"iface {name} inet static\n address 10.0.0.5/8\n{END}")
-    assert f"`iface {name} inet static` in {MAIN} is in the block" in refusal(machine)
+    host = FakeHost({MAIN: STATIC})
+    host.apply("br0")
+    host.files[MAIN] = host.files[MAIN].replace(END, f"iface {name} inet static\n address 10.0.0.5/8\n{END}")
+    assert f"`iface {name} inet static` in {MAIN} is in the block" in refusal(host)
 
 
 @pytest.mark.parametrize("files", [{MAIN: STATIC}, {}], ids=["ifupdown", "networkd"])
 def test_sysctl_file_must_cover_the_bridge(files: dict[str, str]) -> None:
     content = "# net.ipv4.conf.eno1.proxy_arp = 1\nnet.ipv4.conf.eno1.rp_filter = 2\nnet.ipv4.conf.eno2.rp_filter = 2\n"
-    machine = Machine({**files, SYSCTL: content})
-    message = refusal(machine)
+    host = FakeHost({**files, SYSCTL: content})
+    message = refusal(host)
     assert message.startswith(f"`net.ipv4.conf.eno1.rp_filter = 2` in {SYSCTL} would not apply to br0")
     assert "add `net.ipv4.conf.br0.rp_filter = 2`" in message
-    machine.files[SYSCTL] += "-net/ipv4/conf/br0/rp_filter=2\n"
-    machine.apply("br0")
+    host.files[SYSCTL] += "-net/ipv4/conf/br0/rp_filter=2\n"
+    host.apply("br0")
 
 
 def test_networkd_renames_the_interface_in_rules() -> None:
-    machine = Machine({})
-    machine.networks["eno1"] = (machine.netplan, f"{NETPLAN}[RoutingPolicyRule]\nIncomingInterface=eno1\nTable=5\n")
-    machine.apply("br0")
-    assert "IncomingInterface=br0\n" in machine.files[f"{PREFIX}br0.network"]
+    host = FakeHost({})
+    host.networks["eno1"] = (host.netplan, f"{NETPLAN}[RoutingPolicyRule]\nIncomingInterface=eno1\nTable=5\n")
+    host.apply("br0")
+    assert "IncomingInterface=br0\n" in host.files[f"{PREFIX}br0.network"]
 
 
 @pytest.mark.parametrize(("text", "line"), [("[CAKE]\nBandwidth=1G", "[CAKE]"), ("[Network]\nMACsec=a", "MACsec=a")])
 def test_networkd_refuses_to_move_unknown_settings(text: str, line: str) -> None:
-    machine = Machine({})
-    machine.networks["eno1"] = (machine.netplan, NETPLAN + text)
-    assert f"`{line}` belongs ({machine.netplan}" in refusal(machine)
-    machine.apply(declared="eno1: {mtu: 9000}")
-    assert line in machine.files[f"{PREFIX}eno1.network"]
+    host = FakeHost({})
+    host.networks["eno1"] = (host.netplan, NETPLAN + text)
+    assert f"`{line}` belongs ({host.netplan}" in refusal(host)
+    host.apply(declared="eno1: {mtu: 9000}")
+    assert line in host.files[f"{PREFIX}eno1.network"]
 
 
 @pytest.mark.parametrize(
@@ -275,7 +275,7 @@ def test_address_on_open_vswitch_is_refused(bridge: str, declared: str) -> None:
     stanza = "allow-ovs br0\niface br0 inet static\n address 192.0.2.11/24\n ovs_type OVSBridge\n ovs_ports eno1\n"
     links = {**NICS, "eno1": Link(master="ovs-system"), "ovs-system": Link("openvswitch")}
     links["br0"] = Link("openvswitch", addresses=("192.0.2.11/24",))
-    message = refusal(Machine({MAIN: stanza}, links), bridge, declared)
+    message = refusal(FakeHost({MAIN: stanza}, links), bridge, declared)
     assert message.startswith("br0 is an Open vSwitch bridge")
     assert "VN_MAD: ovswitch" in message
     assert ("remove one_bridge" in message) == bool(bridge)
@@ -315,11 +315,11 @@ iface br0 inet static
 def test_host_converted_by_an_earlier_release_is_neither_changed_nor_refused() -> None:
     record = json.dumps({"created": {"br0": ["eno1"]}, "managed": ["br0", "eno1"], "addresses": []}, indent=2) + "\n"
     links = {**NICS, "eno1": Link(master="br0"), "br0": Link("bridge", addresses=("192.0.2.11/24", "192.0.2.50/24"))}
-    machine = Machine({MAIN: CONVERTED, RECORD: record, SYSCTL: "net.ipv4.conf.eno1.rp_filter=2\n"}, links)
-    plan = machine.plan("br0")
+    host = FakeHost({MAIN: CONVERTED, RECORD: record, SYSCTL: "net.ipv4.conf.eno1.rp_filter=2\n"}, links)
+    plan = host.plan("br0")
     assert (list(plan.problems), plan.changed) == ([], False)
-    machine.files[MAIN] = CONVERTED.partition("    auto\n")[0]
-    assert machine.apply("br0", "eno3: {networks: storage}").restarted == ["eno3"]
+    host.files[MAIN] = CONVERTED.partition("    auto\n")[0]
+    assert host.apply("br0", "eno3: {networks: storage}").restarted == ["eno3"]
 
 
 WORDS = st.sampled_from(["ip addr", "ip link", "flush", "sysctl", "echo", "ethtool", "eno1", "a=1", *">;&|'(#-\\"])
@@ -329,8 +329,8 @@ WORDS = st.sampled_from(["ip addr", "ip link", "flush", "sysctl", "echo", "ethto
 @given(st.sampled_from(["pre-up", "up", "post-down", "metric", "x"]), st.lists(WORDS, min_size=1, max_size=5))
 def test_every_line_is_kept_once_or_refused(key: str, words: list[str]) -> None:
     line = " ".join([key, *words])
-    machine = Machine({MAIN: f"{STATIC}{line} \n"})
-    if not machine.plan("br0").problems:
-        machine.apply("br0")
-        kept = list_options(machine, "eno1").count(line)
-        assert kept + list_options(machine, "br0").count(line.replace("eno1", "br0")) == 1
+    host = FakeHost({MAIN: f"{STATIC}{line} \n"})
+    if not host.plan("br0").problems:
+        host.apply("br0")
+        kept = list_options(host, "eno1").count(line)
+        assert kept + list_options(host, "br0").count(line.replace("eno1", "br0")) == 1

@@ -17,7 +17,7 @@ INTERFACES_LINES = [
 
 @QUICK
 @given(st.lists(st.sampled_from(INTERFACES_LINES), max_size=10).map("\n".join))
-def test_disabling_an_interface_leaves_the_others_as_they_are(content: str) -> None:
+def test_disabling_an_interface_preserves_other_stanzas(content: str) -> None:
     def select(text: str, name: str) -> list[tuple[tuple[str, ...], tuple[str, ...]]]:
         return [(stanza.words, stanza.options) for stanza in ifupdown.parse(text) if stanza.interface == name]
 
@@ -41,7 +41,7 @@ def test_networkd_sections_survive_formatting(lines: list[str]) -> None:
     assert networkd.parse(networkd.format_sections(sections)) == sections
 
 
-def test_only_global_addresses_count_and_leases_are_told_apart() -> None:
+def test_only_global_addresses_are_parsed_and_leases_are_separate() -> None:
     addresses = [
         {"local": "192.0.2.11", "prefixlen": 24, "scope": "global"},
         {"local": "192.0.2.99", "prefixlen": 24, "scope": "global", "dynamic": True},

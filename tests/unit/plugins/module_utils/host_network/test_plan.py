@@ -58,7 +58,7 @@ bond0.20: {networks: storage}
 
 
 @dataclass
-class Machine:
+class FakeHost:
     """A host whose kernel follows each plan."""
 
     files: dict[str, str]
@@ -72,8 +72,8 @@ class Machine:
         own = {path: content for path, content in self.files.items() if path.startswith("/etc/network/")}
         networks = {"eno1": (self.netplan, NETPLAN), **self.networks}
         backend = Ifupdown(own) if own else Networkd(networks, self.files, self.netdevs)
-        host = Host(self.links, [backend], self.files, self.routes)
-        return make_plan(bridge, yaml.safe_load(declared), ADDRESSES, host)
+        state = Host(self.links, [backend], self.files, self.routes)
+        return make_plan(bridge, yaml.safe_load(declared), ADDRESSES, state)
 
     def apply(self, bridge: str = "", declared: str = "") -> Plan:
         plan = self.plan(bridge, declared)
@@ -89,9 +89,9 @@ def write(files: Mapping[str, str], transition: Transition) -> dict[str, str]:
     return {path: content for path, content in {**files, **transition.files}.items() if content is not None}
 
 
-def list_boot_order(machine: Machine) -> list[str]:
+def list_boot_order(host: FakeHost) -> list[str]:
     """Return the interfaces as `ifup -a` starts them: in the order of their first auto line."""
-    lines = (line.split() for line in machine.files[MAIN].splitlines())
+    lines = (line.split() for line in host.files[MAIN].splitlines())
     return list(dict.fromkeys(name for words in lines if words[:1] == ["auto"] for name in words[1:]))
 
 
@@ -100,14 +100,14 @@ def list_commands(transition: Transition) -> list[str]:
 
 
 @pytest.fixture(params=["ifupdown", "networkd"])
-def machine(request: pytest.FixtureRequest) -> Machine:
-    return Machine({MAIN: INSTALLED} if request.param == "ifupdown" else {})
+def host(request: pytest.FixtureRequest) -> FakeHost:
+    return FakeHost({MAIN: INSTALLED} if request.param == "ifupdown" else {})
 
 
-def test_ifupdown_moves_the_ip_settings_and_leaves_those_of_the_device() -> None:
-    machine = Machine({MAIN: INSTALLED})
-    assert machine.apply("br0").packages == ["bridge-utils"]
-    assert [line.strip() for line in machine.files[MAIN].splitlines() if line and not line.startswith("#")] == [
+def test_ifupdown_moves_ip_settings_but_not_device_settings() -> None:
+    host = FakeHost({MAIN: INSTALLED})
+    assert host.apply("br0").packages == ["bridge-utils"]
+    assert [line.strip() for line in host.files[MAIN].splitlines() if line and not line.startswith("#")] == [
         *("auto eno1", "iface eno1 inet manual", "mtu 1500", "post-up ethtool -K eno1 tso off"),
         *("auto br0", "iface br0 inet static", "address 192.0.2.11/24", "gateway 192.0.2.1"),
         *("dns-nameservers 192.0.2.2", "up ip route add 10.0.0.0/8 via 192.0.2.3 dev br0"),
@@ -126,16 +126,16 @@ def test_ifupdown_takes_over_from_cloud_init() -> None:
 
 
 def test_networkd_gets_files_that_override_those_of_netplan() -> None:
-    machine = Machine({})
-    machine.apply("br0")
-    port, bridge = (machine.files[f"{PREFIX}{name}.network"].split() for name in ("eno1", "br0"))
+    host = FakeHost({})
+    host.apply("br0")
+    port, bridge = (host.files[f"{PREFIX}{name}.network"].split() for name in ("eno1", "br0"))
     moved = {"Address=192.0.2.11/24", "DNS=192.0.2.2", "Gateway=192.0.2.1", f"MACAddress={MAC}"}
     assert moved <= set(bridge) - set(port)
     assert {"Bridge=br0", "LLDP=yes"} <= set(port) - set(bridge)
-    assert "Kind=bridge" in machine.files[f"{PREFIX}br0.netdev"]
+    assert "Kind=bridge" in host.files[f"{PREFIX}br0.netdev"]
 
 
-def test_a_bridge_that_the_operator_made_is_left_alone() -> None:
+def test_existing_bridge_is_unchanged() -> None:
     links = {"eno1": Link(master="br0"), "br0": Link("bridge", addresses=("192.0.2.11/24",))}
     plan = make_plan("br0", {}, ADDRESSES, Host(links, []))
     assert (list(plan.problems), plan.changed) == ([], False)
@@ -145,72 +145,72 @@ def test_a_bridge_that_the_operator_made_is_left_alone() -> None:
 def test_the_bridge_goes_on_top_of_the_operators_bond() -> None:
     stanza = "auto bond0\niface bond0 inet static\n address 192.0.2.11/24\n bond-slaves eno1\n bond-mode 4\n"
     bond = Link("bond", mode="802.3ad", mtu=9000, addresses=("192.0.2.11/24",))
-    machine = Machine({MAIN: stanza}, {"eno1": Link(master="bond0", mtu=9000), "bond0": bond})
-    machine.apply("br0")
-    assert "iface bond0 inet manual\n    mtu 9000\n    bond-slaves eno1\n    bond-mode 4\n" in machine.files[MAIN]
-    assert (machine.links["bond0"].master, machine.links["br0"].mtu) == ("br0", 9000)
+    host = FakeHost({MAIN: stanza}, {"eno1": Link(master="bond0", mtu=9000), "bond0": bond})
+    host.apply("br0")
+    assert "iface bond0 inet manual\n    mtu 9000\n    bond-slaves eno1\n    bond-mode 4\n" in host.files[MAIN]
+    assert (host.links["bond0"].master, host.links["br0"].mtu) == ("br0", 9000)
 
 
-def test_one_bridge_goes_on_top_of_a_declared_bond(machine: Machine) -> None:
-    machine.apply("br0")
-    machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
-    assert [machine.links[name].master for name in ("eno1", "bond0")] == ["bond0", "br0"]
-    machine.apply("br0")
-    assert (machine.links["eno1"].master, "bond0" in machine.links) == ("br0", False)
+def test_one_bridge_goes_on_top_of_a_declared_bond(host: FakeHost) -> None:
+    host.apply("br0")
+    host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+    assert [host.links[name].master for name in ("eno1", "bond0")] == ["bond0", "br0"]
+    host.apply("br0")
+    assert (host.links["eno1"].master, "bond0" in host.links) == ("br0", False)
 
 
-def test_no_command_touches_a_vm_or_deletes_its_bridge(machine: Machine) -> None:
-    machine.apply("br0")
-    machine.links["one-1-0"] = Link("tun", master="br0")
-    plan = machine.apply(declared=BONDED)
+def test_no_command_touches_a_vm_or_deletes_its_bridge(host: FakeHost) -> None:
+    host.apply("br0")
+    host.links["one-1-0"] = Link("tun", master="br0")
+    plan = host.apply(declared=BONDED)
     commands = [*list_commands(plan.forward), *list_commands(plan.back)]
     assert [command for command in commands if "one-1-0" in command or "delete dev br0" in command] == []
-    assert {name: link.mtu for name, link in machine.links.items() if link.mtu != 1500} == dict.fromkeys(
+    assert {name: link.mtu for name, link in host.links.items() if link.mtu != 1500} == dict.fromkeys(
         ("eno1", "eno2", "bond0", "bond0.20"), 9000
     )
     assert {"ip link delete dev bond0", "ip link set dev eno1 mtu 1500"} <= set(list_commands(plan.back))
 
 
-def test_an_unrelated_nic_does_not_interrupt_the_bridge(machine: Machine) -> None:
-    machine.apply("br0")
-    assert machine.apply("br0", "eno3: {networks: storage, mtu: 9000}").restarted == ["eno3"]
-    assert "198.51.100.11/24" in str(machine.files.values())
-    assert machine.apply("br0").restarted == ["eno3"]
-    assert "198.51.100.11/24" not in str(machine.files.values())
+def test_an_unrelated_nic_does_not_interrupt_the_bridge(host: FakeHost) -> None:
+    host.apply("br0")
+    assert host.apply("br0", "eno3: {networks: storage, mtu: 9000}").restarted == ["eno3"]
+    assert "198.51.100.11/24" in str(host.files.values())
+    assert host.apply("br0").restarted == ["eno3"]
+    assert "198.51.100.11/24" not in str(host.files.values())
 
 
-def test_a_gateway_edited_by_hand_is_kept(machine: Machine) -> None:
-    machine.apply("br0")
-    machine.files = {path: content.replace("192.0.2.1\n", "192.0.2.254\n") for path, content in machine.files.items()}
-    assert not machine.plan("br0").changed
+def test_a_gateway_edited_by_hand_is_kept(host: FakeHost) -> None:
+    host.apply("br0")
+    host.files = {path: content.replace("192.0.2.1\n", "192.0.2.254\n") for path, content in host.files.items()}
+    assert not host.plan("br0").changed
 
 
-def test_a_rollback_restores_addresses_and_routes_that_no_file_has(machine: Machine) -> None:
-    machine.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "10.0.0.1/8"))
-    address, route = list_commands(machine.plan("br0").back)[-2:]
+def test_rollback_restores_runtime_only_addresses_and_routes(host: FakeHost) -> None:
+    host.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "10.0.0.1/8"))
+    address, route = list_commands(host.plan("br0").back)[-2:]
     assert address == "ip address replace 10.0.0.1/8 dev eno1"
     assert route.endswith("default via 192.0.2.1 dev eno1")
 
 
-def test_drift_in_the_kernel_is_repaired(machine: Machine) -> None:
-    machine.apply(declared=BONDED)
-    del machine.links["bond0.20"]
-    assert machine.apply(declared=BONDED).restarted == ["bond0.20"]
+def test_drift_in_the_kernel_is_repaired(host: FakeHost) -> None:
+    host.apply(declared=BONDED)
+    del host.links["bond0.20"]
+    assert host.apply(declared=BONDED).restarted == ["bond0.20"]
 
 
-def test_the_mac_address_does_not_move_to_another_nic(machine: Machine) -> None:
-    machine.apply(declared="br0: {type: bridge, ports: eno2, networks: management}")
-    assert MAC not in str(machine.files.values())
-    assert machine.links["eno1"].addresses == ()
+def test_the_mac_address_does_not_move_to_another_nic(host: FakeHost) -> None:
+    host.apply(declared="br0: {type: bridge, ports: eno2, networks: management}")
+    assert MAC not in str(host.files.values())
+    assert host.links["eno1"].addresses == ()
 
 
-def test_keepalived_follows_the_address_and_the_virtual_ip_is_its_own(machine: Machine) -> None:
-    machine.files[KEEPALIVED] = "vrrp_instance floating {\n    interface eno1\n    192.0.2.10/32\n}\n"
-    machine.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.10/32"))
-    assert machine.apply("br0").stops_keepalived
-    assert "    interface br0\n" in machine.files[KEEPALIVED]
-    assert machine.links["br0"].addresses == ("192.0.2.11/24",)
-    assert not machine.plan("br0", "eno3: {networks: storage}").stops_keepalived
+def test_keepalived_follows_the_address_and_the_vip_is_not_persisted(host: FakeHost) -> None:
+    host.files[KEEPALIVED] = "vrrp_instance floating {\n    interface eno1\n    192.0.2.10/32\n}\n"
+    host.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.10/32"))
+    assert host.apply("br0").stops_keepalived
+    assert "    interface br0\n" in host.files[KEEPALIVED]
+    assert host.links["br0"].addresses == ("192.0.2.11/24",)
+    assert not host.plan("br0", "eno3: {networks: storage}").stops_keepalived
 
 
 @pytest.mark.parametrize(
@@ -232,41 +232,41 @@ def test_keepalived_follows_the_address_and_the_virtual_ip_is_its_own(machine: M
         ("br0", "", {"eno1": Link(), "eno2": NICS["eno1"]}, "neither ifupdown nor systemd-networkd configures eno2"),
     ],
 )
-def test_refusals(machine: Machine, bridge: str, declared: str, links: dict[str, Link], message: str) -> None:
-    machine.links.update(links)
-    plan = machine.plan(bridge, declared)
+def test_refusals(host: FakeHost, bridge: str, declared: str, links: dict[str, Link], message: str) -> None:
+    host.links.update(links)
+    plan = host.plan(bridge, declared)
     assert message in " ".join(f"{item.problem}; {item.fix}" for item in plan.problems)
     assert not plan.changed
 
 
 def test_a_file_that_would_override_ours_is_refused() -> None:
-    (problem,) = Machine({}, netplan="/etc/systemd/network/00-eno1.network").plan("br0").problems
+    (problem,) = FakeHost({}, netplan="/etc/systemd/network/00-eno1.network").plan("br0").problems
     assert "00-eno1.network sorts before" in problem.problem
 
 
-def test_a_bridge_with_vms_is_not_removed(machine: Machine) -> None:
-    machine.apply("br0")
-    machine.links["one-1-0"] = Link("tun", master="br0")
-    assert "br0 would be deleted, but is in use by one-1-0" in machine.plan("br1").problems[0].problem
-    del machine.links["one-1-0"]
-    machine.apply("br1")
-    assert "br0" not in machine.links
+def test_a_bridge_with_vms_is_not_removed(host: FakeHost) -> None:
+    host.apply("br0")
+    host.links["one-1-0"] = Link("tun", master="br0")
+    assert "br0 would be deleted, but is in use by one-1-0" in host.plan("br1").problems[0].problem
+    del host.links["one-1-0"]
+    host.apply("br1")
+    assert "br0" not in host.links
 
 
-def test_peers_are_probed_with_the_largest_packet_that_both_sides_take(machine: Machine) -> None:
+def test_peers_are_probed_with_the_smaller_of_both_mtus(host: FakeHost) -> None:
     peers: list[dict[str, Any]] = [
         {"network": "management", "address": "192.0.2.12", "mtu": 9000},
         {"network": "storage", "address": "198.51.100.12", "mtu": 9000},
         {"network": "storage", "address": "198.51.100.13", "mtu": 0},
         {"network": "migration", "address": "203.0.113.12", "mtu": 1500},
     ]
-    sizes, required = choose_probes(machine.plan(declared=BONDED), ADDRESSES, peers, machine.links)
+    sizes, required = choose_probes(host.plan(declared=BONDED), ADDRESSES, peers, host.links)
     assert sizes == {"192.0.2.1": 1500, "192.0.2.12": 1500, "198.51.100.12": 9000, "198.51.100.13": 1500}
     assert required == {"198.51.100.12"}
 
 
-def test_a_lost_address_or_route_is_a_defect(machine: Machine) -> None:
-    plan = machine.plan("br0")
+def test_verification_reports_a_missing_address_or_route(host: FakeHost) -> None:
+    plan = host.plan("br0")
     assert list(list_defects(plan.links, plan.routes, plan.links, [("default", "192.0.2.1", "br0")])) == []
     assert list(list_defects(plan.links, plan.routes, {**plan.links, "br0": Link("bridge")}, [])) == [
         "br0 lacks 192.0.2.11/24",
@@ -278,12 +278,12 @@ def test_old_auto_lines_do_not_start_a_bridge_before_its_new_bond() -> None:
     """ifup also starts br0 as the parent of br0.10."""
     vlan = "auto br0.10\niface br0.10 inet manual\n"
     bridge = "auto br0\niface br0 inet static\n address 192.0.2.11/24\n bridge_ports eno1\n"
-    machine = Machine({MAIN: vlan + bridge})
-    machine.links["eno1"] = Link(master="br0")
-    machine.links["br0"] = Link("bridge", addresses=("192.0.2.11/24",))
-    machine.links["br0.10"] = Link("vlan", parent="br0", id=10)
-    machine.apply(declared="bond0: {type: bond, ports: [eno1, eno2]}\nbr0: {type: bridge, ports: bond0}")
-    assert [name for name in list_boot_order(machine) if name[0] == "b"] == ["bond0", "br0", "br0.10"]
+    host = FakeHost({MAIN: vlan + bridge})
+    host.links["eno1"] = Link(master="br0")
+    host.links["br0"] = Link("bridge", addresses=("192.0.2.11/24",))
+    host.links["br0.10"] = Link("vlan", parent="br0", id=10)
+    host.apply(declared="bond0: {type: bond, ports: [eno1, eno2]}\nbr0: {type: bridge, ports: bond0}")
+    assert [name for name in list_boot_order(host) if name[0] == "b"] == ["bond0", "br0", "br0.10"]
 
 
 def test_the_operators_bond_starts_before_the_managed_vlan_on_it() -> None:
@@ -291,98 +291,98 @@ def test_the_operators_bond_starts_before_the_managed_vlan_on_it() -> None:
     vlan = "auto vlan5\niface vlan5 inet static\n address 192.0.2.11/24\n vlan-raw-device bond0\n"
     links = {"eno1": Link(master="bond0"), "bond0": Link("bond")}
     links["vlan5"] = Link("vlan", parent="bond0", id=5, addresses=("192.0.2.11/24",))
-    machine = Machine({MAIN: bond + vlan}, links)
-    machine.apply("br0")
-    assert list_boot_order(machine) == ["bond0", "vlan5", "br0"]
+    host = FakeHost({MAIN: bond + vlan}, links)
+    host.apply("br0")
+    assert list_boot_order(host) == ["bond0", "vlan5", "br0"]
 
 
 def test_the_stanzas_of_a_bonds_ports_run_at_boot() -> None:
-    machine = Machine({MAIN: INSTALLED})
-    plan = machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+    host = FakeHost({MAIN: INSTALLED})
+    plan = host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     started = [command[-1] for command in plan.forward.after if command[0] == "ifup"]
-    assert list_boot_order(machine) == started == ["bond0", "eno1", "eno2", "br0"]
+    assert list_boot_order(host) == started == ["bond0", "eno1", "eno2", "br0"]
 
 
 PUBLIC = "br1: {type: bridge, ports: eno2, addresses: 203.0.113.11/24, mtu: 1400}"
 
 
-def configure_second_nic(machine: Machine) -> None:
-    machine.links["eno2"] = Link(addresses=("203.0.113.11/24",))
-    machine.routes.append(("default", "203.0.113.1", "eno2"))
+def configure_second_nic(host: FakeHost) -> None:
+    host.links["eno2"] = Link(addresses=("203.0.113.11/24",))
+    host.routes.append(("default", "203.0.113.1", "eno2"))
     network = "[Network]\nDNS=203.0.113.2\nGateway=203.0.113.1\n[Address]\nAddress=203.0.113.11/24\n"
-    machine.networks["eno2"] = ("/etc/systemd/network/10-eno2.network", network)
-    if MAIN in machine.files:
-        machine.files[MAIN] += "iface eno2 inet static\n address 203.0.113.11\n netmask 255.255.255.0\n"
-        machine.files[MAIN] += " gateway 203.0.113.1\n dns-nameservers 203.0.113.2\n"
+    host.networks["eno2"] = ("/etc/systemd/network/10-eno2.network", network)
+    if MAIN in host.files:
+        host.files[MAIN] += "iface eno2 inet static\n address 203.0.113.11\n netmask 255.255.255.0\n"
+        host.files[MAIN] += " gateway 203.0.113.1\n dns-nameservers 203.0.113.2\n"
 
 
-def list_users(machine: Machine, address: str) -> list[str]:
+def list_users(host: FakeHost, address: str) -> list[str]:
     """Return the managed interfaces whose configuration has an address."""
-    if MAIN in machine.files:
-        found = [(stanza.interface, " ".join(stanza.options)) for stanza in parse(machine.files[MAIN])]
+    if MAIN in host.files:
+        found = [(stanza.interface, " ".join(stanza.options)) for stanza in parse(host.files[MAIN])]
     else:
-        found = [(path.removeprefix(PREFIX).removesuffix(".network"), text) for path, text in machine.files.items()]
-    return [name for name, text in found if name in machine.links and address in re.split(r"[\s=/]", text)]
+        found = [(path.removeprefix(PREFIX).removesuffix(".network"), text) for path, text in host.files.items()]
+    return [name for name, text in found if name in host.links and address in re.split(r"[\s=/]", text)]
 
 
-def test_gateway_and_dns_follow_a_declared_address(machine: Machine) -> None:
-    configure_second_nic(machine)
+def test_gateway_and_dns_follow_a_declared_address(host: FakeHost) -> None:
+    configure_second_nic(host)
     for declared, holder in (
         (PUBLIC, "br1"),
         ("eno2: {addresses: 203.0.113.11/24}", "eno2"),
         ("eno2: {}\neno3: {addresses: 203.0.113.11/24}", "eno3"),
     ):
-        machine.apply(declared=declared)
-        assert [list_users(machine, f"203.0.113.{number}") for number in (11, 1, 2)] == [[holder]] * 3
+        host.apply(declared=declared)
+        assert [list_users(host, f"203.0.113.{number}") for number in (11, 1, 2)] == [[holder]] * 3
 
 
-def test_the_routes_of_all_restarted_interfaces_are_verified(machine: Machine) -> None:
-    configure_second_nic(machine)
-    plan = machine.plan(declared=PUBLIC)
+def test_the_routes_of_all_restarted_interfaces_are_verified(host: FakeHost) -> None:
+    configure_second_nic(host)
+    plan = host.plan(declared=PUBLIC)
     assert ("default", "203.0.113.1") in plan.routes
-    assert choose_probes(plan, ADDRESSES, [], machine.links)[0] == {"192.0.2.1": 1500, "203.0.113.1": 1400}
-    assert ("default", "203.0.113.1") not in machine.plan("br0").routes
+    assert choose_probes(plan, ADDRESSES, [], host.links)[0] == {"192.0.2.1": 1500, "203.0.113.1": 1400}
+    assert ("default", "203.0.113.1") not in host.plan("br0").routes
 
 
-def test_an_address_is_removed_only_when_no_route_needs_it(machine: Machine) -> None:
-    configure_second_nic(machine)
-    machine.apply(declared=PUBLIC)
-    machine.routes[-1] = ("default", "203.0.113.1", "br1")
-    plan = machine.plan(declared="br1: {type: bridge, ports: eno2}")
+def test_an_address_is_removed_only_when_no_route_needs_it(host: FakeHost) -> None:
+    configure_second_nic(host)
+    host.apply(declared=PUBLIC)
+    host.routes[-1] = ("default", "203.0.113.1", "br1")
+    plan = host.plan(declared="br1: {type: bridge, ports: eno2}")
     assert not plan.changed
     assert "br1 would lose the route to default via 203.0.113.1" in plan.problems[0].problem
-    machine.routes.pop()
-    machine.apply(declared="br1: {type: bridge, ports: eno2}")
-    assert list_users(machine, "203.0.113.11") == []
+    host.routes.pop()
+    host.apply(declared="br1: {type: bridge, ports: eno2}")
+    assert list_users(host, "203.0.113.11") == []
 
 
-def test_an_mtu_is_not_lowered_below_that_of_an_unmanaged_vlan(machine: Machine) -> None:
-    machine.links["eno1"] = replace(NICS["eno1"], mtu=9000)
-    machine.links["eno1.30"] = Link("vlan", parent="eno1", id=30, mtu=9000)
+def test_an_mtu_is_not_lowered_below_that_of_an_unmanaged_vlan(host: FakeHost) -> None:
+    host.links["eno1"] = replace(NICS["eno1"], mtu=9000)
+    host.links["eno1.30"] = Link("vlan", parent="eno1", id=30, mtu=9000)
     bridge = "br0: {type: bridge, ports: eno1, mtu: 1500, networks: management}"
-    assert [(item.problem, item.fix) for item in machine.plan(declared=bridge).problems] == [
+    assert [(item.problem, item.fix) for item in host.plan(declared=bridge).problems] == [
         ("eno1.30 has mtu 9000, but eno1 below it has 1500", "set mtu: 9000 for eno1")
     ]
-    machine.apply(declared=f"{bridge}\neno1: {{mtu: 9000}}")
+    host.apply(declared=f"{bridge}\neno1: {{mtu: 9000}}")
 
 
-def test_a_bridge_never_gets_a_lower_mtu_than_its_vlans(machine: Machine) -> None:
-    machine.apply("br0")
-    plan = machine.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
+def test_a_bridge_never_gets_a_lower_mtu_than_its_vlans(host: FakeHost) -> None:
+    host.apply("br0")
+    plan = host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     for transition in (plan.forward, plan.back):
         assert [command[-1] for command in transition.before if command[4:6] == ["br0", "mtu"]] == ["1501", "1500"]
-    assert "1499" not in str(machine.files)
+    assert "1499" not in str(host.files)
 
 
 @pytest.mark.parametrize("declared", ["", "eno2: {}"])
 def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Path, declared: str) -> None:
-    machine = Machine({})
-    machine.links |= {"eno2": Link(master="onebr1"), "eno3": Link(master="own")}
-    machine.links |= {"onebr1": Link("bridge"), "own": Link("bridge")}
-    machine.networks["eno2"] = ("/run/systemd/network/10-netplan-eno2.network", "[Match]\nName=eno2\n")
+    host = FakeHost({})
+    host.links |= {"eno2": Link(master="onebr1"), "eno3": Link(master="own")}
+    host.links |= {"onebr1": Link("bridge"), "own": Link("bridge")}
+    host.networks["eno2"] = ("/run/systemd/network/10-netplan-eno2.network", "[Match]\nName=eno2\n")
     # KeepMaster would override Bridge.
-    machine.networks["eno3"] = ("/etc/systemd/network/10-eno3.network", "[Network]\nBridge=own\n")
-    plan = machine.apply("br0", declared)
+    host.networks["eno3"] = ("/etc/systemd/network/10-eno3.network", "[Network]\nBridge=own\n")
+    plan = host.apply("br0", declared)
     for directory, transition in ((tmp_path / "forward", plan.forward), (tmp_path / "back", plan.back)):
         for command in transition.after[: transition.after.index(["networkctl", "reload"])]:
             subprocess.run([word.replace("/run/systemd/network", str(directory)) for word in command], check=True)
@@ -393,14 +393,14 @@ def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Pa
 
 def test_netplans_wait_at_boot_follows_the_address() -> None:
     directory = "systemd/system/systemd-networkd-wait-online.service.d"
-    machine = Machine({f"/run/{directory}/10-netplan.conf": "[Service]\n"})
+    host = FakeHost({f"/run/{directory}/10-netplan.conf": "[Service]\n"})
     for bridge in ("br0", "br1"):
-        machine.apply(bridge)
-        assert machine.files[f"/etc/{directory}/20-nebula-ha.conf"].splitlines()[-2:] == [
+        host.apply(bridge)
+        assert host.files[f"/etc/{directory}/20-nebula-ha.conf"].splitlines()[-2:] == [
             "ExecStart=",
             f"ExecStart=/lib/systemd/systemd-networkd-wait-online --interface={bridge}:routable",
         ]
-    assert "wait-online" not in str(Machine({}).plan("br0").forward.files)
+    assert "wait-online" not in str(FakeHost({}).plan("br0").forward.files)
 
 
 @pytest.mark.parametrize(
@@ -421,12 +421,12 @@ def test_netplans_wait_at_boot_follows_the_address() -> None:
     ],
 )
 def test_networkd_keeps_the_settings_of_an_existing_device(declared: str, existing: str, expected: str) -> None:
-    kind, machine = yaml.safe_load(f"{{{declared}}}")["type"], Machine({})
+    kind, host = yaml.safe_load(f"{{{declared}}}")["type"], FakeHost({})
     content = f"[NetDev] Name=x Kind={kind} MACAddress={MAC} {existing}".replace(" ", "\n")
-    machine.links |= {"x": Link(kind), "eno2": Link(master="x")}
-    machine.netdevs["x"] = ("/etc/systemd/network/00-bond.netdev", content)
-    assert "00-bond.netdev sorts before" in machine.plan(declared=f"x: {{{declared}, ports: eno2}}").problems[0].problem
-    machine.netdevs["x"] = ("/run/systemd/network/10-netplan-x.netdev", content)
-    machine.apply(declared=f"x: {{{declared}, ports: eno2}}")
-    written = " ".join(machine.files[f"{PREFIX}x.netdev"].split())
+    host.links |= {"x": Link(kind), "eno2": Link(master="x")}
+    host.netdevs["x"] = ("/etc/systemd/network/00-bond.netdev", content)
+    assert "00-bond.netdev sorts before" in host.plan(declared=f"x: {{{declared}, ports: eno2}}").problems[0].problem
+    host.netdevs["x"] = ("/run/systemd/network/10-netplan-x.netdev", content)
+    host.apply(declared=f"x: {{{declared}, ports: eno2}}")
+    written = " ".join(host.files[f"{PREFIX}x.netdev"].split())
     assert f"MACAddress={MAC}" in written and written.endswith(expected)
