@@ -87,10 +87,12 @@ class ActionModule(ActionBase):
         )
         faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         leaving = self._value(variables, "one_leaving", ())
+        staying = (name for name in found if settings.in_group(name, "frontends") and name not in leaving)
+        frontends = {name: facts for name in staying if (facts := found[name]) is not None}
         faults += check_alertmanager_release(
             self._value(variables, "one_alert_webhook", ""),
             self._value(variables, "one_alert_format", "auto"),
-            {name: one for name, one in found.items() if settings.in_group(name, "frontends") and name not in leaving},
+            frontends,
         )
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         faults += ceph_faults
