@@ -100,11 +100,17 @@ def test_owner_cannot_give_the_driver_an_invalid_job_id(owner: Site, backup: int
         owner.call("one.image.update", backup, f"BACKUP_JOB_ID={restored.findtext('TEMPLATE/BACKUP_JOB_ID')}", MERGE)
 
 
-def test_owner_restores_a_vm_in_place(site: Site, owner: Site, guest: Guest, backup: int) -> None:
+def test_user_creates_and_clones_a_formatted_image(other: Site) -> None:
+    created = other.call("one.image.allocate", "NAME=data TYPE=DATABLOCK SIZE=16 FS=ext4", DEFAULT_DATASTORE, False)
+    assert wait_for_copy(other, created).findtext("STATE") == READY
+    assert wait_for_copy(other, other.call("one.image.clone", created, "clone", -1)).findtext("STATE") == READY
+
+
+def test_administrator_restores_a_vm_in_place(site: Site, owner: Site, guest: Guest, backup: int) -> None:
     records = ask(guest, "records")
     ask(guest, "record")
     owner.power_off(guest)
-    owner.call("one.vm.restore", guest.number, backup, -1, -1)
+    site.call("one.vm.restore", guest.number, backup, -1, -1)
     site.reaches(guest, POWEROFF, timeout=300)
     owner.call("one.vm.action", "resume", guest.number)
     assert ask(site.running(guest.name), "records") == records

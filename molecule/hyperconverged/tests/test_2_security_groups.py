@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -21,6 +22,7 @@ NAME = "filtered"
 RULES = "RULE=[PROTOCOL=TCP,RULE_TYPE=INBOUND,RANGE=80]\nRULE=[PROTOCOL=ALL,RULE_TYPE=OUTBOUND]"
 VIRSH = "virsh --connect qemu:///system"
 MERGE = 1
+READY = "1"
 
 
 @pytest.fixture
@@ -32,7 +34,9 @@ def guest(site: Site) -> Iterator[Guest]:
     try:
         # A new network always gets the default group, which admits everything.
         site.call("one.vn.update", network, f"SECURITY_GROUPS={group}", MERGE)
-        assert "<STATE>1<" in wait_for(lambda: site.call("one.vn.info", network, False), lambda x: "<STATE>1<" in x, 60)
+        assert wait_for(
+            lambda: ET.fromstring(site.call("one.vn.info", network, False)).findtext("STATE") == READY, bool, 60
+        )
         yield site.start(NAME, f"NIC=[NETWORK_ID={network},MODEL=virtio]", list_followers(site)[0])
     finally:
         site.wait_for_api()
