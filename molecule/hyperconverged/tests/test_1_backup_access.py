@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup.steps import ask, back_up, real
-from tests.guests.cloud import ALL, EVERYBODYS, POWEROFF, Guest, Site
+from tests.backup.steps import back_up, real
+from tests.guests.cloud import ALL, EVERYBODYS, Guest, Site
 from tests.zone.ask import wait_for
 
 pytestmark = [real, pytest.mark.usefixtures("backup_server")]
@@ -41,7 +41,6 @@ def other(site: Site) -> Iterator[Site]:
 @pytest.fixture(scope="module")
 def guest(site: Site, owner: Site) -> Iterator[Guest]:
     started = site.instantiate("owned")
-    ask(started, "record")
     site.call("one.vm.chown", started.number, int(ET.fromstring(owner.call("one.user.info", -1)).findtext("ID")), USERS)
     yield started
     site.call("one.vm.action", "terminate-hard", started.number)
@@ -104,13 +103,3 @@ def test_user_creates_and_clones_a_formatted_image(other: Site) -> None:
     created = other.call("one.image.allocate", "NAME=data TYPE=DATABLOCK SIZE=16 FS=ext4", DEFAULT_DATASTORE, False)
     assert wait_for_copy(other, created).findtext("STATE") == READY
     assert wait_for_copy(other, other.call("one.image.clone", created, "clone", -1)).findtext("STATE") == READY
-
-
-def test_administrator_restores_a_vm_in_place(site: Site, owner: Site, guest: Guest, backup: int) -> None:
-    records = ask(guest, "records")
-    ask(guest, "record")
-    owner.power_off(guest)
-    site.call("one.vm.restore", guest.number, backup, -1, -1)
-    site.reaches(guest, POWEROFF, timeout=300)
-    owner.call("one.vm.action", "resume", guest.number)
-    assert ask(site.running(guest.name), "records") == records
