@@ -74,7 +74,7 @@ _DRIVERS = (
     # For disks with a file system (SUPPORTED_FS in datastore.conf).
     *("e2fsprogs", "xfsprogs"),
 )
-# The same for all series, because roles also read it on hosts whose series is unknown.
+# Both lists are the same for all series, because roles also read them on hosts whose series is unknown.
 _FRONTEND = (
     *("opennebula", "opennebula-tools", *_DRIVERS),
     # To download and unpack images.
@@ -88,8 +88,8 @@ _NODE = (
     "ovmf",
     # Virtual TPMs, which Windows 11 requires.
     *("swtpm", "swtpm-tools"),
-    # For the monitoring probes.
-    *("pciutils", "ruby-sqlite3", "uuid-runtime"),
+    # For the monitoring probes. From 7.0 on, they forecast a node's load with NumPy.
+    *("pciutils", "python3-numpy", "ruby-sqlite3", "uuid-runtime"),
     # For the network drivers and security groups.
     *("ethtool", "ipset", "iptables", "nftables"),
 )
@@ -144,8 +144,7 @@ _TABLE = (
         tried={"debian": ("12", "13")},
         untested={"ubuntu": ("24.04",)},
         frontend_packages=_FRONTEND,
-        # The probes that forecast a node's load need NumPy.
-        node_packages=(*_NODE, "python3-numpy"),
+        node_packages=_NODE,
         # FireEdge reads driver files that are packaged with oned. oned does not run on a dedicated web host.
         web_packages=("opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"),
         leader_packages=_LEADER_PACKAGES,
