@@ -68,6 +68,7 @@ PLAY = """
 ANSWERS: dict[str, Any] = {
     "zone_health": [{"leader": {"name": "fe1"}}],
     "zone_credentials": [{"files": {}}],
+    "stat": [{"stat": {"exists": False}}],
 }
 
 
@@ -89,14 +90,19 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
     found[2]["database"]["skipped"] = 1
     found[2]["outdated"] = True
     calls = pretended(tmp_path, found, frontend_forget=["fe4"], frontend_zone_name="")
-    told = [(host, module, given.get("state", "")) for host, module, given in calls if module != "zone_health"]
+    steps = (call for call in calls if call[1] not in ("zone_health", "stat"))
+    told = [(host, module, given.get("state", "")) for host, module, given in steps]
     assert told == [
         ("fe1", "zone_server", "absent"),
         ("fe3", "systemd_service", "stopped"),
         # The upgrade takes minutes, so it comes before the zone relies on this server.
+        ("fe3", "copy", ""),
         ("fe3", "service_policy", "present"),
         ("fe3", "apt", "latest"),
         ("fe3", "service_policy", "absent"),
+        # onecfg, and the removal of its marker.
+        ("fe3", "command", ""),
+        ("fe3", "file", "absent"),
         ("fe1", "zone_credentials", ""),
         ("fe3", "zone_credentials", ""),
         ("fe3", "database_clone", ""),
