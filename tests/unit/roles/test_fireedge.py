@@ -45,7 +45,7 @@ def test_web_host_gets_credentials_from_a_reachable_front_end(calls: list[Call])
 
 def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls: list[Call]) -> None:
     (service,) = told(calls, "web1", "service")
-    assert service["packages"] == ["opennebula-fireedge", "opennebula"]
+    assert service["packages"] == ["opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"]
     assert service["settings"] == {
         "/etc/one/fireedge-server.conf": {
             "settings": {
