@@ -13,7 +13,16 @@ from ansible_collections.nebula.ha.plugins.action.packages import ActionModule a
 # The module's options that each tag covers, with the values that request nothing.
 OPTIONS_BY_TAG: dict[str, dict[str, Any]] = {
     "install": {"packages": []},
-    "configure": {"files": {}, "validate": {}, "settings": {}, "users": []},
+    "configure": {
+        "files": {},
+        "secret_files": {},
+        "directories": {},
+        "links": {},
+        "absent": [],
+        "validate": {},
+        "settings": {},
+        "users": [],
+    },
     "service": {"units": {}, "stopped": []},
 }
 

@@ -14,17 +14,20 @@ author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - Writes files, installs packages and starts units as needed. Files are written first, so that a service started by
-    its package is already configured.
+    its package is already configured. Files and directories whose owner or group does not exist yet follow
+    O(packages) and O(users).
   - A service that runs with outdated files is not restarted. It is listed in RV(restart) or RV(reload), so that a role
     can restart one host at a time. This is determined from file and unit timestamps, so the next run completes an
     interrupted one.
   - Files below C(/etc/sysctl.d), C(/etc/tmpfiles.d) and C(/usr/local/share/ca-certificates) take effect at once.
   - In check mode, RV(missing) lists the packages that would be installed. If there are any, the units are not
     inspected.
-  - C(--skip-tags install) ignores O(packages). C(--skip-tags configure) ignores O(files), O(settings) and O(users).
-    C(--skip-tags service) ignores O(units) and O(stopped), and prevents packages from starting services.
+  - C(--skip-tags install) ignores O(packages). C(--skip-tags configure) ignores O(files), O(secret_files),
+    O(directories), O(links), O(absent), O(settings) and O(users). C(--skip-tags service) ignores O(units) and
+    O(stopped), and prevents packages from starting services.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.files
 options:
   packages:
     description: Debian packages to install, without recommended packages.
@@ -34,12 +37,6 @@ options:
   policy_rc_d:
     description: Exit status of C(policy-rc.d) during the installation. V(101) prevents packages from starting services.
     type: int
-  files:
-    description:
-      - File contents by path. The files are world-readable, so do not use this for secrets. Files that start with C(#!)
-        are made executable.
-    type: dict
-    default: {}
   obsolete:
     description:
       - Glob patterns of directories to remove after O(files) are written, such as earlier versions of a program.
@@ -49,8 +46,8 @@ options:
     default: []
   validate:
     description:
-      - Validation commands by path in O(files). A file is written only if its command succeeds. C(%s) is replaced by
-        the file to check.
+      - Validation commands by path in O(files) or O(secret_files). A file is written only if its command succeeds.
+        C(%s) is replaced by the file to check.
       - These files are written after the packages are installed, because the packages provide the commands.
     type: dict
     default: {}
@@ -105,7 +102,7 @@ missing:
   type: list
   elements: str
 written:
-  description: Files that were written, or would be.
+  description: Files, directories and links that changed, or would.
   returned: success
   type: list
   elements: str
@@ -140,6 +137,11 @@ from typing import Any, Collection, Dict, Iterable, List, Mapping, Sequence, Tup
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.service_conf import write_settings
+from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+    ARGUMENT_SPEC,
+    apply_declaration,
+    read_declaration,
+)
 from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
 from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     CHANGED,
@@ -155,7 +157,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     unit_states,
     unloaded_drop_ins,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
 
 # Seconds to wait for a unit to become active.
 WAIT_S = 120
@@ -225,7 +226,7 @@ def find_affected_units(paths: Iterable[str], known: Sequence[str]) -> List[str]
     return [name for name in names if name not in named and "@." not in name]
 
 
-def load_unit_files(module: Any, states: Sequence[Mapping[str, str]], files: Mapping[str, str]) -> List[str]:
+def load_unit_files(module: Any, states: Sequence[Mapping[str, str]], files: Collection[str]) -> List[str]:
     """Reload systemd if a unit needs it, and return those of `files` that are drop-ins it had not loaded.
 
     A service that started in the meantime runs without such a drop-in. A new modification time marks the service as
@@ -254,9 +255,9 @@ def main() -> None:
     """
     module = AnsibleModule(
         argument_spec={
+            **ARGUMENT_SPEC,
             "packages": {"type": "list", "elements": "str", "default": []},
             "policy_rc_d": {"type": "int"},
-            "files": {"type": "dict", "default": {}},
             "obsolete": {"type": "list", "elements": "str", "default": []},
             "validate": {"type": "dict", "default": {}},
             "settings": {"type": "dict", "default": {}},
@@ -266,26 +267,30 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    files, validate, units = (module.params[name] for name in ("files", "validate", "units"))
+    declared = read_declaration(module)
+    files, validate, units = declared.files, module.params["validate"], module.params["units"]
     missing_packages = find_missing_packages(module, module.params["packages"])
     if missing_packages:
-        result = write_files(module, {path: text for path, text in files.items() if path not in validate})
+        postponed = [*validate, *([] if module.check_mode else declared.find_unowned())]
+        changes = apply_declaration(module, declared.without(postponed))
+        result = {"written": changes.written, "diff": changes.diff}
         module.exit_json(
             changed=True, missing=missing_packages, removed=[], started=[], restart=[], reload=[], **result
         )
     users = add_users(module, module.params["users"])
-    result = write_files(module, files, validate)
+    changes = apply_declaration(module, declared, validate)
     removed = remove_obsolete(module, module.params["obsolete"], files)
     for path, wanted in module.params["settings"].items():
         _lines, diff = write_settings(module, path, wanted.get("settings", {}), wanted.get("items", {}))
         if diff["before"] != diff["after"]:
-            result["written"].append(path)
-            result["diff"].append(diff)
-    predicted = result["written"] if module.check_mode else []
+            changes.add(path, diff)
+    # Timestamps show neither what check mode would write nor a file that was removed or linked elsewhere.
+    timeless = [*declared.links, *declared.absent]
+    predicted = [path for path in changes.modified if module.check_mode or path in timeless]
     applied = apply_files(module, [path for path in files if path not in predicted])
     unwanted = [name for name in expand_patterns(module, module.params["stopped"]) if name not in units]
     managed = [*units, *unwanted]
-    states = unit_states(module, [*managed, *find_affected_units(files, managed)])
+    states = unit_states(module, [*managed, *find_affected_units([*files, *timeless], managed)])
     predicted = predicted + load_unit_files(module, list(states.values()), files)
     stopped = [name for name in unwanted if stop_unit(module, name, states[name])]
     restart = [name for name in units if outdated(states[name], units[name].get("restart", []), STARTED, predicted)]
@@ -299,13 +304,14 @@ def main() -> None:
         run_systemctl(module, "restart" if name in restart else "reload", name)
     newly_started = [name for name in units if ensure_started(module, name, states[name], units[name])]
     module.exit_json(
-        changed=bool(result["written"] or removed or applied or users or newly_started or stopped or refreshed),
+        changed=bool(changes.written or removed or applied or users or newly_started or stopped or refreshed),
         missing=[],
         removed=removed,
         started=newly_started,
         restart=[name for name in restart if name not in refreshed],
         reload=[name for name in reload if name not in refreshed],
-        **result,
+        written=changes.written,
+        diff=changes.diff,
     )
 
 

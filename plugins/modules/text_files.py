@@ -13,17 +13,12 @@ version_added: 0.4.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Writes the files that differ and creates their parent directories. The files are world-readable, so do not use this
-    module for secrets.
+  - Corrects the files, directories and symbolic links that differ.
   - Replaces one M(ansible.builtin.copy) or M(ansible.builtin.template) call per file, for a program or set of units
     with many files.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
-options:
-  files:
-    description: File contents by path.
-    type: dict
-    required: true
+  - nebula.ha.files
 """
 
 EXAMPLES = r"""
@@ -36,24 +31,25 @@ EXAMPLES = r"""
 
 RETURN = r"""
 written:
-  description: Files that were written, or would be.
+  description: Paths that changed, or would.
   returned: success
   type: list
   elements: str
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
+from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+    ARGUMENT_SPEC,
+    apply_declaration,
+    read_declaration,
+)
 
 
 def main() -> None:
     """Write the files that differ."""
-    module = AnsibleModule(
-        argument_spec={"files": {"type": "dict", "required": True}},
-        supports_check_mode=True,
-    )
-    result = write_files(module, module.params["files"])
-    module.exit_json(changed=bool(result["written"]), **result)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
+    changes = apply_declaration(module, read_declaration(module))
+    module.exit_json(changed=bool(changes.written), written=changes.written, diff=changes.diff)
 
 
 if __name__ == "__main__":

@@ -8,11 +8,38 @@ from __future__ import annotations
 import os
 import shlex
 import tempfile
-from typing import Any, Dict, List, Mapping
+from contextlib import contextmanager
+from typing import Any, Dict, Iterator, List, Mapping, NamedTuple, Optional
+
+from .safe_paths import DIRECTORY_MODE, Access, read_file, replace_file
 
 MODE = 0o644
 PROGRAM_MODE = 0o755
-DIRECTORY_MODE = 0o755
+
+
+class TextFile(NamedTuple):
+    """The desired state of a file. `access` is None in check mode if its owner or group does not exist yet."""
+
+    text: str
+    access: Optional[Access]
+    secret: bool = False
+    validate: Optional[str] = None
+
+
+class Changes(NamedTuple):
+    """The paths that changed, those among them whose contents changed, and the diff."""
+
+    written: List[str]
+    modified: List[str]
+    diff: List[Dict[str, str]]
+
+    def add(self, path: str, diff: Optional[Dict[str, str]], modified: bool = True) -> None:
+        """Record a change."""
+        self.written.append(path)
+        if modified:
+            self.modified.append(path)
+        if diff:
+            self.diff.append(diff)
 
 
 def _read_verbatim(path: str) -> str:
@@ -56,6 +83,36 @@ def make_diff(path: str, before: str, after: str) -> Dict[str, str]:
     }
 
 
+@contextmanager
+def reporting_errors(module: Any, path: str) -> Iterator[None]:
+    """Fail the module with a message that names the path if an operation on it fails."""
+    try:
+        yield
+    except OSError as error:
+        module.fail_json(msg=f"Cannot update {path}: {error.strerror}.")
+
+
+def update_file(module: Any, path: str, wanted: TextFile, changes: Changes) -> None:
+    """Replace a file if it differs, and record the change.
+
+    A file with the right contents keeps its modification time, so that no service looks outdated.
+    """
+    data = wanted.text.encode("utf-8", "surrogateescape")
+    before, status = read_file(path) or (b"", None)
+    modified_ns = None
+    if status is None or before != data:
+        changes.add(path, None if wanted.secret else make_diff(path, before.decode("utf-8", "replace"), wanted.text))
+    elif (access := Access.from_status(status)) != wanted.access:
+        changes.add(path, wanted.access and make_diff(path, access.describe(), wanted.access.describe()), False)
+        modified_ns = status.st_mtime_ns
+    else:
+        return
+    if wanted.access and not module.check_mode:
+        if wanted.validate:
+            validate_text(module, path, wanted.text, wanted.validate, wanted.secret)
+        replace_file(path, data, wanted.access, modified_ns)
+
+
 def write_files(
     module: Any, files: Mapping[str, str], validate: Mapping[str, str] | None = None
 ) -> Dict[str, List[Any]]:
@@ -63,29 +120,24 @@ def write_files(
 
     Files that have a command in `validate` are validated and written last, because the command may read the others.
     """
-    validate = validate or {}
-    written = [path for path, text in files.items() if not is_up_to_date(path, text)]
-    written.sort(key=lambda path: path in validate)
-    diff = [make_diff(path, read_or_empty(path), files[path]) for path in written]
-    if not module.check_mode:
-        for path in written:
-            if path in validate:
-                validate_text(module, path, files[path], validate[path])
-            make_directory(os.path.dirname(path))
-            replace_text(module, path, files[path])
-            os.chmod(path, choose_mode(files[path]))
-            os.chown(path, os.geteuid(), os.getegid())
-    return {"written": written, "diff": diff}
+    commands = validate or {}
+    changes = Changes([], [], [])
+    for path in sorted(files, key=lambda path: path in commands):
+        access = Access(os.geteuid(), os.getegid(), choose_mode(files[path]))
+        with reporting_errors(module, path):
+            update_file(module, path, TextFile(files[path], access, validate=commands.get(path)), changes)
+    return {"written": changes.written, "diff": changes.diff}
 
 
-def validate_text(module: Any, path: str, text: str, command: str) -> None:
+def validate_text(module: Any, path: str, text: str, command: str, secret: bool = False) -> None:
     """Run a validation command on the text and fail the module if it is rejected. %s is replaced by the file."""
     with tempfile.NamedTemporaryFile("w", dir=module.tmpdir, encoding="utf-8", newline="") as candidate:
         candidate.write(text)
         candidate.flush()
         code, out, error = module.run_command([word.replace("%s", candidate.name) for word in shlex.split(command)])
     if code != 0:
-        module.fail_json(msg=f"{path} was not written, because '{command}' rejected it: {(error or out).strip()}")
+        reason = "the output is hidden, because it may quote secrets." if secret else (error or out).strip()
+        module.fail_json(msg=f"{path} was not written, because '{command}' rejected it: {reason}")
 
 
 def read_or_empty(path: str) -> str:

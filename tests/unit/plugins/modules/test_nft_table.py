@@ -78,7 +78,7 @@ def test_files_are_written_once(run: Run, kernel: Path) -> None:
     mended = made(run, kernel, unit_files=files)
     assert mended["written"] == [str(unit), str(conf)]
     assert [(one["before"], one["after"]) for one in mended["diff"]] == [
-        ("[Unit]\n", "[Unit]\n"),
+        tuple(f"owner {os.geteuid()}, group {os.getegid()}, mode {mode}\n" for mode in ("0600", "0644")),
         ("edited\n", "[Service]\n"),
     ]
     assert not made(run, kernel, unit_files=files)["changed"]

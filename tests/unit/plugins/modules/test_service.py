@@ -254,3 +254,41 @@ def test_obsolete_directories_are_removed_once_replaced(run, machine, tmp_path, 
     result = run("service", files={str(new / "main.py"): ""}, **wanted)
     assert (result["changed"], result["removed"]) == (True, [str(old)])
     assert (old.exists(), new.exists(), other.exists()) == (check, True, True)
+
+
+@pytest.mark.parametrize("check", [True, False])
+def test_mode_change_alone_needs_no_restart(run, machine, tmp_path, check):
+    conf = tmp_path / "conf"
+    conf.write_text("x\n")
+    conf.chmod(0o644)
+    os.utime(conf, (1, 1))
+    machine.runs("one")
+    result = run("service", check=check, secret_files={str(conf): "x\n"}, units={"one": {"restart": [str(conf)]}})
+    assert (result["written"], result["restart"], conf.stat().st_mtime) == ([str(conf)], [], 1)
+    assert conf.stat().st_mode & 0o777 == (0o644 if check else 0o600)
+
+
+@pytest.mark.parametrize("check", [True, False])
+@pytest.mark.parametrize("option", ["secret_files", "links", "absent"])
+def test_changed_secret_or_link_and_removed_file_need_a_restart(run, machine, tmp_path, option, check):
+    conf = tmp_path / "conf"
+    conf.write_text("old\n")
+    machine.runs("one")
+    wanted = {option: [str(conf)] if option == "absent" else {str(conf): "one"}}
+    assert run("service", check=check, units={"one": {"restart": [str(conf)]}}, **wanted)["restart"] == ["one"]
+
+
+def test_entries_of_a_missing_user_wait_for_the_packages(run, machine, tmp_path):
+    early, home, below = (str(tmp_path / name) for name in ("early", "home", "home/conf"))
+    wanted = {"files": {early: "x", below: "x"}, "directories": {home: {"owner": "no-such-user"}}}
+    assert run("service", check=True, packages=["haproxy"], **wanted)["written"] == [home, early, below]
+    assert run("service", check=True, users=["no-such-user"], **wanted)["written"] == [home, early, below]
+    assert run("service", packages=["haproxy"], **wanted)["written"] == [early]
+    assert list(tmp_path.iterdir()) == [tmp_path / "early"]
+    assert f"owner or group of {home} does not exist" in run("service", **wanted)["msg"]
+
+
+def test_validator_output_is_hidden_for_a_secret(run, tmp_path):
+    path = tmp_path / "key"
+    result = run("service", secret_files={str(path): "hunter2"}, validate={str(path): "sh -c 'cat %s; false'"})
+    assert result["failed"] and "hunter2" not in str(result) and not path.exists()
