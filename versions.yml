@@ -33,3 +33,4 @@ collections_wheel:
 formats:
   1: 7bb42d9666ad
   2: ff3f832475c8
+  3: 9fb59bd33123

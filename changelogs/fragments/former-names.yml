@@ -10,4 +10,5 @@ removed_features:
     ``haproxy``, ``hosts``, ``knock``, ``libvirt``, ``login``, ``services``, ``share`` and ``web``. Use those in ``cloud.checks``.
   - module_utils - ``preflight`` no longer has ``limit.TAGS``, ``limit.tag_faults``, ``machines.SYSTEMS``, and ``CLOUD_WIDE``, ``NUMBERS``,
     ``PORT_VARIABLES`` and ``VARIABLES`` in ``inventory``.
+  - module_utils - ``cloud.checks.monitoring`` no longer has ``UNDELIVERED``.
   - plugin_utils - remove ``built_modules`` and ``settings.SPECIFICATION``.

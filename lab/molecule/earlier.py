@@ -29,20 +29,16 @@ def selected_format() -> int:
     return int(os.environ.get("NEBULA_FORMAT") or max(read_formats()))
 
 
-def commit() -> str:
-    """Return the commit that deploys the cloud to take over."""
-    return str(read_formats()[selected_format()])
-
-
-def checkout() -> Path:
-    """Return a directory with the earlier commit's files, and links to this checkout's other collections."""
-    folder = CHECKOUT / ".cache" / "formats" / commit()
+def checkout(number: int | None = None) -> Path:
+    """Return a directory with the files of a format's commit, and links to this checkout's other collections."""
+    commit = str(read_formats()[number or selected_format()])
+    folder = CHECKOUT / ".cache" / "formats" / commit
     if folder.exists():
         return folder
-    archive = subprocess.run(["git", "archive", commit()], cwd=CHECKOUT, capture_output=True, check=False)
+    archive = subprocess.run(["git", "archive", commit], cwd=CHECKOUT, capture_output=True, check=False)
     if archive.returncode != 0:
         raise LabError(
-            f"This clone lacks commit {commit()}, whose cloud is to be taken over: run `git fetch --unshallow` first."
+            f"This clone lacks commit {commit}, whose cloud is to be taken over: run `git fetch --unshallow` first."
         )
     part = folder.with_suffix(".part")
     shutil.rmtree(part, ignore_errors=True)

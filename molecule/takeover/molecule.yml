@@ -11,15 +11,15 @@ scenario:
     - destroy
 ansible:
   env:
-    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-2}/inventory
-    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-2}/inventory/.vault-password
+    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-3}/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-3}/inventory/.vault-password
   executor:
     args:
       ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-2}/inventory
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-3}/inventory
 verifier:
   options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-2}/inventory
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-3}/inventory
 # The secrets of this inventory, as the earlier release generates them
 dependency:
-  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-2}/inventory
+  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-3}/inventory

@@ -26,6 +26,8 @@ REDIRECTS = yaml.safe_load((ROOT / "meta/runtime.yml").read_text(encoding="utf-8
 REMOVED = {
     # The planner returns steps instead of these labels.
     "module_utils.bootstrap": "AGAIN ANEW NEW",
+    # The check reads Alertmanager's metrics with other queries.
+    "module_utils.cloud.checks.monitoring": "UNDELIVERED",
     # These tables were split among cloud/checks.
     "module_utils.cloud.judge": "CODES CONSEQUENCES DEAD LOGIN_STEPS UNREACHABLE",
     # The probes moved to cloud/checks, which imports this module, and most now take one mapping of options.

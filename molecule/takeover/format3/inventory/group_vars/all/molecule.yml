@@ -1,0 +1,23 @@
+---
+# Settings for the lab. LAB_TAKEOVER_SUBNET sets the subnet of these hosts.
+lab_name: takeover
+lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_TAKEOVER_SUBNET', default='10.213.99.0/24') }}"
+lab_source: standin
+lab_debian: 13
+lab_network: plain
+lab_disks: 1
+
+one_allow_standin: true
+# The tests connect directly to the hosts' ports, over the lab bridge.
+one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
+
+kvm_node_qemu_conf:
+  cgroup_controllers: '[ "cpu" ]'
+  security_driver: '"none"'
+# The hosts share the lab server's disk, which may be fuller than Ceph likes.
+ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
+
+# The tests start the backups, so the first scheduled one is twelve hours away. The test double has no backup jobs.
+lab_source_file: /var/lib/nebula-lab/{{ lab_name }}/source
+one_backup_schedule: "{{ (lookup('ansible.builtin.pipe', 'date -u +%-H -r ' ~ lab_source_file) | int + 12) % 24 }}:00"
+one_backup_vms: "{{ (lookup('ansible.builtin.file', lab_source_file) | from_json).kind != 'standin' }}"
