@@ -9,7 +9,7 @@
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
-    python tools/bench.py site            runs of site.yml, compared with the commit LONG_SITE
+    python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
 
 Each round clones this checkout's last commit, and starts without base images or our built packages. It uses the
 server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
@@ -42,17 +42,10 @@ PROFILES = "default:10,fast:10,upstream:3"
 OUTPUT = ROOT / "tests" / "output"
 # The baseline for `suite`. Its make test took 49 minutes on a fresh server with two cores.
 LONG_SUITE = "7bb42d9"
-# The baseline for `site`: the last commit before the roles were rebuilt with fewer tasks.
-LONG_SITE = "e93f2c6"
-RECAP = re.compile(r"\bok=(\d+) .*\bskipped=(\d+)")
-SITE = [
-    *(".venv/bin/ansible-playbook", "--inventory=inventories/lab"),
-    *("--vault-password-file=inventories/lab/.vault-password", "playbooks/site.yml"),
-]
 
 
-def told_and_timed(command: list[str], cwd: Path, environment: dict[str, str]) -> tuple[str, float]:
-    """Return a command's output and duration in seconds. A failure aborts the benchmark."""
+def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
+    """Return a command's duration in seconds. A failure aborts the benchmark."""
     start = time.monotonic()
     done = subprocess.run(
         command, cwd=cwd, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
@@ -60,12 +53,7 @@ def told_and_timed(command: list[str], cwd: Path, environment: dict[str, str]) -
     seconds = time.monotonic() - start
     if done.returncode:
         sys.exit(f"{' '.join(command)} failed after {seconds:.0f} s, so there is no figure:\n{done.stdout}")
-    return done.stdout, seconds
-
-
-def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
-    """Return a command's duration in seconds."""
-    return told_and_timed(command, cwd, environment)[1]
+    return seconds
 
 
 def lab_round() -> tuple[float, float]:
@@ -249,30 +237,6 @@ def suite() -> bool:
     return done.returncode == 0
 
 
-def site_runs(commit: str) -> dict[str, float]:
-    """Time site.yml in the lab: the first run, a run without changes, and a run with one changed setting."""
-    with tempfile.TemporaryDirectory(prefix="nebula-bench-") as clone:
-        plain = {**os.environ, "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default"}
-        timed(["git", "clone", "--quiet", str(ROOT), clone], ROOT, plain)
-        timed(["git", "checkout", "--quiet", commit], Path(clone), plain)
-        try:
-            took = {"make lab": timed(["make", "lab"], Path(clone), plain)}
-            recap, took["a run without a change"] = told_and_timed(SITE, Path(clone), plain)
-            hosts = [(int(ok), int(skipped)) for ok, skipped in RECAP.findall(COLOR.sub("", recap))]
-            took["its results"], took["its skipped tasks"] = map(sum, zip(*hosts, strict=True))
-            took["a run with another setting"] = timed([*SITE, "-e", "one_db_connections=24"], Path(clone), plain)
-            return took
-        finally:
-            timed(["make", "lab-destroy"], Path(clone), plain)
-
-
-def site() -> None:
-    """Print the figures of site.yml for the baseline and for HEAD, one per line."""
-    before, after = site_runs(LONG_SITE), site_runs("HEAD")
-    for what, took in after.items():
-        print(f"{what:<28} {before[what]:6.0f} -> {took:6.0f}  {took / before[what]:.0%}", flush=True)
-
-
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
     if list(arguments) == ["suite"]:
@@ -287,9 +251,9 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if hyperconverged() else 1
     if list(arguments) == ["watchdog"]:
         return 0 if guests("kernel") else 1
-    if list(arguments) == ["site"]:
-        site()
-        return 0
+    if list(arguments[:1]) == ["site"]:
+        os.chdir(ROOT)
+        os.execv(sys.executable, [sys.executable, "-m", "tools.bench_site", *arguments[1:]])
     if list(arguments) != ["drill"]:
         everything(int(arguments[0]) if arguments else 3)
     return 0 if drill() else 1

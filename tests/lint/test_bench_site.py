@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests of tools/bench_site.py, with programs that only write logs."""
+
+from __future__ import annotations
+
+from functools import partialmethod
+
+import pytest
+
+from lab.hosts import plan, state
+from lab.hosts.plan import LabError, make_lab
+from lab.molecule import earlier
+from tools import bench_site
+
+OUTPUT = """
+TASK [nebula.ha.common : Install packages] ****
+ok: [one1]
+
+TASK [nebula.ha.common : Set the time zone] ****
+ok: [one1] => {{"msg": "TASK [quoted]"}}
+
+PLAY RECAP ****
+localhost      : ok=2    changed=0    unreachable=0    failed=0    skipped=1    rescued=0    ignored=0
+one1           : ok=300  changed={}    unreachable=0    failed=0    skipped=120  rescued=0    ignored=0
+"""
+
+
+class Programs:
+    """Replaces Bench.execute: records the steps, and fails those in `failing` once."""
+
+    def __init__(self):
+        self.steps, self.failing = [], set()
+
+    def execute(self, bench, step, checkout, *command):
+        self.steps.append(f"{step}@{'new' if checkout == state.CHECKOUT else 'old'}")
+        if step in self.failing:
+            self.failing.remove(step)
+            raise LabError(f"{step} failed")
+        if step == "create":
+            bench.lab.folder.mkdir()
+        bench.log(step).write_text(OUTPUT.format(0))
+        return {"baseline": 200.0, "checkout": 90.0}.get(step, 1.0)
+
+
+@pytest.fixture
+def programs(tmp_path, monkeypatch):
+    programs = Programs()
+    lab = make_lab("scale", "10.213.103.0/24", {"one1": "10.213.103.11"})
+    monkeypatch.setattr(plan, "STATE", tmp_path)
+    monkeypatch.setattr(state, "STATE", tmp_path)
+    monkeypatch.setattr(earlier, "checkout", lambda number: tmp_path / "9fb59bd33123")
+    monkeypatch.setattr(bench_site, "LOGS", tmp_path)
+    monkeypatch.setattr(bench_site, "read_lab", lambda inventory: lab)
+    monkeypatch.setattr(bench_site.Bench, "execute", partialmethod(programs.execute))
+    return programs
+
+
+def test_both_commits_are_timed_after_the_same_preparation(programs, capsys):
+    assert bench_site.main(["scale"]) == 0
+    assert " ".join(programs.steps) == (
+        "destroy@new secrets@old create@new deployment@old connect@old baseline@old "
+        "takeover@new connect@new checkout@new destroy@new"
+    )
+    printed = capsys.readouterr().out
+    assert "scale: 9fb59bd without changes: 200 s, 2 tasks, 302 ok and 121 skipped on all hosts\n" in printed
+    assert printed.endswith("scale: ratio 0.45\n")
+
+
+@pytest.mark.parametrize(
+    ("failing", "resumed_at"),
+    [("deployment", "deployment@old"), ("baseline", "connect@old"), ("checkout", "takeover@new")],
+)
+def test_a_failed_measurement_continues_on_the_standing_lab(programs, capsys, failing, resumed_at):
+    programs.failing = {failing}
+    with pytest.raises(SystemExit, match="ROUNDS='site scale'"):
+        bench_site.main(["scale"])
+    programs.steps.clear()
+    bench_site.main(["scale", "keep"])
+    assert programs.steps[0] == resumed_at
+    assert "destroy@new" not in programs.steps
+    assert capsys.readouterr().out.endswith("scale: ratio 0.45\n")
+
+
+@pytest.mark.parametrize(("output", "error"), [(OUTPUT.format(3), "changed=3"), ("ERROR", "no recap")])
+def test_only_a_complete_run_without_changes_counts(tmp_path, output, error):
+    (tmp_path / "log").write_text(output)
+    with pytest.raises(LabError, match=error):
+        bench_site.parse_timing(tmp_path / "log", 1.0)
+
+
+@pytest.mark.parametrize(("arguments", "error"), [(["twenty"], "no layout twenty"), (["keep"], "select one of")])
+def test_invalid_arguments_are_refused_before_any_step(programs, arguments, error):
+    with pytest.raises(SystemExit, match=error):
+        bench_site.main(arguments)
+    assert programs.steps == []

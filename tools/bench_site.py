@@ -1,0 +1,183 @@
+"""Time a run of site.yml without changes, at the baseline commit and in this checkout.
+
+    make bench ROUNDS=site                     both layouts
+    make bench ROUNDS='site hyperconverged'    three hosts with Ceph, monitoring and backups
+    make bench ROUNDS='site scale'             the layout of make lab, with 20 nodes
+    make bench ROUNDS='site scale keep'        leaves the lab standing, to time this checkout again
+
+For each layout, the baseline deploys the cloud and is timed; then this checkout takes the cloud over and is timed.
+Each timed run starts with an open SSH connection to every host, and keeps it. After a failure or an interruption the
+lab stays, and the next call for that layout continues on it. Each step has a log in tests/output/bench-site/.
+
+At the baseline, all nodes connect to one front-end at once, and sshd drops some of them at random. MaxStartups is
+therefore raised on the front-ends for all runs of both commits. It only decides whether a connection is dropped.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from lab.hosts import access, state
+from lab.hosts.inventory import read_lab
+from lab.hosts.plan import Lab, LabError
+from lab.hosts.run import run
+from lab.hosts.state import CHECKOUT
+from lab.molecule import earlier
+
+BASELINE_FORMAT = 3
+LAYOUTS = {
+    "hyperconverged": CHECKOUT / f"molecule/takeover/format{BASELINE_FORMAT}/inventory",
+    "scale": CHECKOUT / "molecule/scale/inventory",
+}
+LOGS = CHECKOUT / "tests/output/bench-site"
+RECAP = re.compile(r"^\S+ +: ok=(\d+) +changed=(\d+) .*\bskipped=(\d+)", re.MULTILINE)
+# With ansible.cfg's ControlPersist of 60 s, the slower run would also reconnect more often.
+SSH_ARGS = "-o ControlMaster=auto -o ControlPersist=30m -o ConnectTimeout=90 -o ServerAliveInterval=30"
+
+
+@dataclass(frozen=True)
+class Timing:
+    """A run's duration, its number of tasks, and its results summed over the hosts."""
+
+    seconds: float
+    tasks: int
+    ok: int
+    skipped: int
+
+    def __str__(self) -> str:
+        return f"{self.seconds:.0f} s, {self.tasks} tasks, {self.ok} ok and {self.skipped} skipped on all hosts"
+
+
+def parse_timing(log: Path, seconds: float) -> Timing:
+    """Count the tasks and results in the log of a run, which must have changed nothing."""
+    output = log.read_text(encoding="utf-8", errors="replace")
+    hosts = [tuple(map(int, counts)) for counts in RECAP.findall(output)]
+    if not hosts:
+        raise LabError(f"{log} has no recap.")
+    ok, changed, skipped = map(sum, zip(*hosts, strict=True))
+    if changed:
+        raise LabError(f"The timed run is invalid, because it has changed={changed}: see {log}.")
+    return Timing(seconds, len(re.findall(r"^TASK \[", output, re.MULTILINE)), ok, skipped)
+
+
+@dataclass(frozen=True)
+class Bench:
+    """The steps of the measurement on one layout's lab."""
+
+    layout: str
+    lab: Lab
+
+    def log(self, step: str) -> Path:
+        return LOGS / f"{self.layout}-{step}.log"
+
+    def execute(self, step: str, checkout: Path, program: str, *arguments: str) -> float:
+        """Run a program of the virtual environment on the layout's inventory, and return its duration in seconds."""
+        inventory, log = LAYOUTS[self.layout], self.log(step)
+        environment = os.environ | {
+            "ANSIBLE_CONFIG": str(checkout / "ansible.cfg"),
+            "ANSIBLE_NOCOLOR": "1",
+            "ANSIBLE_SSH_ARGS": SSH_ARGS,
+            "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default",
+            "ANSIBLE_VAULT_PASSWORD_FILE": str(inventory / ".vault-password"),
+        }
+        if not (inventory / ".vault-password").exists():
+            del environment["ANSIBLE_VAULT_PASSWORD_FILE"]
+        command = [str(Path(sys.executable).parent / program), *arguments, f"--inventory={inventory}"]
+        log.parent.mkdir(parents=True, exist_ok=True)
+        start = time.monotonic()
+        with log.open("w", encoding="utf-8") as stream:
+            done = subprocess.run(
+                command,
+                cwd=checkout,
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=stream,
+                stderr=subprocess.STDOUT,
+                check=False,
+            )
+        if done.returncode:
+            raise LabError(f"The step {step} failed with exit status {done.returncode}: see {log}.")
+        return time.monotonic() - start
+
+    def create(self, baseline: Path) -> None:
+        """Replace any lab of this name with fresh hosts."""
+        self.execute("destroy", CHECKOUT, "python", "-m", "lab.hosts", "destroy", "--abandoned")
+        self.execute("secrets", baseline, "ansible-playbook", "playbooks/secrets.yml")
+        self.execute("create", CHECKOUT, "python", "-m", "lab.hosts", "create")
+        for host in self.lab.of("frontends"):
+            access.put(self.lab, host, "etc/ssh/sshd_config.d/bench.conf", b"MaxStartups 100\n")
+            run(access.ssh(self.lab, host, "sudo", "systemctl", "reload", "ssh"))
+            access.wait_until_answering(self.lab, host)
+
+    def destroy(self) -> None:
+        self.execute("destroy", CHECKOUT, "python", "-m", "lab.hosts", "destroy")
+
+    def deploy(self, step: str, checkout: Path) -> None:
+        """Run site.yml, which may change the hosts. This also fills the bytecode caches for the timed run."""
+        self.report(f"{step} started, see {self.log(step)}")
+        self.report(f"{step} took {self.execute(step, checkout, 'ansible-playbook', 'playbooks/site.yml'):.0f} s")
+
+    def time_site(self, step: str, checkout: Path) -> Timing:
+        """Connect to all hosts, and then time site.yml."""
+        self.execute("connect", checkout, "ansible", "all", "--module-name=ansible.builtin.ping")
+        return parse_timing(self.log(step), self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml"))
+
+    def report(self, message: str) -> None:
+        print(f"{self.layout}: {message}", flush=True)
+
+    def measure(self) -> None:
+        """Print the timings of both commits. The progress is stored in the lab's directory, and so ends with it."""
+        baseline, path = earlier.checkout(BASELINE_FORMAT), self.lab.folder / "bench.json"
+        if path.exists():
+            self.report(f"continuing on the lab {self.lab.name}")
+        else:
+            self.create(baseline)
+            state.write(path, {})
+        progress = json.loads(path.read_text(encoding="utf-8"))
+        if "deployed" not in progress:
+            self.deploy("deployment", baseline)
+            progress["deployed"] = True
+            state.write(path, progress)
+        if "baseline" not in progress:
+            progress["baseline"] = asdict(self.time_site("baseline", baseline))
+            state.write(path, progress)
+        before = Timing(**progress["baseline"])
+        self.report(f"{baseline.name[:7]} without changes: {before}")
+        self.deploy("takeover", CHECKOUT)
+        after = self.time_site("checkout", CHECKOUT)
+        self.report(f"this checkout without changes: {after}")
+        self.report(f"ratio {after.seconds / before.seconds:.2f}")
+
+
+def main(arguments: Sequence[str]) -> int:
+    layouts, keep = [word for word in arguments if word != "keep"] or list(LAYOUTS), "keep" in arguments
+    if unknown := set(layouts) - set(LAYOUTS):
+        sys.exit(f"There is no layout {', '.join(sorted(unknown))}: choose from {', '.join(LAYOUTS)}.")
+    if keep and len(layouts) > 1:
+        sys.exit(f"A standing lab would slow down the next one: select one of {', '.join(LAYOUTS)} with keep.")
+    for layout in layouts:
+        try:
+            bench = Bench(layout, read_lab(LAYOUTS[layout]))
+            state.belongs_here(bench.lab.name)
+            bench.measure()
+            if not keep:
+                bench.destroy()
+        except (LabError, KeyboardInterrupt) as error:
+            sys.exit(
+                f"{str(error) or 'Interrupted.'}\n"
+                f"To continue on this lab: make bench ROUNDS='site {layout}{' keep' if keep else ''}'\n"
+                f"To remove it: make lab-destroy LAB_INVENTORY={LAYOUTS[layout].relative_to(CHECKOUT)}"
+            )
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
