@@ -32,11 +32,15 @@ test-tools:
 lock: ## update the locked Python requirements
 	@tools/lock
 
-QUICK = images unit lint lab molecule
+# The arguments of tools/test.py for STEP in the suite $(1): list, all, remaining, or the names of steps
+select = $(or $(select_$(STEP):%=% $(1)),$(STEP))
+select_list = --list
+select_all = --resume
+select_remaining = --remaining
 
 .PHONY: test
-test: test-tools ## run lint, unit tests, a hyperconverged 7.4 deployment, a leader failover, a VM failover and a host with its own kernel
-	@python tools/test.py $(QUICK)
+test: test-tools ## run lint, unit tests, a hyperconverged 7.4 deployment on Debian 13, a leader failover, a VM failover and a host with its own kernel
+	@python tools/test.py test
 
 .PHONY: lint
 lint: tools ## check style, types, documentation and structure
@@ -44,11 +48,11 @@ lint: tools ## check style, types, documentation and structure
 
 .PHONY: unit
 unit: test-tools ## run the unit tests, which need no lab hosts
-	@python tools/test.py unit daemons standin
+	@python tools/test.py unit
 
 .PHONY: molecule
-molecule: test-tools ## run the Molecule scenarios; SCENARIO=name selects one
-	@python tools/test.py $(if $(SCENARIO),molecule-$(SCENARIO),molecule)
+molecule: test-tools ## run the scenarios of make test; SCENARIO=name selects any other
+	@python tools/test.py $(or $(SCENARIO),molecule)
 
 .PHONY: sanity
 sanity: tools ## run ansible-test sanity on a copy of the collection
@@ -59,8 +63,14 @@ build: tools ## build the collection tarball, then install and syntax-check it i
 	@python tools/build.py
 
 .PHONY: test-all
-test-all: test-tools ## run every test and scenario; skips steps that have passed on the same files
-	@python tools/test.py --resume contract daemons standin $(QUICK) slow
+test-all: STEP ?= all
+test-all: test-tools ## run every playbook and every kind of fault once, resuming on the same files; STEP=name, STEP=remaining or STEP=list
+	@python tools/test.py $(call select,test-all)
+
+.PHONY: soak
+soak: STEP ?= list
+soak: test-tools ## list the repetitions, variants and emulated clouds; STEP=name runs one, STEP=all resumes all, STEP=remaining runs those not passed
+	@python tools/test.py $(call select,soak)
 
 .PHONY: bench
 bench: test-tools ## measure the figures in docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests, ceph or hyperconverged for node failures, ROUNDS=scale for the HA manager's load, ROUNDS=suite for make test, ROUNDS=site for site.yml

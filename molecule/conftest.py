@@ -46,6 +46,11 @@ class Cloud(NamedTuple):
     ca: str
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "slow: runs in make test-all, but not in make test")
+    config.addinivalue_line("markers", "soak: a repetition or variant, which runs only in make soak")
+
+
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Print the measurements below the results, because a pass does not show how close it was to the limit."""
     for line in FIGURES:

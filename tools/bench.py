@@ -36,7 +36,16 @@ ROOT = Path(__file__).resolve().parent.parent
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 FIGURE = re.compile(r"[a-z][^│\n]*\b(?:back after|writes acknowledged|requests, ).*")
 # `default` creates the snapshot from which the others start.
-SCENARIOS = ("default", "drill", "grow")
+SCENARIOS = ("default", "control-plane-failover-soak", "add-remove-hosts-soak")
+# The step of tools/steps.py that writes each file of records.
+STEPS = {
+    "drill": "control-plane-failover-soak",
+    "planned": "planned-restarts",
+    "guests": "vm-failover-soak",
+    "ceph": "external-ceph",
+    "kernel": "own-kernel-soak",
+    "hyperconverged": "hyperconverged-checks-soak",
+}
 # The profile that molecule deploys comes first. Each further one costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
 OUTPUT = ROOT / "tests" / "output"
@@ -137,10 +146,10 @@ def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool,
     lines = OUTPUT / f"{name}.jsonl"
     if anew:
         lines.unlink(missing_ok=True)
-    steps = [sys.executable, "tools/test.py", f"molecule-{name}"]
+    steps = [sys.executable, "tools/test.py", STEPS[name]]
     held = subprocess.run(steps, cwd=ROOT, env={**os.environ, **more}, check=False).returncode == 0
     if not lines.exists():
-        sys.exit(f"There was no trial: tests/output/molecule-{name}.log says why.")
+        sys.exit(f"There was no trial: tests/output/{STEPS[name]}.log says why.")
     return held, [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
 
 
@@ -162,10 +171,8 @@ def guests(scenario: str) -> bool:
     """Measure how long a VM's client gets no response after the VM or its node fails."""
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
-    whole = {"GUESTS_WHOLE": "1", "KERNEL_WHOLE": "1"}
-    if scenario == "kernel":
-        whole["NEBULA_SNAPSHOT"] = "converged"
-    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, **whole}, anew=False)
+    only = {"PYTEST_ADDOPTS": "-k 'survives_its_node or crashed_vm_is_restarted'"} if scenario == "guests" else {}
+    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, **only}, anew=False)
     rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
@@ -180,7 +187,7 @@ def guests(scenario: str) -> bool:
 
 def hyperconverged() -> bool:
     """Measure what the VMs and the API notice when a host with Ceph fails. Return whether all tests passed."""
-    passed, records = trials("hyperconverged", {"HCI_WHOLE": "1"})
+    passed, records = trials("hyperconverged", {"PYTEST_ADDOPTS": "-k test_2_faults"})
     rows = [["FAULT", "TRIALS", "SURVIVORS STALL S", "LOST VMS RESPOND S", "API WRITES PAUSE S", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
@@ -200,7 +207,7 @@ def scale() -> int:
 def drill() -> bool:
     """Measure repeated leader faults. Return whether all limits were met."""
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
-    held, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200", "DRILL_WHOLE": "1"})
+    held, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200"})
     (OUTPUT / "bench-drill.json").write_text(json.dumps(records, indent=2) + "\n", encoding="utf-8")
     print("\nThe leader is lost: smallest/median/largest\n" + "\n".join(told(records)), flush=True)
     return held
@@ -211,11 +218,11 @@ def everything(rounds: int) -> None:
     first, again = zip(*(lab_round() for _ in range(rounds)), strict=True)
     print(line("make lab, clean clone", list(first)), flush=True)
     print(line("make lab, everything there", list(again)), flush=True)
-    wide = {**os.environ, "COLUMNS": "200", "DRILL_WHOLE": "1"}  # molecule wraps lines at the terminal width
-    steps = [sys.executable, "tools/test.py", *(f"molecule-{name}" for name in SCENARIOS)]
+    wide = {**os.environ, "COLUMNS": "200"}  # molecule wraps lines at the terminal width
+    steps = [sys.executable, "tools/test.py", *SCENARIOS]
     print(f"{'the scenarios ' + ', '.join(SCENARIOS):<42} {timed(steps, ROOT, wide):6.0f} s")
     for name in SCENARIOS[1:]:
-        log = OUTPUT / f"molecule-{name}.log"
+        log = OUTPUT / f"{name}.log"
         figures = FIGURE.findall(COLOR.sub("", log.read_text(encoding="utf-8")))
         if not figures:
             sys.exit(f"{log} holds no figure: see there why the scenario printed none.")

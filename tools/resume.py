@@ -1,13 +1,15 @@
-"""Record which test steps passed on the current work tree, so that `make test-all` can resume."""
+"""Record which test steps passed, and on which work tree, so that `make test-all` and `make soak` can resume."""
 
 from __future__ import annotations
 
 import hashlib
 import os
 import re
-import subprocess
 from collections.abc import Sequence
 from pathlib import Path
+from typing import NamedTuple
+
+from lab.tree import hash_tree
 
 # Environment variables that change what a step tests.
 SELECTORS = re.compile(
@@ -15,21 +17,13 @@ SELECTORS = re.compile(
 )
 
 
-def hash_tree(root: Path) -> str:
-    """Hash the name, mode and content of every file that git does not ignore, committed or not."""
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    names = subprocess.run(command, cwd=root, capture_output=True, check=True).stdout.split(b"\0")
-    digest = hashlib.sha256()
-    for name in sorted(set(names)):
-        path = root / os.fsdecode(name)
-        if path.is_symlink() or path.is_file():
-            content = bytes(path.readlink()) if path.is_symlink() else path.read_bytes()
-            digest.update(b"%s\0%d %d\0%s" % (name, path.lstat().st_mode, len(content), content))
-    return digest.hexdigest()
+class Pass(NamedTuple):
+    key: str
+    seconds: float
 
 
 class PassedSteps:
-    """One file per passed step, which holds a hash of the step's inputs."""
+    """One file per step whose last run passed, with a hash of the step's inputs and its duration."""
 
     def __init__(self, root: Path, directory: Path) -> None:
         self._root, self._directory = root, directory
@@ -39,13 +33,16 @@ class PassedSteps:
         environment = sorted(item for item in os.environ.items() if SELECTORS.fullmatch(item[0]))
         return hashlib.sha256(repr((hash_tree(self._root), command, environment)).encode()).hexdigest()
 
-    def contains(self, name: str, key: str) -> bool:
+    def find(self, name: str) -> Pass | None:
         path = self._directory / name
-        return path.exists() and path.read_text(encoding="utf-8") == key
+        if not path.exists():
+            return None
+        key, _, seconds = path.read_text(encoding="utf-8").partition(" ")
+        return Pass(key, float(seconds or 0))
 
-    def add(self, name: str, key: str) -> None:
+    def add(self, name: str, result: Pass) -> None:
         self._directory.mkdir(parents=True, exist_ok=True)
-        (self._directory / name).write_text(key, encoding="utf-8")
+        (self._directory / name).write_text(f"{result.key} {result.seconds:.0f}", encoding="utf-8")
 
     def discard(self, name: str) -> None:
         (self._directory / name).unlink(missing_ok=True)

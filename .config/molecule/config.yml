@@ -29,3 +29,6 @@ verifier:
     # Without it testinfra reads the inventory that molecule generates, which knows no machine
     ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/inventory
     v: true
+    # The markers are defined in molecule/conftest.py, and tools/steps.py selects them.
+    m: ${NEBULA_MARKERS:-not soak}
+    durations: "10"

@@ -30,7 +30,8 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     forget = verbs.add_parser("forget", parents=[common], help="remove the snapshot NAME")
     for one in (snapshot, forget):
         one.add_argument("name", metavar="NAME")
-    verbs.add_parser("snapshots", parents=[common], help="names of the snapshots that fit this inventory")
+    listing = verbs.add_parser("snapshots", parents=[common], help="names of the snapshots that fit this inventory")
+    listing.add_argument("--current", action="store_true", help="only those taken with this checkout's product code")
     destroy = verbs.add_parser("destroy", parents=[common], help="remove all that create made")
     destroy.add_argument(
         "--abandoned", action="store_true", help="also a lab of another checkout when none of its machines runs"
@@ -120,7 +121,9 @@ def main(arguments: list[str]) -> None:
     elif chosen.verb == "forget":
         snapshots.forget(lab, chosen.name)
     elif chosen.verb == "snapshots":
-        print("".join(f"{name}\n" for name in snapshots.fitting(lab, chosen.inventory)), end="")
+        for name in snapshots.fitting(lab, chosen.inventory):
+            if not chosen.current or snapshots.is_current(lab, name):
+                print(name)
     elif chosen.verb == "status":
         status(lab)
     elif chosen.verb == "shell":

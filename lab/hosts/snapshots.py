@@ -4,16 +4,25 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import shutil
 from pathlib import Path
 
-from lab.hosts import access, layers, machines, state
-from lab.hosts.cgroups import groups
+from lab.hosts import access, disks, layers, machines, network, state
+from lab.hosts.cgroups import Groups, groups
 from lab.hosts.plan import NAME, SNAPSHOTS, Host, Lab, LabError
 from lab.hosts.run import locked, run
+from lab.tree import hash_tree
 
 # Written by playbooks/secrets.yml. A snapshot's hosts accept only these secrets.
 SECRETS = (Path("group_vars/all/vault.yml"), Path(".vault-password"), Path("group_vars/all/ca.crt"))
+# The files and environment variables that decide what a deployment leaves on the hosts.
+PRODUCT = (
+    *("plugins", "roles", "playbooks", "inventories", "lab/standin"),
+    *("molecule/inventory", "molecule/hyperconverged/inventory", "molecule/hyperconverged/prepare.yml"),
+    *(":(exclude)*.md", ":(exclude)*/tests/*"),
+)
+SELECTORS = ("ONE_SOURCE", "ONE_SERIES")
 
 
 def key(lab: Lab) -> str:
@@ -52,8 +61,25 @@ def fitting(lab: Lab, inventory: Path) -> list[str]:
     ]
 
 
+def hash_product() -> str:
+    return " ".join([hash_tree(state.CHECKOUT, PRODUCT), *(os.environ.get(name, "") for name in SELECTORS)])
+
+
+def is_current(lab: Lab, name: str) -> bool:
+    """Return whether a snapshot was taken with the product code that the checkout has now."""
+    return bool(json.loads((folder(lab, name) / "snapshot.json").read_text()).get("product") == hash_product())
+
+
+def stop_hosts(lab: Lab, ways: Groups) -> None:
+    """Stop all hosts. Those of the cloud's own Ceph lose power together, because the last could not unmount CephFS."""
+    together = [host for host in lab.of("ceph_hosts") if ways.running(host)]
+    machines.each(lambda host: network.switch(host, "down"), together)
+    machines.each(machines.power_cut, together)
+    machines.shut_down(lab, ways)
+
+
 def copy_tree(source: Path, target: Path) -> None:
-    run(["cp", "-a", "--reflink=auto", source, target])
+    run(["cp", "-a", "--reflink=auto", "--sparse=always", source, target])
 
 
 def take(lab: Lab, inventory: Path, name: str) -> None:
@@ -71,10 +97,11 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
                 raise LabError(f"{host.name} is not made yet: run create before snapshot.")
             if ways.frozen(host):
                 raise LabError(f"{host.name} is frozen and cannot shut down: thaw it first.")
-        machines.shut_down(lab, ways)
+        stop_hosts(lab, ways)
         for host in lab.hosts:
             ways.clear(host)
             layers.unmount(host)
+            disks.detach(host)  # flushes the loop devices into their files
         if place.exists():  # left by an interrupted attempt; its layers must stay if they are in use
             if stuck := state.stacks_on(place):
                 raise LabError(f"The snapshot {name} is half made, and {', '.join(stuck)} stands on it: destroy that.")
@@ -87,9 +114,8 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
                 stacks[host.name] = (layer, *known.layers)
                 state.save_host(host, stacks[host.name])
         keep(lab, inventory, place)
-        state.write(
-            place / "snapshot.json", {"hosts": {host: [str(path) for path in stack] for host, stack in stacks.items()}}
-        )
+        hosts = {host: [str(path) for path in stack] for host, stack in stacks.items()}
+        state.write(place / "snapshot.json", {"hosts": hosts, "product": hash_product()})
 
 
 def keep(lab: Lab, inventory: Path, place: Path) -> None:

@@ -1,5 +1,6 @@
 ---
 # NEBULA_SNAPSHOT names the snapshot that a scenario starts from. Without it, the scenario starts from bare hosts.
+# A snapshot that other product code deployed counts as missing, unless NEBULA_KEEP_SNAPSHOT is set.
 - name: Create the scenario's hosts
   hosts: localhost
   connection: local
@@ -8,11 +9,13 @@
     project: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
     inventory: "{{ project }}/{{ lookup('ansible.builtin.env', 'NEBULA_INVENTORY', default='molecule/inventory') }}"
     snapshot: "{{ lookup('ansible.builtin.env', 'NEBULA_SNAPSHOT') }}"
+    prepare: "{{ inventory | dirname }}/prepare.yml"
+    keep: "{{ lookup('ansible.builtin.env', 'NEBULA_KEEP_SNAPSHOT') | length > 0 }}"
     from_snapshot: "{{ snapshot in snapshots.stdout_lines }}"
   tasks:
     - name: List the snapshots
       ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", -m, lab.hosts, snapshots, --inventory, "{{ inventory }}"]
+        argv: "{{ [ansible_playbook_python, '-m', 'lab.hosts', 'snapshots', '--inventory', inventory] + ([] if keep else ['--current']) }}"
         chdir: "{{ project }}"
       register: snapshots
       changed_when: false
@@ -22,19 +25,31 @@
       vars:
         hosts_verb: "{{ ['create'] + (['--from-snapshot', snapshot] if from_snapshot else []) }}"
 
-    # The scenario `default` takes the snapshot. Another scenario that runs without it deploys the zone first, once.
-    - name: Deploy the zone if the snapshot is missing
+    # `default` and `hyperconverged-install` take the snapshots. A scenario that runs without them deploys the cloud first, once.
+    - name: Deploy the cloud if the snapshot is missing
       when: snapshot | length > 0 and not from_snapshot
       block:
-        - name: Deploy the zone
+        - name: Deploy the cloud
           ansible.builtin.command:
-            argv: [ansible-playbook, --inventory, "{{ inventory }}", playbooks/site.yml]
+            argv: "{{ ['ansible-playbook', '--inventory', inventory] + ([prepare] if prepare is file else []) + ['playbooks/site.yml'] }}"
             chdir: "{{ project }}"
           changed_when: true
 
-        # Replace any snapshot from another checkout, because its hosts have other passwords.
+        # Replace any snapshot of other code or with other passwords.
         - name: Save the snapshot
           ansible.builtin.include_tasks: tasks/hosts.yml
           loop: "{{ ['forget', 'snapshot'] | product([snapshot]) }}"
           loop_control:
             loop_var: hosts_verb
+
+    # SSH responds before the zone has a leader, the storage is mounted and the nodes are monitored.
+    - name: Wait until the cloud is healthy after its boot
+      ansible.builtin.command:
+        argv: [ansible-playbook, --inventory, "{{ inventory }}", playbooks/health.yml]
+        chdir: "{{ project }}"
+      register: health
+      until: health.rc == 0
+      retries: 12
+      delay: 10
+      changed_when: false
+      when: snapshot | length > 0

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ipaddress
+import subprocess
 from pathlib import Path
 from unittest import mock
 
@@ -332,6 +333,21 @@ def test_snapshot_key_depends_on_addresses_and_release_not_lab_name(lab: Lab) ->
     assert snapshots.key(lab) == snapshots.key(renamed)
     assert snapshots.key(lab) != snapshots.key(elsewhere)
     assert snapshots.key(lab) != snapshots.key(make_lab("labdev", "10.213.92.0/24", TWO, debian={"one1": "13"}))
+
+
+@pytest.mark.parametrize(
+    ("edited", "current"),
+    [("roles/a/tasks/main.yml", False), ("roles/a/README.md", True), ("molecule/a/test_a.py", True)],
+)
+def test_snapshot_is_current_until_product_code_changes(lab, tmp_path, monkeypatch, edited, current):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    monkeypatch.setattr(state, "CHECKOUT", tmp_path)
+    monkeypatch.setattr(snapshots, "SNAPSHOTS", tmp_path / "snapshots")
+    snapshots.folder(lab, "zone").mkdir(parents=True)
+    state.write(snapshots.folder(lab, "zone") / "snapshot.json", {"product": snapshots.hash_product()})
+    (tmp_path / edited).parent.mkdir(parents=True)
+    (tmp_path / edited).touch()
+    assert snapshots.is_current(lab, "zone") == current
 
 
 def test_snapshot_with_other_secrets_is_not_offered(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

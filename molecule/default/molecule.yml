@@ -1,5 +1,5 @@
 ---
-# Deploy OpenNebula 7.4 with default settings, twice. The result is the snapshot that other scenarios start from.
+# Deploy OpenNebula 7.4 with default settings on separate hosts, twice, and save the snapshot that other scenarios start from.
 scenario:
   test_sequence:
     - dependency
@@ -7,7 +7,5 @@ scenario:
     - create
     - converge
     - idempotence
-    - verify
-    - verify browser
     - side_effect
     - destroy

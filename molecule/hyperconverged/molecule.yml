@@ -1,14 +1,12 @@
 ---
-# Deploy inventories/hyperconverged with OpenNebula 7.4 and default settings, twice. Then the leader's host loses power under VMs and API
-# writes. HCI_WHOLE=1 (make test-all) adds the other faults and the storage operations. HCI_QUICK=1 (make test) skips the
-# check mode, the backup, the test alert and the browser.
+# make test: deploy inventories/hyperconverged on Debian 13 with OpenNebula 7.4 and default settings, twice. Then the leader's host loses
+# power under VMs and API writes. `hyperconverged-checks` runs these tests and the slower ones from a snapshot.
 scenario:
   test_sequence:
     - dependency
     - destroy
     - create
     - prepare
-    - verify first_check
     - converge
     - idempotence
     - verify

@@ -36,8 +36,6 @@ FROZEN = "machine frozen"
 HUNG = "oned frozen"
 ABORTS = "machine killed under aborts"
 FAULTS = (FROZEN, CUT, STOPPED, KILLED, ABORTS)
-# The fault for `make test`: a leader that keeps running while the others elect a new one.
-QUICK = (CUT,)
 
 ONED = "opennebula"
 LOG = "/var/log/one/oned.log"
@@ -83,28 +81,22 @@ def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Ca
     return [dataclasses.replace(case, thorough=case is first) for case in found]
 
 
-def whole(environment: Mapping[str, str] = os.environ) -> bool:
-    """Return whether to run all faults, of the leader and of other hosts, and the checks that take minutes."""
-    return environment.get("DRILL_WHOLE", "") == "1"
-
-
 def write_interval(environment: Mapping[str, str] = os.environ) -> float:
     """Return the seconds between the writes of each of the two clients.
 
     On two cores the test double serves about 20 writes per second, so at that rate it never clears an outage's backlog.
     """
-    return 0.1 if whole(environment) and environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.25
+    return 0.1 if environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.25
 
 
 def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
-    """Return the trials that the environment selects; by default each quick fault once, with default timing."""
+    """Return the trials that the environment selects; by default each fault once, with default timing."""
     asked = tuple(filter(None, environment.get("DRILL_FAULTS", "").split(",")))
-    faults = asked or (FAULTS if whole(environment) else QUICK)
+    faults = asked or FAULTS
     unknown = set(faults) - {*FAULTS, HUNG}
     if unknown:
         raise ValueError(f"DRILL_FAULTS names {', '.join(sorted(unknown))}: choose from {', '.join((*FAULTS, HUNG))}")
-    found = cases(environment.get("DRILL_PROFILES", "default"), int(environment.get("DRILL_TRIALS", "1")), faults)
-    return found if whole(environment) else [dataclasses.replace(case, thorough=False) for case in found]
+    return cases(environment.get("DRILL_PROFILES", "default"), int(environment.get("DRILL_TRIALS", "1")), faults)
 
 
 @dataclasses.dataclass(frozen=True)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 import pytest
 
 from tests.faults import verdict
-from tests.faults.drill import ABORTS, FAULTS, FROZEN, KILLED, QUICK, cases, chosen
+from tests.faults.drill import ABORTS, FAULTS, FROZEN, KILLED, cases, chosen
 from tests.faults.verdict import Look, Record
 from tests.zone.raft import CANDIDATE, FOLLOWER, LEADER, Server
 
@@ -116,15 +116,14 @@ def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
 
 
 def test_trial_selection_from_profiles_and_environment() -> None:
-    """Each fault runs as often as its profile says, and one trial is thorough. The default is each quick fault once."""
+    """Each fault runs as often as its profile says, and one trial is thorough. The default is each fault once."""
     found = cases("default:2,upstream", 3)
     assert [case.profile for case in found].count("default") == 2 * len(FAULTS)
     assert [case.profile for case in found].count("upstream") == 3 * len(FAULTS)
     assert [case for case in found if case.thorough] == [next(case for case in found if case.fault == KILLED)]
     assert len({str(case) for case in found}) == len(found)
-    assert [(case.profile, case.fault) for case in chosen({})] == [("default", fault) for fault in QUICK]
-    assert not any(case.thorough for case in chosen({}))
-    found = chosen({"DRILL_WHOLE": "1"})
+    assert [(case.profile, case.fault) for case in chosen({})] == [("default", fault) for fault in FAULTS]
+    found = chosen({})
     assert [(case.fault, case.thorough) for case in found] == [(fault, fault == KILLED) for fault in FAULTS]
     assert {case.fault for case in chosen({"DRILL_FAULTS": ABORTS, "DRILL_TRIALS": "4"})} == {ABORTS}
     with pytest.raises(ValueError, match="DRILL_FAULTS names"):

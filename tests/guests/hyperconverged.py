@@ -7,14 +7,11 @@ import dataclasses
 import itertools
 import json
 import math
-import os
 import time
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
-
-import pytest
 
 from lab.hosts import machines, network
 from lab.hosts.plan import NODE, Host
@@ -27,8 +24,6 @@ from tests.guests.cloud import Guest, Site
 from tests.zone import database
 from tests.zone.ask import wait_for
 
-whole = pytest.mark.skipif(not os.environ.get("HCI_WHOLE"), reason="runs with HCI_WHOLE=1, in make test-all")
-slow = pytest.mark.skipif(bool(os.environ.get("HCI_QUICK")), reason="runs without HCI_QUICK, in make test-all")
 # Three emulated VMs share two cores with the cloud, so their clients ask less often than in other scenarios.
 INTERVAL_S, HEALING_INTERVAL_S = 0.4, 2.0
 # A request's timeout, by whether the VM's host fails. Abandoned requests keep a slow VM too busy to respond.

@@ -1,10 +1,9 @@
-"""What the tests of the scenario `guests` share: their selection, the template, and playbooks."""
+"""What the tests of the scenario `vm-failover` share: their selection, the template, and playbooks."""
 
 from __future__ import annotations
 
 import dataclasses
 import json
-import os
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -19,7 +18,6 @@ from tests.guests import bench, client, cloud, trial
 from tests.guests.cloud import CALL_S, DISK, IMAGE, POWEROFF, RUNNING, TEMPLATE, Guest, Site
 from tests.zone.ask import wait_for
 
-WHOLE = bool(os.environ.get("GUESTS_WHOLE"))
 QCOW2, ISO, GROUP = "var/tmp/guest.qcow2", "installer", "web"
 # A VM without a kernel stops in its BIOS. It costs little CPU, never responds, and ignores the power button.
 IDLE = 'OS = [ ARCH = "x86_64" ]\n'
@@ -30,15 +28,14 @@ QUIET_S = 15.0
 # RUNNING, POWEROFF, HOLD, UNKNOWN, BOOT_FAILURE and PROLOG_FAILURE.
 TERMINABLE = (RUNNING, POWEROFF, (2, 0), (3, 16), (3, 36), (3, 39))
 
-slow = pytest.mark.skipif(not WHOLE or bool(bench.TRIALS), reason="needs GUESTS_WHOLE=1, and is no trial of make bench")
 real_only = pytest.mark.usefixtures("real_opennebula")
 
 
-def faults(known: Iterable[str], quick: str, core: Iterable[str]) -> list[Any]:
-    """Select the faults of one test. `quick` is the one that make test runs."""
+def faults(known: Iterable[str], once: Iterable[str]) -> list[Any]:
+    """Return the faults of one test as parameters. Those that `once` lacks are marked as soak."""
     names = list(known)
-    chosen = [fault for fault in bench.faults("guests", names if WHOLE else [quick]) if fault in names]
-    return [pytest.param(fault, marks=[pytest.mark.core] if fault in core else []) for fault in chosen]
+    chosen = [fault for fault in bench.faults("guests", names) if fault in names]
+    return [pytest.param(fault, marks=() if fault in once else pytest.mark.soak) for fault in chosen]
 
 
 def provide(site: Site) -> None:

@@ -76,6 +76,9 @@ def test_a_failed_step_fails_the_run_and_the_others_still_run(
         ("true", "chmod +x source", ["--resume"], 2),
         ("true", "mv source renamed", ["--resume"], 2),
         ("echo edit > source", ": > source", ["--resume"], 2),
+        ("true", "echo edit > source", ["--remaining"], 1),
+        ("echo edit > source", "true", ["--remaining"], 1),
+        ("false", "true", ["--remaining"], 2),
     ],
 )
 def test_resume_skips_only_what_passed_on_the_same_tree(tmp_path, monkeypatch, script, between, options, runs):
@@ -138,40 +141,28 @@ def test_low_priority_step_also_runs_on_its_own(tmp_path: Path, monkeypatch: pyt
     assert list(test.run_all([test.Step("a", [sys.executable, "-c", ""], yields=True)])) == ["a"]
 
 
-def test_each_test_runs_in_one_step() -> None:
-    found: list[str] = []
-    for step in (*test.unit(), *test.daemons(), *test.lint()):
-        words = [word for word in step.command if "tests/" in word]
-        if "pytest" not in step.command:
-            continue
-        ignored = tuple(word.removeprefix("--ignore=") for word in words if word.startswith("--ignore="))
-        for word in (word for word in words if not word.startswith("--ignore=")):
-            files = [test.ROOT / word] if word.endswith(".py") else (test.ROOT / word).rglob("test_*.py")
-            names = (file.relative_to(test.ROOT).as_posix() for file in files)
-            found += [name for name in names if not name.startswith(ignored or "-")]
-    assert sorted(found) == sorted(
-        file.relative_to(test.ROOT).as_posix() for file in (test.ROOT / "tests").rglob("test_*.py")
-    )
-
-
-def test_only_make_test_skips_the_slow_tests_of_hyperconverged():
-    def quick(*names):
-        return ["HCI_QUICK=1" in step.command for step in test.chosen(list(names)) if "hyperconverged" in step.name]
-
-    assert quick("molecule") == [True]
-    assert quick("molecule-hyperconverged", "slow") == [False, False, False]
-
-
 def test_an_unknown_step_is_refused() -> None:
     with pytest.raises(SystemExit, match="no suite or step named linnt"):
         test.chosen(["linnt"])
 
 
-def test_default_scenario_runs_before_those_that_need_its_snapshot() -> None:
-    names = [step.name for step in (*test.molecule(), *test.slow()) if step.name.startswith("molecule-")]
-    before = names[: names.index("molecule-default")]
-    settings = (test.ROOT / name.replace("-", "/") / "molecule.yml" for name in before)
-    assert [path for path in settings if "NEBULA_SNAPSHOT:" in path.read_text(encoding="utf-8")] == []
+def test_steps_do_not_start_without_the_snapshot_that_they_need(tmp_path, monkeypatch, capsys):
+    steps = [
+        test.Step("install", ["false"], alone=True),
+        test.Step("faults", ["touch", str(tmp_path / "started")], alone=True, needs="install"),
+    ]
+    monkeypatch.setattr(test, "OUTPUT", tmp_path)
+    monkeypatch.setattr(test, "chosen", lambda names: [step for step in steps if step.name in names])
+    assert test.main(["install", "faults"]) == 1
+    assert "not started, because install failed" in capsys.readouterr().out
+    assert not (tmp_path / "started").exists()
+    assert test.main(["faults"]) == 0
+    capsys.readouterr()
+    assert test.main(["--list", "install", "faults"]) == 0
+    assert [line.split()[:2] for line in capsys.readouterr().out.splitlines()] == [
+        ["install", "not"],
+        ["faults", "passed"],
+    ]
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,7 @@ from tests.zone.raft import FOLLOWER, LEADER
 SOLO = 0
 PACKAGES = "mariadb-server opennebula opennebula-flow opennebula-gate opennebula-tools"
 SOURCE = "deb [signed-by=/srv/one-repo/key.asc] file:/srv/one-repo ./\n"
-# The lab's repository has both series, and the inventory of the scenario `members` declares 6.10.
+# The lab's repository has both series, and the inventory of the scenario `zone-membership` declares 6.10.
 PIN = "Package: opennebula*\nPin: version 6.10.*\nPin-Priority: 990\n"
 SERVER_ID = r"^( *SERVER_ID *= *)-?\d+"
 

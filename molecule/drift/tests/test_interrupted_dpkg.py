@@ -39,9 +39,9 @@ UPDATE = "--extra-vars=maintain_host=cache2 maintain_update=true"
 @pytest.mark.parametrize(
     ("name", "leftovers", "playbook", "option"),
     [
-        ("cache1", "", "site", "--limit=caches"),
+        pytest.param("cache1", "", "site", "--limit=caches", marks=pytest.mark.soak),
         ("cache2", KILLED_UPDATE, "maintain", UPDATE),
-        ("cache2", "", "maintain", UPDATE),
+        pytest.param("cache2", "", "maintain", UPDATE, marks=pytest.mark.soak),
     ],
     ids=["site", "maintain", "maintain after an automatic update"],
 )

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from tests.backup.server import BackupServer
-from tests.backup.steps import back_up, edited_config
+from tests.backup.steps import back_up, edited_config, restore
 from tests.drift.play import run
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, slow, spread, whole
+from tests.guests.hyperconverged import health, spread
 from tests.zone.ask import wait_for
 
 SETTINGS = "molecule/hyperconverged/backup.yml"
@@ -23,7 +23,7 @@ def fail_to_back_up(inventory: Path) -> str:
     return failure
 
 
-@slow
+@pytest.mark.slow
 def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
     backup = back_up(inventory)
     assert f"  {backup}  " in site.shell("one3", "nebula-backup list").partition("images: 1")[0]
@@ -31,6 +31,14 @@ def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, 
     assert report["backups"]["age"] < 120
     assert not {code for code in report["codes"] if "backup" in code}
     assert backup_server.checksums()
+
+
+@pytest.mark.slow
+def test_restore_needs_to_be_told_what_to_restore(inventory: Path) -> None:
+    """The restores themselves need a real OpenNebula: test_4_restore.py."""
+    refused = restore(inventory)
+    assert "Nothing was restored. Give one of" in " ".join(refused.failures)
+    assert not refused.changes
 
 
 def test_only_root_and_oneadmin_can_read_the_credentials(site: Site) -> None:
@@ -43,7 +51,7 @@ def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server:
     assert site.shell("one1", script).split() == ["none"]
 
 
-@whole
+@pytest.mark.soak
 @pytest.mark.usefixtures("backup_server")
 def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
     spread(site)
@@ -61,7 +69,7 @@ def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
     assert (backups["saved"] >= start, backups["without"]) == (True, []), log
 
 
-@whole
+@pytest.mark.slow
 def test_a_failing_repository_is_reported_and_harms_no_backup(
     site: Site, inventory: Path, backup_server: BackupServer
 ) -> None:

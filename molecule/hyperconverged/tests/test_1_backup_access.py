@@ -14,7 +14,7 @@ from tests.backup.steps import back_up, real
 from tests.guests.cloud import ALL, EVERYBODYS, Guest, Site
 from tests.zone.ask import wait_for
 
-pytestmark = [real, pytest.mark.usefixtures("backup_server")]
+pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
 READY, LOCKED, ERROR = "1", "4", "5"
 DEFAULT_DATASTORE, USERS, MERGE = 1, 1, 1
 

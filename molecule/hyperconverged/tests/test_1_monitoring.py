@@ -12,11 +12,13 @@ from http.client import HTTPSConnection
 from pathlib import Path
 from urllib.parse import quote
 
+import pytest
+
 from tests.client.browser import Visitor
 from tests.drift.play import ROOT, run
 from tests.guests import qemu
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, slow, spread, whole
+from tests.guests.hyperconverged import health, spread
 from tests.monitoring.mailbox import Mailbox
 from tests.zone.ask import wait_for, wait_for_user
 
@@ -29,7 +31,7 @@ def terminate(site: Site, name: str) -> None:
     assert wait_for(lambda: name not in site.guests(), bool, 120)
 
 
-@slow
+@pytest.mark.slow
 def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailbox: Mailbox) -> None:
     began = time.monotonic()
     run("playbooks/test_alert.yml", inventory).must_succeed()
@@ -72,7 +74,7 @@ def test_the_status_page_needs_an_administrator(site: Site) -> None:
             site.call("one.user.delete", user)
 
 
-@slow
+@pytest.mark.slow
 def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp_path: Path) -> None:
     """oned refuses HTML in a name, so tests/monitoring has that case."""
     with contextlib.closing(Visitor(tmp_path, str(site.lab.floating), site.ca)) as visitor:
@@ -89,7 +91,7 @@ def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp
             terminate(site, guest.name)
 
 
-@whole
+@pytest.mark.soak
 def test_health_reports_a_stopped_monitoring_service(site: Site, inventory: Path) -> None:
     site.shell("one2", "systemctl stop nebula-alertmanager")
     try:
@@ -100,7 +102,7 @@ def test_health_reports_a_stopped_monitoring_service(site: Site, inventory: Path
     assert [one["machine"] for one in report["problems"] if one["code"] == "monitoring_down"] == ["one2"]
 
 
-@whole
+@pytest.mark.soak
 def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
     guest = site.instantiate("crashes", node="one2")
     began = time.monotonic()
@@ -110,7 +112,7 @@ def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
     terminate(site, guest.name)
 
 
-@whole
+@pytest.mark.soak
 def test_an_idle_cloud_sends_no_mail(site: Site, mailbox: Mailbox) -> None:
     """Longer than an hour, after which advice would be sent."""
     spread(site)

@@ -16,7 +16,7 @@ from lab.hosts.plan import Host
 from tests.drift.play import ROOT
 from tests.guests import hyperconverged
 from tests.guests.cloud import Site
-from tests.guests.hyperconverged import Outage, ceph, health, whole
+from tests.guests.hyperconverged import Outage, ceph, health
 from tests.monitoring.mailbox import Mail, Mailbox
 from tests.zone.ask import wait_for
 
@@ -108,14 +108,20 @@ def test_the_leaders_host_loses_power(site: Site, fail_host: Callable[[Host, str
     fail_host(site.leader(), "power")
 
 
-@whole
-@pytest.mark.parametrize("name", ["one1", "one2", "one3"])
-@pytest.mark.parametrize("fault", ["power", "link"])
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "name"),
+    [
+        pytest.param(fault, name, marks=() if (fault, name) == ("link", "one2") else pytest.mark.soak)
+        for fault in ("power", "link")
+        for name in ("one1", "one2", "one3")
+    ],
+)
 def test_each_host_may_fail(site: Site, fail_host: Callable[[Host, str], None], fault: str, name: str) -> None:
     fail_host(site.lab.host(name), fault)
 
 
-@whole
+@pytest.mark.soak
 def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
     assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
     received = drop_quorum_reports(mailbox.since(mailbox.since(0, " has failed")[0].at))
@@ -129,12 +135,12 @@ def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
     assert all("was fenced: it was blocklisted in Ceph" in one.text and "Restarting " in one.text for one in resolved)
 
 
-@whole
+@pytest.mark.soak
 def test_all_hosts_lose_power(site: Site, strike: Strike) -> None:
     assert strike(list(site.lab.hosts), "power").back < hyperconverged.BACK_WITHIN_S
 
 
-@whole
+@pytest.mark.soak
 def test_a_blocklisted_leader_steps_down(site: Site, inventory: Path) -> None:
     """The entry is an operator's, so the HA manager does not remove it."""
     leader = site.leader()
@@ -155,7 +161,7 @@ def test_a_blocklisted_leader_steps_down(site: Site, inventory: Path) -> None:
     hyperconverged.wait_until_healthy(site, inventory)
 
 
-@whole
+@pytest.mark.soak
 def test_heavy_io_marks_no_osd_down(site: Site, figures: list[str]) -> None:
     """Two hosts write large and small blocks as fast as they can."""
 

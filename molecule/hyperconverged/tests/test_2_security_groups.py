@@ -17,7 +17,7 @@ from tests.guests.cloud import Guest, Site
 from tests.guests.hyperconverged import wait_until_healthy
 from tests.zone.ask import wait_for
 
-pytestmark = real
+pytestmark = [pytest.mark.soak, real]
 NAME = "filtered"
 RULES = "RULE=[PROTOCOL=TCP,RULE_TYPE=INBOUND,RANGE=80]\nRULE=[PROTOCOL=ALL,RULE_TYPE=OUTBOUND]"
 VIRSH = "virsh --connect qemu:///system"

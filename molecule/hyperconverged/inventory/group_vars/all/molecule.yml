@@ -3,6 +3,7 @@
 lab_name: hci
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_HCI_SUBNET', default='10.213.88.0/24') }}"
 lab_source: standin
+lab_debian: "13"
 lab_network: plain
 lab_disks: 2
 

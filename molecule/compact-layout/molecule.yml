@@ -1,0 +1,28 @@
+---
+# inventories/compact, unchanged: three hosts run everything except the nodes. One of them fails while a client is active.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - verify first_check
+    - converge
+    - idempotence
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_INVENTORY: molecule/compact-layout/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
+  playbooks:
+    converge: ../default/converge.yml
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
+# The secrets of this inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/compact-layout/inventory

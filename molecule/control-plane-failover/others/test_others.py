@@ -1,0 +1,248 @@
+"""Faults of a follower, a balancer or a cache, while a client writes, reads and stays logged in through the VIP.
+
+The leader's faults run earlier, in `tests`.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.hosts.plan import Lab
+from tests.client import trial
+from tests.client.calls import Call
+from tests.client.judge import Fault, judge_ledger, judge_service, judge_sessions, turns
+from tests.client.web import FireEdgeBrowser, open_browser
+from tests.faults.site import Site, term
+from tests.faults.strikes import Strike, freeze_machine, kill_machine, kill_unit, stop_unit
+from tests.zone import ask, database
+from tests.zone.raft import Server, leader
+
+FOLLOWER = "a follower's machine is killed"
+FROZEN = "a follower is frozen"
+BALANCER = "the active balancer's machine is killed"
+BALANCER_FROZEN = "the active balancer is frozen"
+HAPROXY = "HAProxy of the active balancer is killed"
+KEEPALIVED = "keepalived of the active balancer is killed"
+CACHE = "the cache that holds the session is stopped"
+FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE)
+# One fault for each kind of host. The others are variants.
+ONCE = (FOLLOWER, BALANCER, CACHE)
+AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
+HEALS_WITHIN = 90.0
+# Seconds to observe after the fault. A call that was forwarded to a dead server may hang for ten seconds.
+WATCH, WATCH_BALANCER = 20.0, 12.0
+# The allowed outages in seconds. Each is the stated target, or well above the measurements (README, Figures).
+BALANCER_LIMIT = 3.0
+BEHIND_LIMIT = 5.0  # until the balancers mark a backend as down and no request waits for it
+# HAProxy gives up a frozen FireEdge after at most 7.5 s: 1 s until its next check, and two checks of 3 s that are 0.5 s
+# apart. The checks are slow on purpose, because a busy FireEdge that is marked down loses its requests.
+FROZEN_FIREEDGE_LIMIT = 9.5
+SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold the VIP
+
+
+@dataclasses.dataclass
+class Struck(Site):
+    """The cloud, with the choice of each fault's target."""
+
+    def cache_in_use(self) -> str:
+        """Return the name of the cache that stores a login's session."""
+        browser = open_browser(self.cloud.web, self.session, self.cloud.ca, 3)
+        # FireEdge writes nothing for a user who is logged in already, but it polls the cache.
+        counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"
+
+        def counts() -> dict[str, int]:
+            return {host.name: self._count(str(host.address), counter) for host in self.lab.of("caches")}
+
+        before = counts()
+        assert browser.login().outcome == "acknowledged"
+        (name,) = [name for name, count in ask.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
+        return name
+
+    def _count(self, address: str, counter: str) -> int:
+        script = "import socket, sys; s = socket.create_connection((sys.argv[1], 11211), 2)\n"
+        script += "s.sendall(b'stats\\r\\nquit\\r\\n'); print(s.makefile().read())"
+        told = self.machines[next(iter(self.endpoints))].check_output("python3 -c %s %s", script, address)
+        return int(next(line.split()[2] for line in told.splitlines() if line.startswith(f"STAT {counter} ")))
+
+    def strike(self, name: str, leading: str) -> tuple[str, Strike]:
+        """Prepare the fault. Return the name of its target, and the fault."""
+        if name == CACHE:
+            victim = self.cache_in_use()
+            return victim, stop_unit(self.machines[victim], "memcached")
+        victim = self.active() if name in AT_BALANCER else next(other for other in self.endpoints if other != leading)
+        host = self.lab.host(victim)
+        units = {HAPROXY: "haproxy", KEEPALIVED: "keepalived"}
+        if name in units:
+            return victim, kill_unit(self.machines[victim], units[name])
+        if name in (FROZEN, BALANCER_FROZEN):
+            return victim, freeze_machine(host)
+        return victim, kill_machine(self.lab, host)
+
+
+@dataclasses.dataclass
+class Trial:
+    """A fault, what the client observed, and the cloud's state before, during and after it."""
+
+    name: str
+    victim: str
+    proof: str
+    calls: list[Call]
+    fault: Fault
+    prefix: str
+    before: Mapping[str, Server | None]
+    during: Mapping[str, Server | None]
+    holders: list[str]
+    wrong_after: list[str]
+    held: Mapping[str, list[str]]
+    contents: Mapping[str, Mapping[str, str]]
+    unapplied: Mapping[str, list[str]]
+
+
+@pytest.fixture(scope="module")
+def site(lab: Lab, cloud: Any, machines: Mapping[str, Machine], endpoints: Mapping[str, str], session: str) -> Struck:
+    """The cloud of this scenario."""
+    return Struck(lab, cloud, machines, endpoints, session)
+
+
+@pytest.fixture(
+    scope="module",
+    params=[pytest.param(fault, marks=() if fault in ONCE else pytest.mark.soak) for fault in FAULTS],
+    ids=lambda text: text.replace(" ", "-").replace("'", ""),
+)
+def trial_of(
+    request: pytest.FixtureRequest,
+    site: Struck,
+    frontends: Mapping[str, Machine],
+    auth_file: Path,
+    write: Callable[[str, str], str],
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Trial:
+    """Run one trial: check the zone, inject the fault under load, undo it, and wait for recovery."""
+    assert site.wrong(HEALS_WITHIN) == [], "the zone was not whole before the fault"
+    before = site.servers()
+    leading = leader(before)
+    assert leading
+    victim, strike = site.strike(request.param, leading)
+    proofs: list[str] = []
+    prefix = f"trial-{FAULTS.index(request.param)}-"
+    folder = tmp_path_factory.mktemp("trial")
+    asked = trial.Asked(site.cloud.api, auth_file, site.cloud.web, site.cloud.ca)
+    try:
+        calls, fault = trial.run(
+            folder, prefix, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)
+        )
+        during = site.servers()
+    finally:
+        strike.heal()
+    healed = time.monotonic()
+    ask.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
+    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the limit is a time, not a condition
+    holding = site.holders()
+    # A lagging server catches up only with the next write, not in an idle zone.
+    write(site.endpoints[leader(site.servers()) or leading], "settle")
+    wrong_after = site.wrong(HEALS_WITHIN)
+    contents = ask.wait_for(
+        lambda: {name: database.contents(host) for name, host in frontends.items()},
+        lambda found: not database.differing(found),
+        20,
+    )
+    return Trial(
+        name=request.param,
+        victim=victim,
+        proof=proofs[0],
+        calls=calls,
+        fault=fault,
+        prefix=prefix,
+        before=before,
+        during=during,
+        holders=holding,
+        wrong_after=wrong_after,
+        held={name: database.documents(host, prefix) for name, host in frontends.items()},
+        contents=contents,
+        unapplied={name: database.unapplied(host) for name, host in frontends.items()},
+    )
+
+
+def watched(name: str) -> float:
+    """Return the seconds for which the client continues after the fault."""
+    return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
+
+
+def test_fault_took_effect_without_an_election(trial_of: Trial) -> None:
+    assert trial_of.proof
+    new = leader(trial_of.during)
+    assert new
+    assert new == leader(trial_of.before)
+    assert term(trial_of.during) == term(trial_of.before)
+
+
+@pytest.mark.parametrize("kind", ["write", "read", "page"])
+def test_service_recovers_within_the_limit(trial_of: Trial, kind: Any, series: Any, figures: list[str]) -> None:
+    """The limit also applies to any later outage."""
+    bar = BALANCER_LIMIT if trial_of.name in AT_BALANCER else BEHIND_LIMIT
+    if (trial_of.name, kind, series.web) == (FROZEN, "page", "fireedge"):
+        bar = FROZEN_FIREEDGE_LIMIT
+    service = judge_service(trial_of.calls, kind, trial_of.fault)
+    figures.append(
+        f"{trial_of.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {bar:g} s), "
+        f"longest gap {service.longest_gap:.2f} s, {dict(service.counts)}"
+    )
+    assert service.before >= trial.WARM
+    assert service.watched >= watched(trial_of.name) - 2
+    assert service.outage is not None
+    assert service.outage <= bar
+    assert service.longest_gap <= bar
+
+
+def test_sessions_survive_unless_sunstone_loses_its_cache(trial_of: Trial, series: Any, figures: list[str]) -> None:
+    """The Ruby Sunstone loses a session with its cache, and a new login then works within seconds.
+
+    One login is enough, unless another web host serves a page before it has marked the cache as down too.
+    """
+    sessions = judge_sessions(trial_of.calls, trial_of.fault)
+    if trial_of.name == CACHE and series.web == "sunstone":
+        figures.append(
+            f"{trial_of.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
+            f"(limit {BEHIND_LIMIT:g} s)"
+        )
+        assert sessions.lost > 0, "the fault lost no session: it was not the cache that held it"
+        assert sessions.holds_after is not None
+        assert sessions.holds_after <= BEHIND_LIMIT
+    else:
+        assert sessions.lost == 0
+
+
+def test_vip_moves_at_most_once(trial_of: Trial) -> None:
+    """The two balancers never alternate, and after recovery exactly one holds the VIP."""
+    balancers = [turn.balancer for turn in turns(trial_of.calls)]
+    assert len(balancers) == len(set(balancers)) <= (2 if trial_of.name in AT_BALANCER else 1)
+    if trial_of.name in (BALANCER, BALANCER_FROZEN):
+        assert balancers == [trial_of.victim, *(set(balancers) - {trial_of.victim})]
+        assert len(balancers) == 2
+    assert len(trial_of.holders) == 1, trial_of.holders
+
+
+def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial, figures: list[str]) -> None:
+    """Each write is in all three databases exactly once."""
+    ledger = judge_ledger(trial_of.calls, trial_of.held, trial_of.prefix)
+    figures.append(
+        f"{trial_of.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
+        f"{len(ledger.applied_unacknowledged)} applied without an answer"
+    )
+    assert len(ledger.acknowledged) > 3 * watched(trial_of.name)
+    assert len(trial_of.held) == 3
+    assert ledger.sound, ledger
+
+
+def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
+    """All three servers report the same state, and their databases have equal contents."""
+    assert trial_of.wrong_after == []
+    assert database.differing(trial_of.contents) == []
+    assert not any(trial_of.unapplied.values()), trial_of.unapplied

@@ -1,0 +1,42 @@
+"""Fixtures of the scenario `external-ceph`, which has its own inventory."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.hosts.plan import Lab
+from tests.drift.play import run
+from tests.guests.cloud import DISK, IMAGE, TEMPLATE, Site, provide, resources
+
+
+@pytest.fixture(scope="session")
+def inventory() -> Path:
+    """A cloud with an external Ceph cluster."""
+    return Path(__file__).resolve().parent / "inventory"
+
+
+@pytest.fixture(scope="module")
+def site(
+    lab: Lab,
+    inventory: Path,
+    cloud: Any,
+    session: str,
+    endpoints: Mapping[str, str],
+    machines: Mapping[str, Machine],
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Site:
+    """Declare a network and a template whose VMs have their own disk in Ceph and share an ISO there."""
+    given = tmp_path_factory.mktemp("resources") / "variables.json"
+    declared = resources(lab, "ceph")
+    declared["one_images"]["iso"] = {"PATH": f"/{DISK}", "TYPE": "CDROM", "DATASTORE": "ceph"}
+    declared["one_templates"][TEMPLATE]["DISK"] = [{"IMAGE": IMAGE}, {"IMAGE": "iso"}]
+    given.write_text(json.dumps(declared))
+    provide(lab)
+    run("molecule/vm-failover/guests.yml", inventory, "-e", f"@{given}").must_succeed()
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)

@@ -1,0 +1,27 @@
+---
+# VMs with disks in Ceph survive the loss of a node that has no BMC.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - converge
+    - idempotence
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_INVENTORY: molecule/external-ceph/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
+  playbooks:
+    converge: ../default/converge.yml
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
+# The secrets of this inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/external-ceph/inventory

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fencing harms no healthy host, and health reports what would keep it from working."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import secrets
+import shlex
+import time
+import xml.etree.ElementTree as ET
+
+import pytest
+
+from lab.hosts import access, network
+from lab.hosts.plan import CEPH, NODE
+from lab.hosts.run import run as execute
+from tests.drift.play import run
+from tests.guests import board, client, ipmi, trial
+from tests.guests.cloud import boards_of
+from tests.zone.ask import wait_for
+
+GUARD = "nebula-vm-guard"
+# Long enough for the guard to miss the front-ends (6 s) and for both of its Ceph queries to time out (18 s).
+OBSERVE_S = 30
+
+
+def shell(site, host, command):
+    return execute(access.ssh(site.lab, site.lab.host(host), "sudo", "sh", "-e"), stdin=command)
+
+
+def on_ceph(site, command):
+    return shell(site, site.lab.of(CEPH)[0].name, command)
+
+
+@contextlib.contextmanager
+def changed(site, host, change, undo):
+    shell(site, host, change)
+    try:
+        yield
+    finally:
+        shell(site, host, undo)
+
+
+def blocklisted(site):
+    entries = json.loads(on_ceph(site, "ceph osd dump --format json"))["blocklist"]
+    return {entry.removesuffix(":0/0") for entry in entries if entry.endswith(":0/0")}
+
+
+def watchers(site, image):
+    status = json.loads(on_ceph(site, f"rbd status {image} --format json"))
+    return {watcher["address"].partition(":")[0] for watcher in status["watchers"]}
+
+
+def images(site, vm):
+    """Return the RBD names of a VM's own disk and of its ISO."""
+    disk, iso = ET.fromstring(site.call("one.vm.info", vm.number, False)).findall("TEMPLATE/DISK/SOURCE")
+    return f"{disk.text}-{vm.number}-0", iso.text
+
+
+def writes(vm, timeout=30):
+    return wait_for(lambda: client.ask(vm.address, "record"), bool, timeout)
+
+
+def health(inventory, tmp_path):
+    """Run the health playbook, and return its exit status and problems."""
+    done = run("playbooks/health.yml", inventory, "-e", f"health_report={tmp_path}/health.json")
+    return done.returncode, json.loads((tmp_path / "health.json").read_text())["problems"]
+
+
+@pytest.fixture
+def vm(site):
+    site.whole()
+    yield site.kept()
+    trial.heal(site)
+
+
+def test_a_shared_iso_does_not_get_a_healthy_node_blocklisted(site, vm):
+    failed = site.lab.host(vm.node)
+    healthy = next(node for node in site.lab.of(NODE) if node != failed)
+    neighbour = site.move(site.start(f"neighbour-{secrets.token_hex(2)}"), healthy.name)
+    assert watchers(site, images(site, vm)[1]) >= {str(failed.address), str(healthy.address)}
+    # These interfaces disappear with the node's power.
+    for name, address in {"storage0": "198.51.100.41", "virbr9": "192.168.129.1"}.items():
+        shell(site, failed.name, f"ip link add {name} type bridge; ip address add {address}/24 dev {name}")
+    leader = site.leader().name
+    shell(site, leader, "systemctl restart nebula-vm-failover")
+    book = "cat /var/lib/nebula-vm-failover/addresses.json"
+    assert wait_for(lambda: "198.51.100.41" in shell(site, leader, book), bool, 60)
+
+    def fail():
+        trial.off(failed)
+        assert writes(vm, 2 * trial.BACK_WITHIN)
+        assert blocklisted(site) == {str(failed.address), "198.51.100.41"}
+        assert writes(neighbour)
+
+    seen = trial.watched(neighbour, fail)
+    assert (seen.wrong, seen.restarted) == ([], False)
+    trial.heal(site)
+    assert blocklisted(site) == set()
+
+
+def test_an_unexplained_writer_blocks_the_restart_until_it_is_gone(site, vm):
+    disk, (server,) = images(site, vm)[0], site.lab.of(CEPH)
+    start = f"systemd-run --collect --unit writer sh -c 'sleep 600 | rbd watch {disk}'"
+    with changed(site, server.name, start, "systemctl stop writer"):
+        assert wait_for(lambda: str(server.address) in watchers(site, disk), bool, 30)
+        trial.off(site.lab.host(vm.node))
+        assert wait_for(lambda: f"unexplained writer on its disk {disk}" in site.waits(), bool, 2 * trial.BACK_WITHIN)
+        assert site.guests()[vm.name].node == vm.node
+        assert blocklisted(site) == {str(site.lab.host(vm.node).address)}
+    assert writes(vm, 2 * trial.BACK_WITHIN)
+
+
+def test_health_names_a_running_host_that_is_blocklisted(site, inventory, tmp_path):
+    host = site.lab.of("frontends")[0]
+    remedy = f"ceph osd blocklist rm {host.address}"
+    with changed(site, site.lab.of(CEPH)[0].name, f"ceph osd blocklist add {host.address} 315360000", remedy):
+        status, problems = health(inventory, tmp_path)
+    (problem,) = (one for one in problems if one["code"] == "ceph_blocklisted")
+    assert (status != 0, problem["machine"], remedy in problem["next_step"]) == (True, host.name, True)
+
+
+@pytest.mark.parametrize("fault", ["wrong pool", "wrong key", "slow Ceph"])
+def test_the_guard_does_not_freeze_a_healthy_node(site, vm, fault):
+    """The node also loses the front-ends' ping replies, so that the guard has to query Ceph."""
+
+    def edit(path, script):
+        change = f"cp -a {path} {path}.good; sed -i {shlex.quote(script)} {path}; ! cmp -s {path} {path}.good"
+        return vm.node, change, f"mv {path}.good {path}; systemctl restart {GUARD}"
+
+    key = on_ceph(site, "ceph-authtool --gen-print-key").strip()
+    monitor = site.lab.of(CEPH)[0].name
+    faults = {
+        "wrong pool": edit("/etc/nebula-ha/vm-failover.json", 's/"pool": "/&wrong-/'),
+        "wrong key": edit("/etc/ceph/nebula-ha.keyring", f"s|key = .*|key = {key}|"),
+        "slow Ceph": (monitor, *(f"systemctl kill --signal {name} ceph-mon@{monitor}" for name in ("STOP", "CONT"))),
+    }
+    drop = "table ip deaf { chain in { type filter hook input priority -10; icmp type echo-reply drop; }; }"
+    since = int(time.time())
+    with changed(site, *faults[fault]), changed(site, vm.node, f"nft '{drop}'", "nft delete table ip deaf"):
+        shell(site, vm.node, f"systemctl restart {GUARD}")
+        assert not wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
+        journal = shell(site, vm.node, f"journalctl --unit {GUARD} --since @{since}")
+        assert "freezing" not in journal and "Traceback" not in journal
+    assert writes(vm)
+
+
+def frozen(site, vm):
+    return shell(site, vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
+
+
+def test_an_isolated_node_freezes_and_stopping_the_guard_resumes_it(site, vm):
+    """A second node is disconnected too, so that the leader assumes a network failure and fences neither."""
+    peers = " ".join(str(host.address) for host in (*site.lab.of("frontends"), *site.lab.of(CEPH)))
+    cut, restore = (f"for peer in {peers}; do ip route {verb} blackhole $peer; done" for verb in ("add", "del"))
+    other = next(node for node in site.lab.of(NODE) if node.name != vm.node)
+    with changed(site, vm.node, cut, f"{restore}; systemctl start {GUARD}"):
+        network.switch(other, "down")
+        assert wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
+        shell(site, vm.node, f"systemctl stop {GUARD}")
+        assert not frozen(site, vm)
+        network.switch(other, "up")
+    assert writes(vm, trial.BACK_WITHIN)
+
+
+def test_health_queries_every_bmc_and_only_warns(site, inventory, tmp_path):
+    site.whole()
+    password = secrets.token_hex(8)
+    with (
+        board.serving(site.lab, "cloud", password, tmp_path) as server,
+        ipmi.serving(str(site.lab.gateway), "cloud", password, tmp_path) as lanplus,
+    ):
+        redfish = boards_of(server, "cloud", password)["vm_failover_board"]
+        bmcs = {
+            "node1": lanplus,
+            "node2": redfish,
+            "node3": redfish | {"ssl_insecure": False},
+            "node4": lanplus | {"agent": "fence_ipmitool"},
+        }
+        hosts = {name: {"vm_failover_board": settings} for name, settings in bmcs.items()}
+        (tmp_path / "bmcs.yml").write_text(json.dumps({"nodes": {"hosts": hosts}}))
+        try:
+            run("molecule/vm-failover/guests.yml", inventory, f"--inventory={tmp_path}/bmcs.yml").must_succeed()
+            status, problems = health(inventory, tmp_path)
+        finally:
+            run("molecule/vm-failover/guests.yml", inventory).must_succeed()
+    found = {one["machine"]: one["sentence"] for one in problems if one["code"].startswith("bmc_")}
+    assert (status, set(found)) == (0, {"node3", "node4"}), problems
+    assert "ssl_insecure" in found["node3"] and "fence_ipmitool" in found["node4"]
+    assert password not in str(problems)

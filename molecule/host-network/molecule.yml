@@ -1,0 +1,23 @@
+---
+# The role host_network on a host with its own kernel and ifupdown: a bridge, a bond, a VLAN, rollbacks and reboots.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_INVENTORY: molecule/host-network/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
+# The secrets of this inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/host-network/inventory

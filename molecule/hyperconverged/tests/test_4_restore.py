@@ -1,0 +1,249 @@
+"""Backups and restores of VMs, of the control plane and of the whole cloud. Each test continues from the one before."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import time
+import xml.etree.ElementTree as ET
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from lab.hosts import machines
+from lab.hosts.cgroups import groups
+from tests.backup.server import BackupServer
+from tests.backup.steps import ask, back_up, edited_config, kill_when, real, restore
+from tests.drift.play import run
+from tests.guests import qemu, trial
+from tests.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
+from tests.guests.hyperconverged import health, spread, wait_until_healthy
+from tests.zone.ask import wait_for
+
+pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
+BACKUP = (3, 69)
+WITH_SWAP = '''DISK=[IMAGE=records] DISK=[TYPE=swap,SIZE=8] CONTEXT=[NETWORK=YES,SCRIPT="$KEPT"] KEPT="echo $HOME"'''
+WHOLE_CLOUD_S = 20 * 60
+
+
+def names(site: Site, kind: str) -> set[str]:
+    arguments = () if kind == "user" else (EVERYBODYS, ALL, ALL)
+    return {
+        one.findtext("NAME", "")
+        for one in ET.fromstring(site.call(f"one.{kind}pool.info", *arguments)).iterfind(kind.upper())
+    }
+
+
+def disk_checksum(site: Site, guest: Guest) -> str:
+    """Read the disk where QEMU does."""
+    script = f"""
+    disk=$(virsh dumpxml one-{guest.number} | sed -n "s/.*protocol='rbd' name='\\([^']*\\)'.*/rbd:\\1/p" | head -1)
+    qemu-img convert -U -O raw "${{disk:-/var/lib/one/datastores/0/{guest.number}/disk.0}}" /root/disk.raw
+    sha256sum </root/disk.raw"""
+    checksum = site.shell(guest.node, script).split()[0]
+    assert checksum != hashlib.sha256(b"").hexdigest()
+    return checksum
+
+
+def terminate(site: Site, guest: Guest) -> None:
+    site.call("one.vm.action", "terminate-hard", guest.number)
+    assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
+
+
+def assert_monitors_know_their_host(site: Site) -> None:
+    """With another host's ID, a monitor makes OpenNebula record running VMs as powered off."""
+    for name, (number, *_state) in site.hosts().items():
+        script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
+        assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}
+
+
+def start_on_a_file(site: Site, name: str, image: str) -> Guest:
+    """Start a VM whose disk is a qcow2 file on the shared storage."""
+    stores = {one.findtext("NAME"): one.findtext("ID") for one in ET.fromstring(site.call("one.datastorepool.info"))}
+    store = stores.get("on-files") or site.call("one.datastore.allocate", "NAME=on-files DS_MAD=fs TM_MAD=shared", -1)
+    if image not in names(site, "image"):
+        site.shell(site.leader().name, f"qemu-img convert -O qcow2 /{DISK} /var/tmp/guest.qcow2")
+        persistent = "YES" if image == "persistent" else "NO"
+        template = f"NAME={image} TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2 PERSISTENT={persistent}"
+        number = site.call("one.image.allocate", template, int(store), True)
+        wait_for(lambda: ET.fromstring(site.call("one.image.info", number)).findtext("STATE"), "1".__eq__, 60)
+    return site.instantiate(name, f"DISK=[IMAGE={image}]", node="one2")
+
+
+@pytest.mark.parametrize("storage", ["ceph", "file", "persistent"])
+def test_a_deleted_vm_returns_with_an_equal_checksum(site: Site, inventory: Path, storage: str) -> None:
+    name = f"deleted-{storage}"
+    if storage == "persistent":
+        # The image keeps the bitmap of its earlier VM's backup.
+        earlier = start_on_a_file(site, "earlier", storage)
+        back_up(inventory)
+        terminate(site, earlier)
+    guest = site.instantiate(name, WITH_SWAP, "one3") if storage == "ceph" else start_on_a_file(site, name, storage)
+    ask(guest, "record")
+    back_up(inventory)
+    ask(guest, "record")
+    records, checksum = ask(guest, "records"), disk_checksum(site, guest)
+    back_up(inventory)
+    ask(guest, "record")
+    terminate(site, guest)
+
+    planned = restore(inventory, "--check", vm=name).must_succeed()
+    assert "Later changes to its disks are lost" in planned.said[-1]
+    assert name not in site.guests()
+
+    restored = restore(inventory, vm=name).must_succeed()
+    assert "on hold" not in restored.said[-1]
+    returned = site.running(name)
+    assert (returned.address, ask(returned, "records"), disk_checksum(site, returned)) == (
+        guest.address,
+        records,
+        checksum,
+    )
+    assert ".1  " in site.shell("one1", "nebula-backup list").partition(f"VM {name} ({guest.number}), deleted")[2]
+    documents = [ET.fromstring(site.call("one.vm.info", one.number)) for one in (guest, returned)]
+    before, after = ([one.findtext("TEMPLATE/CONTEXT/SCRIPT"), len(one.findall("TEMPLATE/DISK"))] for one in documents)
+    assert before == after
+    assert not restore(inventory, vm=guest.number).must_succeed().changes
+    terminate(site, returned)
+
+
+def test_the_backups_of_deleted_vms_expire(site: Site, inventory: Path) -> None:
+    """The retention is ten seconds. The next test restores from the pruned repository."""
+    guests = spread(site)
+    assert ", deleted:" in site.shell("one1", "nebula-backup list")
+    with edited_config(site, r's/"keep_days": [0-9]*/"keep_days": 0.000116/'):
+        back_up(inventory)
+    listed = re.findall(r"^VM (\S+) .*:$", site.shell("one1", "nebula-backup list"), re.MULTILINE)
+    # The last three backups of the control plane stay, and know the VM that was deleted last.
+    assert sorted(listed) == ["deleted-persistent", *(guest.name for guest in guests)]
+
+
+def test_an_existing_vm_is_restored_beside_itself(site: Site, inventory: Path) -> None:
+    guest = spread(site)[0]
+    back_up(inventory)
+    process = qemu.running(site, guest)
+    assert "on hold, with new addresses" in restore(inventory, vm=guest.name).must_succeed().said[-1]
+    copy = site.guests()[f"{guest.name}-restored"]
+    assert copy.address not in ("", guest.address)
+    assert qemu.running(site, guest) == process
+    terminate(site, copy)
+
+
+def test_a_failed_backup_shows_no_credentials(site: Site, inventory: Path) -> None:
+    guest, leader = spread(site)[2], site.leader().name
+    site.shell(guest.node, "chmod 0 /etc/nebula-ha/backup/ssh_key")
+    try:
+        assert run("playbooks/backup.yml", inventory).failures
+    finally:
+        site.shell(guest.node, "chmod 600 /etc/nebula-ha/backup/ssh_key")
+    shown = site.call("one.vm.info", guest.number) + site.shell(leader, f"cat /var/log/one/{guest.number}.log")
+    assert set(re.findall(r"RESTIC_PASSWORD=(.{8})", shown)) == {"********"}
+    assert f"The backup of VM {guest.name} ({guest.number}) failed" in str(health(inventory)["problems"])
+
+
+def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: Path, figures: list[str]) -> None:
+    """The leader's host also runs a VM, and the backup that it interrupts is that of another."""
+    guests, leader = spread(site), site.leader()
+    survivor = next(host for host in site.lab.hosts if host != leader)
+    site.shell(survivor.name, "systemd-run --unit=requested-backup --remain-after-exit nebula-backup run")
+    others = [guest.name for guest in guests if guest.node != leader.name]
+    assert wait_for(lambda: any(site.guests()[name].state == BACKUP for name in others), bool, 180)
+    trial.off(leader)
+    began = time.monotonic()
+    try:
+        result = "systemctl show --value --property SubState requested-backup"
+        assert wait_for(lambda: site.shell(survivor.name, result).strip(), "running".__ne__, 900) == "exited"
+        figures.append(
+            f"the interrupted backup was completed {time.monotonic() - began:.0f} s after the leader's death"
+        )
+        assert [site.running(guest.name).state for guest in guests] == [RUNNING] * len(guests)
+    finally:
+        site.shell(survivor.name, "systemctl stop requested-backup; systemctl reset-failed")
+        trial.heal(site)
+    wait_until_healthy(site, inventory)
+
+
+@pytest.mark.parametrize("database", ["kept", "lost"])
+def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: str) -> None:
+    """With the database kept, the first run is killed while the front-ends have different databases."""
+    moved, *_others = spread(site)
+    deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
+    backup = back_up(inventory)
+    site.call("one.user.delete", deleted)
+    site.call("one.user.allocate", "later", "a-long-password", "core", [1])
+    new = [site.instantiate(f"new-{number}", node=node) for number, node in enumerate(("one2", "one3"))]
+    moved = site.move(moved, "one3")
+    guests = list(site.guests().values())
+    before = {guest: (qemu.running(site, guest), ask(guest, "record")) for guest in (moved, *new)}
+    if database == "lost":
+        for host in site.lab.hosts:
+            site.shell(host.name, "systemctl stop opennebula; mariadb -e 'DROP DATABASE opennebula'", 180)
+    else:
+        planned = "\n".join(restore(inventory, "--check", control_plane=True).must_succeed().said)
+        assert "Users that are lost: later (" in planned
+        assert "later" in names(site, "user")
+        loading = f"find /var/lib -maxdepth 2 -name {backup}-files.tar"
+        kill_when(
+            lambda: any(site.shell(host.name, loading) for host in site.lab.hosts),
+            "playbooks/restore.yml",
+            inventory,
+            f"restore_control_plane=true restore_backup={backup}",
+        )
+
+    restore(inventory, control_plane=True, backup=backup).must_succeed()
+    site.wait_for_api()
+    assert names(site, "user") & {"later", f"deleted-{database}"} == {f"deleted-{database}"}
+    assert [(one.number, one.node, one.state) for one in site.guests().values()] == [
+        (one.number, one.node, RUNNING) for one in guests
+    ]
+    assert {"restore_unconfirmed", "ha_paused"} <= set(
+        wait_for(lambda: health(inventory)["codes"], lambda codes: "ha_paused" in codes, 60)
+    )
+    assert not restore(inventory, control_plane=True, backup=backup).must_succeed().changes
+
+    site.whole()
+    assert_monitors_know_their_host(site)
+    newest = site.instantiate("newest")
+    assert newest.number > max(guest.number for guest in guests)
+    assert newest.address not in {guest.address for guest in guests}
+    assert ask(newest, "record").split()[0] == "1"
+    restore(inventory, confirm=True).must_succeed()
+    wait_until_healthy(site, inventory)
+    for guest, (process, record) in before.items():
+        assert qemu.running(site, guest) == process
+        assert record.strip() in ask(guest, "records")
+    site.move(new[0], "one1")
+    for guest in (*new, newest):
+        terminate(site, guest)
+
+
+def test_new_hosts_serve_the_same_cloud(
+    site: Site, inventory: Path, backup_server: BackupServer, figures: list[str]
+) -> None:
+    guests = spread(site)
+    for guest in guests:
+        ask(guest, "record")
+    records = {guest.name: (guest.address, ask(guest, "records")) for guest in guests}
+    back_up(inventory)
+    users, images = names(site, "user"), names(site, "image")
+    machines.each(lambda host: machines.raze(host, groups()), site.lab.hosts)
+    machines.create(site.lab, inventory)
+    # The lab's VMs boot a kernel that is a file on the nodes.
+    provide(site.lab)
+
+    began = time.monotonic()
+    restore(inventory, cloud=True).must_succeed()
+    restored = [site.running(name) for name in records]
+    assert {guest.name: (guest.address, ask(guest, "records")) for guest in restored} == records
+    figures.append(f"new hosts served the cloud after {time.monotonic() - began:.0f} s")
+    assert time.monotonic() - began < WHOLE_CLOUD_S
+    assert (users, images - names(site, "image")) == (names(site, "user"), set())
+    from_image = site.instantiate("from-the-image")
+    assert ask(from_image, "record").split()[0] == "1"
+    terminate(site, from_image)
+    assert_monitors_know_their_host(site)
+    restore(inventory, confirm=True).must_succeed()
+    back_up(inventory)
+    assert {guest.state for guest in site.guests().values()} == {RUNNING}
+    wait_until_healthy(site, inventory)

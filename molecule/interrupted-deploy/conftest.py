@@ -1,0 +1,24 @@
+"""Fixtures of a scenario that has its own inventory, and needs credentials before a zone exists."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible.parsing.vault import VaultSecret
+
+
+@pytest.fixture(scope="session")
+def inventory() -> Path:
+    """Three front-ends."""
+    return Path(__file__).resolve().parent / "inventory"
+
+
+@pytest.fixture(scope="session")
+def session(inventory: Path) -> str:
+    """Oneadmin's future credentials, from the vault."""
+    loader = DataLoader()
+    loader.set_vault_secrets([("default", VaultSecret((inventory / ".vault-password").read_bytes().strip()))])
+    secrets = loader.load_from_file(str(inventory / "group_vars/all/vault.yml"))
+    return f"oneadmin:{secrets['one_oneadmin_password']}"

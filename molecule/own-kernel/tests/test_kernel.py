@@ -1,0 +1,45 @@
+"""site.yml on a node as Debian's installer leaves it: the branches that containers skip."""
+
+import pytest
+
+from tests.kernel import checks, guest
+from tests.kernel.scenario import NODE
+
+
+@pytest.fixture(scope="module")
+def vm(site):
+    """A VM on one of the containers."""
+    number = site.hosts()[NODE][0]
+    site.call("one.host.status", number, 1)
+    started = site.instantiate("visitor")
+    site.call("one.host.status", number, 0)
+    site.whole()
+    return started
+
+
+def test_chrony_replaces_timesyncd_and_knows_the_time_server(node, lab):
+    assert not node.service("systemd-timesyncd").is_running
+    assert str(lab.gateway) in checks.time_sources(node)
+
+
+def test_boot_waits_for_the_clock_before_oned(node):
+    assert node.service("nebula-clock-wait").is_enabled
+    assert "opennebula.service" in node.check_output("systemctl show --property Before --value nebula-clock-wait")
+
+
+def test_the_firewall_is_loaded(node):
+    assert "chain" in node.check_output("nft list table inet nebula_ha_firewall")
+
+
+def test_all_units_are_loaded_and_none_has_failed(node):
+    assert checks.unloaded_drop_ins(node) == []
+    assert checks.failed_units(node) == []
+
+
+@pytest.mark.soak
+def test_vm_migrates_to_the_node_and_runs_under_apparmor(site, node, vm):
+    """The installer gave the node a domain that is not in DNS."""
+    before = guest.next_heartbeat(site.machines[vm.node], vm)
+    site.move(vm, NODE)
+    checks.assert_confined(node, vm)
+    guest.assert_continues(node, vm, before)

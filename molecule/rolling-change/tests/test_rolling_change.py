@@ -1,0 +1,259 @@
+"""Settings and passwords change while clients write, and the cloud recovers by itself from a power outage."""
+
+from __future__ import annotations
+
+import dataclasses
+import ssl
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import pytest
+from testinfra.host import Host
+
+from lab.hosts import machines
+from lab.hosts.plan import Lab
+from lab.molecule import releases
+from lab.source import publish_folder
+from tests.client.held import held
+from tests.client.judge import judge_ledger
+from tests.client.rpc import call
+from tests.client.web import find_start_page
+from tests.drift.play import Run, run
+from tests.members.steps import Step, Zone, check, settled, under_writes, writing
+from tests.zone import ask, database
+from tests.zone.raft import leader
+
+NAMES = ("fe1", "fe2", "fe3")
+NEXT_RELEASE = "7.4.1"
+# The release that the inventory declares after the upgrade.
+DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
+# A renewal threshold above the remaining validity, and new certificates that exceed it.
+LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
+KEY = "/etc/haproxy/one.pem.key"
+BOOTED_WITHIN = 180.0
+
+
+def term(zone: Zone) -> int:
+    """Return the leader's term."""
+    told = ask.servers(zone.endpoints(NAMES), zone.session)
+    found = leader(told)
+    assert found
+    server = told[found]
+    assert server
+    return server.term
+
+
+@pytest.mark.soak
+def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[str]) -> None:
+    """All hosts lose power at once while a client writes. No acknowledged write is lost."""
+    with writing(zone, "power-", [zone.cloud.api]) as calls:
+        for host in lab.hosts:
+            machines.power_cut(host)
+    for host in lab.hosts:
+        machines.power_on(lab, host)
+    booted = time.monotonic()
+    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
+    figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last machine was switched on")
+    assert settled(zone, NAMES) == ([], [])
+    held = {name: database.documents(zone.frontends[name].machine, "power-") for name in NAMES}
+    ledger = judge_ledger(calls[0], held, "power-")
+    assert ledger.sound, ledger
+
+
+@dataclasses.dataclass
+class Certified:
+    """A certificate renewal, and its effect on open connections."""
+
+    step: Step
+    certificates: list[str]
+    terms: list[int]
+    told: Counter[str]
+
+
+@pytest.fixture(scope="module")
+def certified(zone: Zone, inventory: Path) -> Certified:
+    """Renew the balancers' certificates, as a run does when too few days of validity remain."""
+    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    address = (zone.cloud.address, 443)
+    certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
+    with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as told:
+        step = under_writes(zone, "certified-", NAMES, lambda: run("playbooks/site.yml", inventory, *LONGER))
+    certificates.append(ssl.get_server_certificate(address))
+    terms.append(term(zone))
+    return Certified(step, certificates, terms, told)
+
+
+@pytest.mark.soak
+def test_a_new_certificate_drops_no_connection(certified: Certified, figures: list[str]) -> None:
+    """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
+    check(certified.step, "certificates", figures)
+    assert certified.step.failed == []
+    assert certified.certificates[0] != certified.certificates[1]
+    assert set(certified.told) == {"page: 200", "call: 200"}, certified.told
+    assert min(certified.told.values()) >= 10
+    # The VIP did not move, and no oned was restarted.
+    assert len({call.balanced_by for call in certified.step.calls if call.balanced_by}) == 1
+    assert certified.terms[0] == certified.terms[1]
+
+
+@pytest.mark.soak
+def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures: list[str]) -> None:
+    """The leader, then a balancer. Nobody can type "done" here, so a second run returns each to service."""
+    led = zone.leads(NAMES).name
+
+    def maintain(name: str, *more: str) -> Run:
+        return run("playbooks/maintain.yml", inventory, "--extra-vars", " ".join((f"maintain_host={name}", *more)))
+
+    def play() -> Run:
+        assert f"{led} stays out of service" in " ".join(maintain(led).failures)
+        assert zone.leads([name for name in NAMES if name != led]).name != led
+        maintain(led, "maintain_done=true").must_succeed()
+        assert "lb1 stays out of service" in " ".join(maintain("lb1").failures)
+        return maintain("lb1", "maintain_done=true")
+
+    step = under_writes(zone, "maintained-", NAMES, play)
+    check(step, "machines maintained", figures)
+    assert step.failed == []
+
+
+@pytest.mark.soak
+def test_valid_certificate_is_not_renewed_again(certified: Certified, inventory: Path) -> None:
+    again = run("playbooks/site.yml", inventory, *LONGER).must_succeed()
+    assert not any(again.changed.values()), again.changes
+
+
+@pytest.mark.soak
+def test_certificate_that_does_not_match_its_key_is_replaced(
+    certified: Certified, machines: Mapping[str, Host], inventory: Path
+) -> None:
+    """A run that was killed after creating a key leaves this state. HAProxy would reject the pair at its next start."""
+    balancer = machines["lb2"]
+    balancer.check_output("rm %s", KEY)
+    balancer.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out %s", KEY)
+    mended = run("playbooks/site.yml", inventory, *LONGER, "--limit", "balancers").must_succeed()
+    assert {change.host for change in mended.changes} == {"lb2"}, mended.changes
+    balancer.check_output("haproxy -c -f /etc/haproxy/haproxy.cfg")
+
+
+@dataclasses.dataclass
+class Roll:
+    """A change of settings, and the Raft terms before and after it."""
+
+    step: Step
+    before: int
+    after: int
+    again: Run
+
+
+@pytest.fixture(scope="module")
+def declared() -> list[str]:
+    """The options of the last change, which later runs must repeat so that they do not undo it."""
+    return []
+
+
+@pytest.fixture(scope="module")
+def rolled(zone: Zone, inventory: Path, declared: list[str]) -> Roll:
+    """Change settings that oned and MariaDB read only at startup."""
+    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
+    declared[:] = changed
+    before = term(zone)
+    step = under_writes(zone, "rolled-", NAMES, lambda: run("playbooks/site.yml", inventory, *changed))
+    return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
+
+
+def test_settings_roll_through_the_front_ends_with_one_election(rolled: Roll, figures: list[str]) -> None:
+    """The leader restarts last."""
+    check(rolled.step, "settings of oned and MariaDB", figures)
+    assert rolled.step.failed == []
+    assert rolled.after == rolled.before + 1
+    rolled.again.must_succeed()
+    assert not any(rolled.again.changed.values()), rolled.again.changes
+
+
+@pytest.fixture(scope="module")
+def released(
+    zone: Zone, rolled: Roll, lab: Lab, inventory: Path, declared: list[str], tmp_path_factory: pytest.TempPathFactory
+) -> Roll:
+    """Publish a later release of the series, and declare it."""
+    packages = releases.build(NEXT_RELEASE, tmp_path_factory.mktemp("release"))
+    publish_folder(packages, lab.repository, origin="a later release")
+    declared[:] = DECLARED
+    before = term(zone)
+    step = under_writes(zone, "released-", NAMES, lambda: run("playbooks/site.yml", inventory, *DECLARED))
+    return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *DECLARED))
+
+
+@pytest.mark.soak
+def test_later_release_rolls_through_the_zone(
+    released: Roll, machines: Mapping[str, Host], zone: Zone, figures: list[str]
+) -> None:
+    """It rolls like any other change, and reaches every host with OpenNebula packages."""
+    check(released.step, "a later release", figures)
+    assert released.step.failed == []
+    assert released.after == released.before + 1
+    released.again.must_succeed()
+    assert not any(released.again.changed.values()), released.again.changes
+    for name in (*NAMES, "node1"):
+        versions = machines[name].check_output("dpkg-query --show --showformat '${Version}\\n' 'opennebula*'")
+        assert {version.split("-")[0] for version in versions.split()} == {NEXT_RELEASE}, name
+    for endpoint in zone.endpoints(NAMES):
+        assert ask.ask(endpoint, zone.session, "one.system.version") == NEXT_RELEASE
+
+
+@dataclasses.dataclass
+class Renewed:
+    """Passwords before and after."""
+
+    step: Step
+    old: str
+    new: str
+    unsettled: str
+    again: Run
+
+
+@pytest.fixture(scope="module")
+def renewed(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Iterator[Renewed]:
+    """Change both passwords. Restore the vault afterwards, because the shared snapshot has the old ones."""
+    vault = inventory / "group_vars/all/vault.yml"
+    kept = vault.read_bytes()
+    one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")
+    old = str(one_auth.content_string).strip()
+    known: list[str] = []
+
+    def play() -> Run:
+        done = run("playbooks/passwords.yml", inventory, *declared)
+        # All further checks of the zone need the new password.
+        known.append(str(one_auth.content_string).strip())
+        zone.session = user.session = known[0]
+        return done
+
+    try:
+        step = under_writes(user, "renewed-", NAMES, play)
+        named = run("playbooks/preflight.yml", inventory, *declared)
+        yield Renewed(step, old, known[0], " ".join(named.failures), run("playbooks/site.yml", inventory, *declared))
+    finally:
+        vault.write_bytes(kept)
+
+
+def test_passwords_change_while_users_write(renewed: Renewed, figures: list[str]) -> None:
+    """No call is refused during the change, in particular none between servers."""
+    check(renewed.step, "passwords", figures)
+    assert renewed.step.failed == []
+    assert renewed.unsettled == ""
+
+
+def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) -> None:
+    """The new password is accepted."""
+    assert renewed.old != renewed.new
+    for endpoint in zone.endpoints(NAMES):
+        assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (renewed.old,), 2.0).reason
+        ask.ask(endpoint, renewed.new, "one.zone.raftstatus")
+
+
+def test_site_changes_nothing_after_the_password_change(renewed: Renewed) -> None:
+    """This shows that the vault has the passwords that the cloud uses."""
+    renewed.again.must_succeed()
+    assert not any(renewed.again.changed.values()), renewed.again.changes

@@ -1,0 +1,118 @@
+"""On 7.4, users stay logged in, and their uploads are available to whichever front-end leads."""
+
+from __future__ import annotations
+
+import hashlib
+import random
+import time
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.hosts.plan import Lab
+from tests.client.fireedge import LOGIN, Person
+from tests.client.rpc import NotAnsweredError, NotReachedError
+from tests.faults.strikes import stop_unit
+from tests.zone import ask
+
+FIREEDGE = "opennebula-fireedge"
+BACK_WITHIN = 3.0
+ENDS_WITHIN = 2.0
+
+
+@pytest.fixture
+def person(cloud: Any, session: str) -> Person:
+    """Oneadmin, logged in through the VIP."""
+    found = Person(cloud.web, cloud.ca)
+    assert found.login(session) == 200
+    assert found.look() == 200
+    return found
+
+
+def inside(person: Person) -> int | None:
+    """Return the HTTP status of an authenticated request, or None without a response."""
+    try:
+        return person.look(1)
+    except (NotAnsweredError, NotReachedError):
+        return None
+
+
+def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
+    """Yield a client for each web host, with the same login cookie."""
+    for host in lab.of("sunstones"):
+        yield Person(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
+
+
+def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
+    """It reaches the other hosts in about half a second."""
+    machines = list(directly(lab, variables["one_sunstone_port"], person))
+    assert ask.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
+
+
+def test_login_survives_the_loss_of_fireedge(
+    machines: Mapping[str, Machine], person: Person, figures: list[str]
+) -> None:
+    """The stopped FireEdge is the one that serves this client."""
+    struck = person.served_by
+    strike = stop_unit(machines[struck], FIREEDGE)
+    try:
+        begun = time.monotonic()
+        strike.do()
+        told = ask.wait_for(lambda: inside(person), lambda status: status is not None and status != 503, 10)
+        pause = time.monotonic() - begun
+        assert (told, person.served_by != struck) == (200, True)
+        figures.append(f"web machine lost: logged in again without a login after {pause:.1f} s")
+        assert pause < BACK_WITHIN
+    finally:
+        strike.heal()
+
+
+def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, Machine], person: Person) -> None:
+    """No request waits for the cache."""
+    strike = stop_unit(machines[lab.of("caches")[0].name], "memcached")
+    strike.do()
+    try:
+        assert [person.look(1) for _ in range(20)] == [200] * 20
+    finally:
+        strike.heal()
+
+
+def test_logout_applies_on_every_web_host(
+    lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: Person
+) -> None:
+    """It also applies to a second browser, which got the same token."""
+    second = Person(cloud.web, cloud.ca)
+    assert second.login(session) == 200
+    assert person.logout() == 200
+    machines = list(directly(lab, variables["one_sunstone_port"], person))
+    told = ask.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
+    assert told == [401] * 3
+
+
+def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> None:
+    """By default it listens on all addresses, without a password."""
+    for name, machine in frontends.items():
+        listening = machine.check_output("ss --listening --tcp --numeric --no-header 'sport = 4822'")
+        assert [line.split()[3] for line in listening.splitlines()] == ["127.0.0.1:4822"], name
+
+
+def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) -> None:
+    """Each front-end has one line of the log, as if each had led for a while."""
+    lines = [f"Tue Dec 22 10:00:0{second} 2026 [Z0][VM][I]: written on {name}" for second, name in enumerate(frontends)]
+    for line, machine in zip(reversed(lines), frontends.values(), strict=True):
+        machine.check_output("echo %s | runuser -u oneadmin -- tee /var/log/one/990001.log", line)
+    command = "cat /var/log/one/vms/990001.log"
+    for name, machine in frontends.items():
+        said = ask.wait_for(lambda machine=machine: machine.run(command).stdout.splitlines(), lines.__eq__, 30)
+        assert said == lines, name
+
+
+def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:
+    """It must be intact and at the same path, because any front-end may lead."""
+    data = random.Random(22).randbytes(30_000_000)
+    path = person.upload("disk.img", data)
+    wanted = hashlib.sha256(data).hexdigest()
+    for name, machine in frontends.items():
+        assert machine.check_output("runuser -u oneadmin -- sha256sum %s", path).split()[0] == wanted, name

@@ -1,0 +1,14 @@
+---
+# What site.yml leaves on separate hosts: the zone, the firewall, TLS, the leader's services, declared resources and the web interface.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - verify
+    - verify browser
+    - verify fireedge
+    - destroy
+ansible:
+  env:
+    NEBULA_SNAPSHOT: converged

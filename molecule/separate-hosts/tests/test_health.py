@@ -1,0 +1,23 @@
+"""The reports of health.yml and topology.yml."""
+
+from __future__ import annotations
+
+import xml.etree.ElementTree as ET
+from pathlib import Path
+
+from lab.hosts.plan import Lab
+from tests.drift.play import run
+
+
+def test_report_without_front_ends_covers_only_the_checked_hosts(inventory: Path, lab: Lab) -> None:
+    asked = [host for host in lab.hosts if "balancers" in host.groups]
+    done = run("playbooks/health.yml", inventory, "--limit", "balancers").must_succeed()
+    assert f"covers only the {len(asked)} of " in " ".join(done.said)
+    assert "version unknown" in " ".join(done.said)
+
+
+def test_topology_draws_every_host(inventory: Path, lab: Lab, tmp_path: Path) -> None:
+    run("playbooks/topology.yml", inventory, f"--extra-vars=topology_file={tmp_path}/cloud.svg").must_succeed()
+    drawn = " ".join(ET.parse(tmp_path / "cloud.svg").getroot().itertext()).split()
+    groups = {"frontends", "balancers", "caches", "nodes"}
+    assert {host.name for host in lab.hosts if host.groups & groups} <= set(drawn)

@@ -1,0 +1,43 @@
+"""A cloud in `act` mode with a BMC for each node. Each test has new VMs, because their history limits restarts."""
+
+import json
+import secrets
+
+import pytest
+
+from tests.guests import board, scenario
+from tests.guests.cloud import Site, boards_of
+
+USER = "operator"
+
+
+@pytest.fixture(scope="session")
+def play(lab, inventory, tmp_path_factory):
+    return scenario.Playbooks(lab, inventory, tmp_path_factory.mktemp("guests") / "variables.json")
+
+
+@pytest.fixture(scope="session")
+def real_opennebula(frontends):
+    if any(frontend.file("/usr/lib/one/standin").exists for frontend in frontends.values()):
+        pytest.skip("the test double lacks this feature: set ONE_SOURCE to real packages")
+
+
+@pytest.fixture(scope="session")
+def deployed(play, lab, cloud, session, endpoints, machines):
+    """The cloud, which may still have the faults and VMs of an aborted run."""
+    password = secrets.token_hex(16)
+    with board.serving(lab, USER, password, play.variables.parent) as boards:
+        site = Site(lab, cloud.api, cloud.ca, session, endpoints, machines, boards)
+        scenario.reset(site)
+        scenario.provide(site)
+        failover = {**boards_of(boards, USER, password), "vm_failover_restarts": scenario.RESTARTS}
+        play.variables.write_text(json.dumps({**scenario.resources(lab), **failover}))
+        play.run("molecule/vm-failover/guests.yml").must_succeed()
+        yield site
+
+
+@pytest.fixture
+def site(deployed):
+    """The cloud without faults or VMs."""
+    yield deployed
+    scenario.reset(deployed)

@@ -1,0 +1,70 @@
+"""Faults that must not get a node fenced or its VMs restarted."""
+
+import pytest
+
+from lab.hosts import network
+from lab.hosts.plan import NODE, SHARE
+from tests.guests import qemu, trial
+from tests.guests.scenario import IDLE
+from tests.zone.ask import wait_for
+
+# Longer than it takes to fence a node that hangs (25 s), and one that has lost the storage (60 s).
+FAULT_S, OUTAGE_S = 40, 85
+ENABLE, OFFLINE = 0, 2
+LIBVIRT = "libvirtd.socket libvirtd-ro.socket libvirtd-admin.socket libvirtd.service"
+DROP = "table ip lab_fault { chain in { type filter hook input priority -10; icmp type echo-request drop; }; }"
+# The commands that inject a fault, confirm it at the end, and undo it.
+FAULTS = {
+    "sshd": ("systemctl stop ssh", "! systemctl is-active ssh", "systemctl start ssh"),
+    "libvirtd": (f"systemctl stop {LIBVIRT}", "! systemctl is-active libvirtd", f"systemctl start {LIBVIRT}"),
+    "pings": (f"nft '{DROP}'", "nft list table ip lab_fault", "nft delete table ip lab_fault"),
+    "load": (f"for n in $(seq 8); do timeout {FAULT_S + 5} sh -c 'while :; do :; done' & done", "kill -0 $!", "wait"),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.soak
+def test_a_node_whose_vms_run_is_not_fenced(site, fault):
+    vm = site.instantiate("undisturbed", IDLE, "node1")
+    before = qemu.running(site, vm)
+    inject, confirm, undo = FAULTS[fault]
+    try:
+        # One ssh session, which outlives a stopped sshd.
+        site.shell("node1", f"trap '{undo}' EXIT; {inject}; sleep {FAULT_S}; {confirm}", FAULT_S + 45)
+    finally:
+        assert site.boards.fenced == []
+    assert qemu.running(site, vm) == before
+    assert site.guests()[vm.name].records == 1
+    number, monitored, _mark = site.hosts()["node1"]
+    if not monitored:
+        # OpenNebula would clear the error of a failed probe only with the next one, in up to ten minutes.
+        site.call("one.host.status", number, OFFLINE)
+        site.call("one.host.status", number, ENABLE)
+
+
+@pytest.mark.soak
+def test_storage_outage_on_all_nodes_fences_none(site):
+    vms = [site.instantiate(f"on-{node.name}", IDLE, node.name) for node in site.lab.of(NODE)]
+    before = [qemu.running(site, vm) for vm in vms]
+    for server in site.lab.of(SHARE):
+        network.switch(server, "down")
+    assert wait_for(lambda: site.boards.fenced, bool, OUTAGE_S) == []
+    trial.heal(site)
+    # The nodes reconnect one after the other, and the last must not look like the only one without storage.
+    assert wait_for(lambda: site.boards.fenced, bool, 20) == []
+    assert [qemu.running(site, vm) for vm in vms] == before
+
+
+def test_two_unresponsive_nodes_are_only_reported(site):
+    """As when a switch fails."""
+    nodes = site.lab.of(NODE)
+
+    def outage():
+        for node in nodes:
+            network.switch(node, "down")
+        assert "assuming a network failure" in wait_for(site.waits, bool, 60)
+        for node in nodes:
+            network.switch(node, "up")
+
+    seen = trial.watched(site.start("isolated", node="node1"), outage)
+    assert (seen.wrong, seen.restarted, site.boards.fenced) == ([], False, [])

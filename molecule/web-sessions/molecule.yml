@@ -1,0 +1,27 @@
+---
+# OpenNebula 7.4: a user in Chromium uploads an image, opens a console, and stays logged in when a web host or a cache fails.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - converge
+    - idempotence
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_INVENTORY: molecule/web-sessions/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
+  playbooks:
+    converge: ../default/converge.yml
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
+# The secrets of this inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/web-sessions/inventory

@@ -1,0 +1,23 @@
+---
+# A manually installed zone is adopted, grown, shrunk and repaired while clients write to it.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_INVENTORY: molecule/zone-membership/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
+# The secrets of this inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/zone-membership/inventory

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The table of steps covers every test, and runs a scenario after the one that saves its snapshot."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from tests.lint.test_molecule import settings, steps
+from tools import bench
+from tools.steps import EVERY, ROOT, SOAK, STEPS, SUITES, TEST, TEST_ALL, list_scenarios, scenario_of
+
+
+def list_files(step):
+    """Return the test files that a step collects."""
+    if name := scenario_of(step):
+        scenario = ROOT / "molecule" / name
+        verified = [action.partition(" ")[2] or "tests" for action in steps(scenario) if action.startswith("verify")]
+        return [file.resolve() for directory in verified for file in (scenario / directory).rglob("test_*.py")]
+    if "pytest" not in step.command:
+        return []
+    ignored = [ROOT / word.removeprefix("--ignore=") for word in step.command if word.startswith("--ignore=")]
+    paths = [ROOT / word for word in step.command if word.startswith(("tests/", "lab/"))]
+    return [file for path in paths for file in path.rglob("test_*.py") if not any(map(file.is_relative_to, ignored))]
+
+
+def test_make_test_all_runs_each_test_without_hosts_once():
+    found = [file for step in TEST_ALL if not scenario_of(step) for file in list_files(step)]
+    assert sorted(found) == sorted(file for name in ("tests", "lab") for file in (ROOT / name).rglob("test_*.py"))
+
+
+def test_every_test_of_a_scenario_is_in_some_step():
+    files = set((ROOT / "molecule").rglob("test_*.py"))
+    marked = {file for file in files if "mark.soak" in file.read_text()}
+    assert files - {file for step in (*TEST_ALL, *SOAK) for file in list_files(step)} == set()
+    # The step of 6.10 repeats other scenarios' tests, and must not be the only one to run them.
+    whole = [step for step in SOAK if f"NEBULA_MARKERS={EVERY}" in step.command and step.name != "opennebula-6-10"]
+    assert marked - {file for step in whole for file in list_files(step)} == set()
+
+
+def test_make_test_all_includes_the_tests_of_make_test():
+    assert {file for step in TEST for file in list_files(step)} <= {
+        file for step in TEST_ALL for file in list_files(step)
+    }
+
+
+def test_a_snapshot_is_saved_before_it_is_used():
+    def environment(name):
+        return settings(ROOT / "molecule" / name).get("ansible", {}).get("env", {})
+
+    names = [step.name for step in TEST_ALL]
+    for step in TEST_ALL:
+        name = scenario_of(step)
+        assert bool(step.needs) == (bool(name) and "NEBULA_SNAPSHOT" in environment(name)), step.name
+        if step.needs:
+            assert names.index(step.needs) < names.index(step.name)
+            assert environment(step.needs).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
+
+
+def test_names_are_unique():
+    assert [step.name for suite in SUITES.values() for step in suite if STEPS[step.name] != step] == []
+    assert not SUITES.keys() & STEPS.keys()
+
+
+def test_benchmarks_name_existing_steps():
+    assert {*bench.SCENARIOS, *bench.STEPS.values()} <= STEPS.keys()
+
+
+@pytest.mark.parametrize("name", list_scenarios())
+def test_a_scenario_is_a_step_and_in_the_contributors_table(name):
+    assert name in STEPS
+    assert re.search(rf"^\|.*`{name}`", (ROOT / "CONTRIBUTING.md").read_text(), re.MULTILINE)

@@ -1,0 +1,165 @@
+"""The steps of `make test`, `make test-all` and `make soak`. tools/test.py runs them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+from lab.molecule.earlier import read_formats
+
+ROOT = Path(__file__).resolve().parent.parent
+# pytest's marker expressions for the scenarios' tests. molecule/conftest.py defines the markers.
+QUICK, ONCE, EVERY = "not slow and not soak", "not soak", "soak or not soak"
+UNIT_DIRECTORIES = (
+    "unit",
+    "backup",
+    "contract",
+    "drift",
+    "failover",
+    "faults",
+    "guests",
+    "interrupt",
+    "monitoring",
+    "simulator",
+    "zone",
+)
+DEBIAN_12, DEBIAN_13 = "LAB_DEBIAN=12", "LAB_DEBIAN=13"
+
+
+@dataclass(frozen=True)
+class Step:
+    name: str
+    command: list[str]
+    alone: bool = False  # uses lab hosts and has time limits, so only one such step runs at a time
+    waits: bool = False  # mostly waits for hosts or programs
+    yields: bool = False  # CPU-bound without time limits, so it runs at low priority
+    needs: str = ""  # the step that saves this one's snapshot; if it fails in the same run, this one does not start
+
+
+def python(*arguments: str) -> list[str]:
+    return [sys.executable, *arguments]
+
+
+def pytest(*arguments: str) -> list[str]:
+    return python("-m", "pytest", "-q", "--color=no", "-p", "no:cacheprovider", *arguments)
+
+
+def background(name: str, command: list[str]) -> Step:
+    return Step(name, ["nice", "-n", "19", *command], yields=True)
+
+
+def scenario(name: str, *environment: str, suffix: str = "", markers: str = ONCE, needs: str = "") -> Step:
+    command = ["env", f"NEBULA_MARKERS={markers}", *environment, "molecule", "test", "--scenario-name", name]
+    return Step(f"{name}-{suffix}" if suffix else name, command, alone=True, needs=needs)
+
+
+def scenario_of(step: Step) -> str:
+    """Return the scenario that a step runs, or an empty string."""
+    return step.command[-1] if "--scenario-name" in step.command else ""
+
+
+def list_scenarios() -> list[str]:
+    return sorted(path.parent.name for path in ROOT.glob("molecule/*/molecule.yml"))
+
+
+LINT = [
+    background("yamllint", ["yamllint", "--strict", "."]),
+    background("ruff", ["ruff", "check", "."]),
+    background("mypy", ["mypy"]),
+    background("ansible-lint", ["ansible-lint", "--nocolor", "--parseable"]),
+    background("own-checks", pytest("tests/lint")),
+    background("changelog", ["antsibull-changelog", "lint"]),
+    background("build", python("tools/build.py")),
+]
+UNIT = [
+    Step("fireedge", pytest("tests/fireedge"), waits=True),
+    Step("clients", pytest("tests/client"), waits=True),
+    background("unit-tests", pytest(*(f"tests/{name}" for name in UNIT_DIRECTORIES))),
+]
+DAEMONS = [Step("agent", pytest("tests/agent"), waits=True), Step("balancer", pytest("tests/balancer"), waits=True)]
+STANDIN = [
+    Step("standin", pytest("lab/standin", "--ignore=lab/standin/tests/simulated"), waits=True),
+    # Use one process: on all CPUs, this would break other steps' time limits even at the lowest priority.
+    background("simulated", ["env", "STANDIN_PROCESSES=1", *pytest("lab/standin/tests/simulated")]),
+]
+WITHOUT_HOSTS = [
+    background("images", ["env", DEBIAN_13, *python("-m", "lab.molecule.images")]),
+    *UNIT,
+    *LINT,
+    background("lab", pytest("lab/tests", "-m", "not lab")),
+]
+OWN_KERNEL = scenario("own-kernel", DEBIAN_13)
+QUICK_SCENARIOS = [scenario("hyperconverged", markers=QUICK), OWN_KERNEL]
+*OLDER_FORMATS, NEWEST_FORMAT = sorted(read_formats())
+
+# The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
+SHARED = {
+    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations"),
+    "default": (
+        "separate-hosts",
+        "drift",
+        "control-plane-failover",
+        "vm-failover",
+        "rolling-change",
+        "add-remove-hosts",
+        "quorum-loss",
+    ),
+}
+# Those of them that have tests with the marker `soak`.
+WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name != "quorum-loss"]
+
+TEST = [*WITHOUT_HOSTS, *QUICK_SCENARIOS]
+TEST_ALL = [
+    Step("contract", python("-m", "tests.contract", "--quick"), waits=True),
+    *DAEMONS,
+    *WITHOUT_HOSTS,
+    *STANDIN,
+    background("preflight", scenario("preflight").command),
+    background("sanity", python("-m", "tools.sanity")),
+    *(
+        step
+        for install, names in SHARED.items()
+        for step in (scenario(install), *(scenario(name, needs=install) for name in names))
+    ),
+    scenario("interrupted-deploy"),
+    OWN_KERNEL,
+    scenario("takeover", f"NEBULA_FORMAT={NEWEST_FORMAT}"),
+]
+
+
+def other_scenarios(steps: Iterable[Step]) -> list[Step]:
+    """Return a step for each scenario that none of these steps runs, so that a new scenario is in make soak."""
+    known = set(map(scenario_of, steps))
+    return [scenario(name, markers=EVERY) for name in list_scenarios() if name not in known]
+
+
+# On slow clocks the NAS is 50 minutes late, so Debian 13 tests monitoring and backups instead.
+RACK_WITH_MONITORING = ("LAB_RACK_MONITORING=1", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
+SOAK = [
+    Step("simulated-often", ["env", "STANDIN_RUNS=10000", *pytest("lab/standin/tests/simulated")]),
+    Step("lab-hosts", pytest("lab/tests", "-m", "lab"), alone=True),
+    Step("contract-whole", python("-m", "tests.contract"), alone=True),
+    *(scenario(name, suffix="soak", markers=EVERY) for name in WITH_SOAK_TESTS),
+    scenario("own-kernel", "NEBULA_SNAPSHOT=converged", suffix="soak", markers=EVERY),
+    scenario("control-plane-failover", "DRILL_PROFILES=fast", suffix="fast", markers=EVERY),
+    scenario("interrupted-deploy", "KILLED_TRIALS=20", suffix="often"),
+    *other_scenarios([*TEST, *TEST_ALL]),
+    *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number)) for number in OLDER_FORMATS),
+    scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
+    scenario("own-kernel", DEBIAN_12, suffix="debian-12"),
+    scenario("separate-hosts", DEBIAN_13, suffix="debian-13"),
+    scenario("host-network", DEBIAN_13, suffix="debian-13"),
+    scenario("rack", DEBIAN_13, *RACK_WITH_MONITORING, suffix="debian-13"),
+]
+
+SUITES = {
+    "test": TEST,
+    "test-all": TEST_ALL,
+    "soak": SOAK,
+    "lint": LINT,
+    "unit": [*UNIT, *DAEMONS, *STANDIN],
+    "molecule": QUICK_SCENARIOS,
+}
+STEPS = {step.name: step for steps in SUITES.values() for step in steps}
