@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import CEPHF
 from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import EXPORTER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS, map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import inventory_address
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.module_utils.preflight import host_network
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.ceph import CephSettings, check_ceph_hosts
@@ -105,6 +105,7 @@ class ActionModule(ActionBase):
             if faults
             else [redact(text) for text in (*collect_host_warnings(found, settings), *choice.advice, *ceph_advice)],
             outdated=choice.outdated,
+            addresses=settings.addresses,
             ansible_facts={"one_release": str(choice.release or "")},
         )
         if faults:
@@ -192,7 +193,7 @@ class ActionModule(ActionBase):
             share=value("one_datastore_source", "") or (CEPHFS_SOURCE if variables["groups"].get(CEPH_HOSTS) else ""),
             share_options=value("one_datastore_options", ""),
             images_without_share=value("one_images_without_share", False),
-            addresses={name: host_address(name, variables["hostvars"][name]) for name in parts},
+            addresses={name: inventory_address(name, variables["hostvars"][name]) for name in parts},
             parts=parts,
             subnet=value("one_subnet", ""),
             subnets=subnets,

@@ -100,6 +100,10 @@ ansible_facts:
     one_release:
       description: The OpenNebula release selected for all hosts. Empty if none could be selected.
       type: str
+addresses:
+  description: The address of each host of the cloud, by name.
+  returned: always
+  type: dict
 advice:
   description: Warnings about hosts that work but could be improved.
   returned: always

@@ -41,10 +41,20 @@ def expected_from(params: Mapping[str, Any]) -> List[ExpectedServer]:
     return [ExpectedServer(item["name"], item["endpoint"]) for item in params["servers"]]
 
 
-def host_address(name: str, variables: Mapping[str, Any]) -> str:
-    """Return the address at which other hosts reach a host. Matches the default of one_address in roles/one."""
+def inventory_address(name: str, variables: Mapping[str, Any]) -> str:
+    """Evaluate a host's address from the inventory. Matches the default of one_address in roles/one."""
     given = (str(variables.get(variable) or "").strip(" \t\r\n[]") for variable in ("one_address", "ansible_host"))
     return next(filter(None, given), str(name))
+
+
+def host_address(name: str, variables: Mapping[str, Any]) -> str:
+    """Return the address at which other hosts reach a host.
+
+    Several tasks need every address on every host. An address that is a template takes milliseconds to evaluate, so the
+    value from this run's preflight is used if there is one.
+    """
+    evaluated = variables.get("__preflight_machines", {}).get("addresses", {}).get(name)
+    return str(evaluated) if evaluated else inventory_address(name, variables)
 
 
 def first_endpoint(params: Mapping[str, Any]) -> str:

@@ -82,7 +82,7 @@
     memory_mb: "{{ preflight_memory_mb }}"
     disk_mb: "{{ preflight_disk_mb }}"
     clock_tolerance: "{{ preflight_clock_tolerance }}"
-  register: __preflight_machines
+  register: __preflight_machines # host_address reads its addresses
   run_once: true
 
 - name: Show advice on the hosts

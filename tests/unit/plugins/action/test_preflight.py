@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -327,3 +328,13 @@ def test_teams_on_debian_12_is_refused_without_the_url(play: Play) -> None:
     _code, text, _found = play.run("localhost", {"nebula.ha.preflight_machines": {"found": found}})
     assert "fe1: one_alert_webhook: Microsoft Teams needs Alertmanager 0.28" in text
     assert "made-up-word" not in text
+
+
+def test_addresses_are_evaluated_once_by_each_preflight(play):
+    play.inventory({"fe1": {"ansible_host": "192.0.2.{{ number | default(11) }}"}}, **SECRETS)
+    facts = {"system": "debian", "release": "12", "init": "systemd"}
+    check = {"nebula.ha.preflight_machines": {"found": {"fe1": {"facts": facts}}}, "register": "__preflight_machines"}
+    renumber = {"ansible.builtin.set_fact": {"number": 12}}
+    show = {"ansible.builtin.debug": {"msg": "at {{ 'fe1' | nebula.ha.host_address(hostvars) }}"}}
+    _code, text, _found = play.run("fe1", check, renumber, show, check, show)
+    assert re.findall(r"at (192[\d.]+)", text) == ["192.0.2.11", "192.0.2.12"]
