@@ -60,16 +60,17 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import RUNNER, Proxy
 from ansible_collections.nebula.ha.plugins.module_utils.system import proxy_clients as clients
 from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
+from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import (
+    APT_CONF,
+    CURLRC,
+    MARKERS,
+    RESTIC_DRIVER,
+)
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     make_directory,
     read_or_empty,
     replace_block,
 )
-
-APT_CONF = "etc/apt/apt.conf.d/zz-nebula-ha-proxy"
-CURLRC = "var/lib/one/.curlrc"
-RESTIC_DRIVER = "var/lib/one/remotes/datastore/restic/restic.rb"
-MARKERS = ("# BEGIN HTTP proxy, written by nebula.ha.http_proxy", "# END HTTP proxy, written by nebula.ha.http_proxy")
 
 
 class MaskingModule(UrlMasking, AnsibleModule):

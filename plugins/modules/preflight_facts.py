@@ -119,6 +119,13 @@ ansible_facts:
     hosts_template:
       description: The template from which cloud-init may regenerate C(/etc/hosts) at boot. Empty if there is none.
       type: str
+    loopback_names:
+      description: The names that C(/etc/hosts) gives to C(127.0.1.1), in lower case.
+      type: list
+      elements: str
+    proxy_configured:
+      description: Whether the host has settings of M(nebula.ha.http_proxy).
+      type: bool
 facts:
   description: The facts that preflight evaluates.
   returned: success
@@ -206,6 +213,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import
 from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import foreign_filters
 from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils.system.facts import can_write, collect_facts, read
+from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import has_proxy_settings
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -373,6 +381,12 @@ def own_timezone(root: str) -> str:
     return name if link == f"/usr/share/zoneinfo/{name}" else ""
 
 
+def loopback_names(root: str) -> List[str]:
+    """Return the names of 127.0.1.1 in /etc/hosts, in lower case."""
+    rows = (line.partition("#")[0].lower().split() for line in read(os.path.join(root, "etc/hosts")).splitlines())
+    return [name for row in rows if row[:1] == ["127.0.1.1"] for name in row[1:]]
+
+
 def database_facts(root: str, name: str) -> Dict[str, Any]:
     """Inspect MariaDB's data directory directly, because the server may not be running."""
     folder = os.path.join(root, "var/lib/mysql")
@@ -511,6 +525,8 @@ def main() -> None:
             "own_name": own_name(root),
             "own_timezone": own_timezone(root),
             "hosts_template": HOSTS_TEMPLATE if os.path.isfile(os.path.join(root, HOSTS_TEMPLATE[1:])) else "",
+            "loopback_names": loopback_names(root),
+            "proxy_configured": has_proxy_settings(root),
         },
     )
 

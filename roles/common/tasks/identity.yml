@@ -1,4 +1,12 @@
 ---
+# A cloned or renamed host keeps the installer's line, and would connect to itself instead of the host that the line names.
+- name: Disable a 127.0.1.1 line that names another host
+  ansible.builtin.replace:
+    path: /etc/hosts
+    regexp: '(?i)^(?=[ \t]*127\.0\.1\.1(?:[ \t]+[^\s#]+)*[ \t]+(?:{{ __common_other_hosts | map("regex_escape") | join("|") }})(?![^\s#]))'
+    replace: "# "
+  when: __common_other_hosts | length > 0
+
 - name: Set the hostname
   ansible.builtin.hostname:
     name: "{{ common_hostname }}"

@@ -24,15 +24,6 @@
   loop: "{{ ['/etc/hosts', ansible_facts['hosts_template'] | default('')] | select }}"
   tags: [configure]
 
-# A cloned or renamed host keeps the installer's line, and would connect to itself instead of the host that the line names.
-- name: Disable a 127.0.1.1 line that names another host
-  ansible.builtin.replace:
-    path: /etc/hosts
-    regexp: '(?i)^(?=[ \t]*127\.0\.1\.1(?:[ \t]+[^\s#]+)*[ \t]+(?:{{ __common_other_hosts | map("regex_escape") | join("|") }})(?![^\s#]))'
-    replace: "# "
-  when: __common_other_hosts | length > 0
-  tags: [configure]
-
 # After /etc/hosts: sudo resolves the hostname, and would wait for DNS until Ansible times out.
 - name: Set hostname and time zone
   ansible.builtin.include_tasks:
@@ -42,6 +33,7 @@
   when: >-
     common_hostname not in ['', ansible_facts['own_name'] | default('')]
     or common_timezone != ansible_facts['own_timezone'] | default('')
+    or __common_other_hosts | map('lower') | intersect(ansible_facts['loopback_names'] | default([])) | length > 0
   tags: [configure]
 
 # Raft's timers depend on the clock, which chrony may step when it starts. It is therefore only reloaded.

@@ -31,3 +31,16 @@ def test_names_resolve_on_a_cloned_and_renamed_host(tmp_path):
     kept = "127.0.1.1\tfe2.example.org\tfe2 # was fe1\n127.0.1.1 fe10 cafe1\n127.0.1.10 fe1\n192.0.2.1 fe1\n"
     for stale in ("127.0.1.1\tfe1.example.org\tfe1\n", " 127.0.1.1 FE1 other\r\n", "127.0.1.1 fe1"):
         assert edit(kept + stale) == edit(edit(kept + stale)) == f"{kept}# {stale}"
+
+
+def test_only_a_host_with_a_foreign_loopback_name_is_corrected(tmp_path):
+    facts = {"own_timezone": "Etc/UTC", "packages": {"tzdata": []}}
+    answers = {
+        host: {"setup": [{"ansible_facts": {**facts, "own_name": host, "loopback_names": ["fe1"]}}]}
+        for host in ("FE1", "fe2")
+    }
+    variables = {"common_time_sync": False, "common_packages": ["tzdata"], "common_timezone": "Etc/UTC"}
+    play = PLAY.replace("gather_facts: false", "gather_facts: true")
+    calls = played(tmp_path, play, {host: {} for host in answers}, {"all": {}, **answers}, **variables)
+    assert [module for host, module, _given in calls if host == "FE1"] == ["setup", "blockinfile", "service"]
+    assert [host for host, module, _given in calls if module == "replace"] == ["fe2"]

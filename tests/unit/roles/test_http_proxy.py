@@ -17,3 +17,15 @@ def test_own_addresses_are_exceptions(tmp_path):
     assert (given["proxy"], given["user"]) == ("http://proxy.test:3128", "oneadmin")
     names = ["cloud.test", "corp.test", "fe1", "fe2", "localhost"]
     assert given["no_proxy"] == [*names, "127.0.0.0/8", "192.0.2.0/24", "198.51.100.12", "::1"]
+
+
+def test_module_runs_only_with_a_proxy_or_earlier_settings(tmp_path):
+    hosts = {"clean": {}, "former": {}, "new": {"one_http_proxy": "proxy.test:3128"}, "unknown": {}}
+    answers = {
+        "all": {"setup": [{"ansible_facts": {"proxy_configured": False}}]},
+        "former": {"setup": [{"ansible_facts": {"proxy_configured": True}}]},
+        "unknown": {"setup": [{"ansible_facts": {}}]},
+    }
+    play = role("http_proxy").replace("gather_facts: false", "gather_facts: true")
+    calls = played(tmp_path, play, hosts, answers, one_floating_address="192.0.2.10")
+    assert {host for host, module, _given in calls if module == "http_proxy"} == {"former", "new", "unknown"}

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import getpass
 import json
 import os
 import socket
@@ -9,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import CURLRC, RESTIC_DRIVER
 from ansible_collections.nebula.ha.plugins.modules import preflight_facts
 
 from .conftest import Run
@@ -336,3 +338,25 @@ def test_interrupted_update_leaves_onecfg_due(run: Run, root: Path) -> None:
     (root / "var/lib").mkdir(parents=True, exist_ok=True)
     (root / "var/lib/nebula-ha-onecfg").touch()
     assert run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
+
+
+def test_loopback_names_are_listed(run, root):
+    put(root, "etc/hosts", " 127.0.1.1\tFE1.example.org FE1 # fe2\r\n#127.0.1.1 fe3\n\n127.0.1.10 fe4\n127.0.1.1 fe5")
+    facts = run("preflight_facts", root=str(root))["ansible_facts"]
+    assert facts["loopback_names"] == ["fe1.example.org", "fe1", "fe5"]
+
+
+def test_every_file_with_proxy_settings_is_detected(run, root):
+    def is_detected():
+        return run("preflight_facts", root=str(root))["ansible_facts"]["proxy_configured"]
+
+    for name in (CURLRC, RESTIC_DRIVER):
+        put(root, name, "# The operator's own line\n")
+    proxy = {"proxy": "http://proxy.test:3128", "user": getpass.getuser()}
+    files = {path: Path(path).read_text() for path in run("http_proxy", root=str(root), **proxy)["written"]}
+    assert len(files) == 4
+    for path, text in files.items():
+        run("http_proxy", root=str(root))
+        assert not is_detected()
+        Path(path).write_text(text)
+        assert is_detected()
