@@ -7,24 +7,13 @@
     addresses: "{{ __host_network_declaration.addresses }}"
   register: __host_network_plan
 
-- name: Record the plan for the other hosts
+- name: List the hosts whose network changes
   ansible.builtin.set_fact:
-    __host_network_pending: "{{ __host_network_plan is changed and not ansible_check_mode }}"
-    __host_network_mtus: "{{ __host_network_plan.mtus }}"
+    __host_network_turns: >-
+      {{ ansible_play_batch | map('extract', hostvars) | selectattr('__host_network_plan.changed', 'defined')
+      | selectattr('__host_network_plan.changed') | map(attribute='inventory_hostname') }}
+  run_once: true
 
-- name: Install the network tools and the rollback  # noqa: no-handler - the change needs them
-  nebula.ha.service:
-    packages: "{{ __host_network_plan.packages }}"
-    files:
-      /usr/local/lib/nebula-ha/network-change: "{{ lookup('ansible.builtin.file', 'network-change', rstrip=false) }}"
-      /etc/systemd/system/nebula-network-rollback.service: >-
-        {{ lookup('ansible.builtin.file', 'nebula-network-rollback.service', rstrip=false) }}
-    units:
-      nebula-network-rollback: {started: false}
-  when: __host_network_plan is changed
-
-- name: Change the network of one host at a time
-  ansible.builtin.include_tasks: queue.yml
-  loop: "{{ __host_network_turns }}"
-  loop_control:
-    loop_var: __host_network_turn
+- name: Change the hosts' networks
+  ansible.builtin.include_tasks: changes.yml
+  when: __host_network_turns | length > 0

@@ -5,9 +5,6 @@ __host_network_nodes: "{{ groups['nodes'] | default([]) if 'frontends' in group_
 __host_network_applies:
   interfaces: "{{ __host_network_declaration | length > 0 }}"
   drivers: "{{ __host_network_nodes | map('nebula.ha.host_network', hostvars) | select | length > 0 }}"
-__host_network_turns: >-
-  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__host_network_pending', 'defined')
-  | selectattr('__host_network_pending') | map(attribute='inventory_hostname') }}
 
 __host_network_frontends: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
 # This host's endpoint if it is a front-end.

@@ -42,7 +42,7 @@ def play(folder: Path, role_variables: dict[str, Any] | None = None, **variables
     shutil.copytree(ROOT / "roles/host_network", role)
     (folder / "action_plugins").mkdir()
     (folder / "action_plugins/double.py").write_text(DOUBLE)
-    for path in (role / "tasks/interfaces.yml", *role.glob("tasks/*turn.yml")):
+    for path in (role / "tasks/interfaces.yml", role / "tasks/changes.yml", *role.glob("tasks/*turn.yml")):
         text = path.read_text().replace("command: systemctl", "command:\n    cmd: systemctl")
         for module in MODULES:
             text = text.replace(module, "double:")
@@ -94,11 +94,18 @@ def test_a_cloud_without_a_declaration_is_not_touched(tmp_path: Path) -> None:
 
 
 def test_opennebula_keeps_empty_bridges(tmp_path: Path) -> None:
-    settings = tmp_path / "OpenNebulaNetwork.conf"
-    settings.write_text(":vlan_mtu: 1500\n:keep_empty_bridge: false\n")
-    files = [str(settings), str(tmp_path / "absent")]
+    keep, delete, other = ":keep_empty_bridge: true\n", ":keep_empty_bridge: false\n", ":vlan_mtu: 1500\n"
+    cases = {
+        "default": (other + delete, other + keep),
+        "overridden": (keep + other + delete, keep + other + keep),
+        "commented": (f"# {keep}", f"# {keep}{keep}"),
+        "correct": (delete + keep + other, delete + keep + other),
+    }
+    for name, (before, _after) in cases.items():
+        (tmp_path / name).write_text(before)
+    files = [str(tmp_path / name) for name in ("absent", *cases)]
     assert play(tmp_path, {"host_network_of": "drivers", "__host_network_driver_files": files}) == (0, [])
-    assert settings.read_text() == ":vlan_mtu: 1500\n:keep_empty_bridge: true\n"
+    assert [(tmp_path / name).read_text() for name in cases] == [after for _before, after in cases.values()]
 
 
 @pytest.mark.parametrize("content", [None, "old"])
