@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-from functools import partialmethod
-
 import pytest
 
 from lab.hosts import plan, state
@@ -51,7 +49,11 @@ def programs(tmp_path, monkeypatch):
     monkeypatch.setattr(earlier, "checkout", lambda number: tmp_path / "9fb59bd33123")
     monkeypatch.setattr(bench_site, "LOGS", tmp_path)
     monkeypatch.setattr(bench_site, "read_lab", lambda inventory: lab)
-    monkeypatch.setattr(bench_site.Bench, "execute", partialmethod(programs.execute))
+
+    def execute(bench, *arguments):
+        return programs.execute(bench, *arguments)
+
+    monkeypatch.setattr(bench_site.Bench, "execute", execute)
     return programs
 
 
