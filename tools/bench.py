@@ -11,8 +11,8 @@
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
     python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
 
-Each round clones this checkout's last commit, and starts without base images or our built packages. It uses the
-server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
+Each round of ROUNDS clones this checkout's last commit, and starts without base images or our built packages. It uses
+the server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
 
 DRILL_PROFILES selects the trials of leader faults (tests/faults/drill.py). The scenario's own limits apply: if one is
 exceeded, this script fails after printing all figures. Each trial's figures are in tests/output/bench-drill.json.

@@ -92,7 +92,7 @@ WITHOUT_HOSTS = [
 ]
 OWN_KERNEL = scenario("own-kernel", DEBIAN_13)
 QUICK_SCENARIOS = [scenario("hyperconverged", markers=QUICK), OWN_KERNEL]
-*OLDER_FORMATS, NEWEST_FORMAT = sorted(read_formats())
+FORMATS = sorted(read_formats())
 
 # The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
 SHARED = {
@@ -125,7 +125,7 @@ TEST_ALL = [
     ),
     scenario("interrupted-deploy"),
     OWN_KERNEL,
-    scenario("takeover", f"NEBULA_FORMAT={NEWEST_FORMAT}"),
+    scenario("takeover", f"NEBULA_FORMAT={FORMATS[-1]}"),
 ]
 
 
@@ -146,7 +146,7 @@ SOAK = [
     scenario("control-plane-failover", "DRILL_PROFILES=fast", suffix="fast", markers=EVERY),
     scenario("interrupted-deploy", "KILLED_TRIALS=20", suffix="often"),
     *other_scenarios([*TEST, *TEST_ALL]),
-    *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number)) for number in OLDER_FORMATS),
+    *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number), markers=EVERY) for number in FORMATS),
     scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
     scenario("own-kernel", DEBIAN_12, suffix="debian-12"),
     scenario("separate-hosts", DEBIAN_13, suffix="debian-13"),

@@ -2,14 +2,41 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
+from lab.hosts.plan import Lab
 from lab.molecule import earlier
+from tests.drift.play import run
+from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
 
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
     """The inventory with which the earlier release was deployed."""
     return Path(__file__).resolve().parent / f"format{earlier.selected_format()}" / "inventory"
+
+
+@pytest.fixture(scope="session")
+def declared(lab: Lab) -> tuple[str, ...]:
+    """Playbook options that declare the VM's network, image and template. Format 1 cannot declare them."""
+    if earlier.selected_format() == 1:
+        return ()
+    variables = resources(lab)
+    if lab.of("ceph_hosts"):
+        # As in inventories/hyperconverged, the image names no datastore and the VM has a context CD.
+        del variables["one_images"][IMAGE]["DATASTORE"]
+        variables["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    return "--extra-vars", json.dumps(variables)
+
+
+@pytest.fixture(scope="session")
+def site(lab, inventory, cloud, session, endpoints, machines, declared) -> Site:
+    """The cloud, in which the earlier release has created the declared resources."""
+    provide(lab)
+    checkout = earlier.checkout()
+    environment = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg")}
+    run("molecule/default/resources.yml", inventory, *declared, cwd=checkout, env=environment).must_succeed()
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)

@@ -6,9 +6,13 @@ import dataclasses
 import json
 import re
 import shutil
+import time
 from collections.abc import Mapping
+from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlencode
 
 import pytest
 import yaml
@@ -16,21 +20,27 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from lab.molecule import earlier, releases
-from lab.source import publish_folder
+from lab.source import publish_folder, stored
+from tests.backup.steps import ask, restore
 from tests.client.web import open_browser
 from tests.drift.machine import differences, fingerprint
-from tests.drift.play import ROOT, Run, run
+from tests.drift.play import ROOT, run
+from tests.guests import qemu
 from tests.guests.client import Client
-from tests.guests.cloud import Site, provide, resources
+from tests.guests.cloud import POWEROFF, Guest, Site
+from tests.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
 from tests.guests.trial import PATIENCE_S, served
 from tests.members.steps import Step, check, under_writes
+from tests.zone.ask import wait_for
 
 NAMES = ("one1", "one2", "one3")
 SITE = "playbooks/site.yml"
-LONGEST = 1200.0  # seconds for one run on a busy host
+LONGEST = 1800.0  # seconds for one run on a busy host
 VAULT = "group_vars/all/vault.yml"
 # Format 1 has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a running VM.
 FIRST_FORMAT = earlier.selected_format() == 1
+# From format 3 on, three hosts run everything, with Ceph, monitoring, backups and the HA manager.
+HYPERCONVERGED = earlier.selected_format() >= 3
 LATER = "6.10.6" if FIRST_FORMAT else "7.4.1"
 
 # The inventory's settings under the earlier release's variable names, as they appear on a host with all roles.
@@ -59,6 +69,25 @@ OWN = {
 }
 # Without shared storage, an image is stored only on the front-end that led when it was created.
 IMAGE = "/var/lib/one/datastores/1/image-of-{}"
+CEPHFS_FILE = "/var/lib/one/datastores/users-file"
+# Read every part of a control-plane backup with the installed program's code. Print the saved database's users.
+READ_BACKUP = """
+export PYTHONPATH=$(echo /usr/local/lib/nebula-ha/backup/lib-*)
+cd / && python3 -B - <<END
+from nebula_ha.daemons.backup import catalog, config, database, restic, system
+settings = config.Config.read()
+repository = restic.Repository.of(settings)
+snapshots = repository.snapshots()
+backup = catalog.select_backup(snapshots, "{}")
+parts = catalog.list_parts(backup, snapshots)
+assert len(parts) >= 2, "the backup lacks the files or the image"
+assert all(system.run(repository.stream(part.id)) for part in parts)
+local = database.Database(settings.socket, settings.database)
+with local.scratch_copy("takeover", repository.stream(backup.id), int(backup.value(catalog.SIZE))) as saved:
+    saved.verify()
+    print(*(user.findtext("NAME") for user in saved.documents("user_pool").values()))
+END
+"""
 
 
 def lacking(machine: Machine) -> set[str]:
@@ -75,14 +104,33 @@ def content(machine: Machine, path: str) -> str:
 
 @dataclasses.dataclass
 class Takeover:
-    """The hosts' state before the takeover, and the results of check mode and of the real run."""
+    """The hosts' state before the takeover, the run's result, and its start and end in Unix time."""
 
     vault: bytes
     lacked: set[str]
     packages: Mapping[str, str]
-    looked: Run
-    touched: Mapping[str, object]
     step: Step
+    began: float
+    ended: float
+
+
+@dataclasses.dataclass
+class Backup:
+    """A backup by the earlier release: its ID, the output of `nebula-backup list`, and the VM's records before it."""
+
+    id: str
+    listing: str
+    records: str
+
+
+@dataclasses.dataclass
+class Before:
+    """The state of the hyperconverged cloud before the takeover."""
+
+    backup: Backup
+    ceph: Mapping[str, object]
+    process: qemu.Process
+    stopped: Guest
 
 
 def packages(machines: Mapping[str, Machine]) -> dict[str, str]:
@@ -92,28 +140,86 @@ def packages(machines: Mapping[str, Machine]) -> dict[str, str]:
     return found
 
 
-@pytest.fixture(scope="module")
-def declared(lab: Lab) -> tuple[str, ...]:
-    """Playbook options that declare the VM's network, image and template."""
-    return () if FIRST_FORMAT else ("--extra-vars", json.dumps(resources(lab)))
+def describe_ceph(site: Site) -> dict[str, object]:
+    """Return what identifies the cluster, and samples of its data."""
+    osd_map = ceph(site, "osd dump")
+    return {
+        "fsid": osd_map["fsid"],
+        "osds": {osd["osd"]: osd["uuid"] for osd in osd_map["osds"]},
+        "pools": {pool["pool"]: pool["pool_name"] for pool in osd_map["pools"]},
+        "monitors": [(monitor["name"], monitor["addr"]) for monitor in ceph(site, "mon dump")["mons"]],
+        "key": site.shell("one1", "key=$(ceph auth get-key client.one); echo $key | sha256sum"),
+        "images": sorted(site.shell("one1", "rbd ls one").split()),
+        "file": [site.shell(name, f"sha256sum {CEPHFS_FILE}") for name in NAMES],
+    }
+
+
+def list_downtimes(site: Site, name: str, since: float) -> list[tuple[float, float, str]]:
+    """Return when systemd began to stop a host's oned and when it had started again, with the host's name."""
+    journal = site.shell(name, f"journalctl --unit opennebula --output short-unix --since @{since:.0f} _PID=1")
+    found = re.findall(r"^(\S+) [^\n]*: Stopping .*?^(\S+) [^\n]*: Started ", journal, re.MULTILINE | re.DOTALL)
+    return [(float(stopped), float(started), name) for stopped, started in found]
+
+
+def query_prometheus(site: Site, name: str, **parameters: object) -> set[str]:
+    """Return the instances in the result of a query to a front-end's Prometheus."""
+    response = site.shell(name, f"curl --silent --fail 'http://127.0.0.1:2645/api/v1/query?{urlencode(parameters)}'")
+    return {series["metric"]["instance"] for series in json.loads(response)["data"]["result"]}
+
+
+def make_backup(site: Site) -> str:
+    """Make a backup with the installed release, and return the list of all backups."""
+    site.shell("one1", "nebula-backup run", 900)
+    return site.shell("one3", "nebula-backup list", 120)
 
 
 @pytest.fixture(scope="module")
-def guest_client(lab, inventory, cloud, session, endpoints, machines, declared) -> Client | None:
-    """A client that writes records to a VM whose resources the earlier release created."""
+def guest(site: Site) -> Guest:
+    """A running VM whose resources the earlier release created."""
+    if not HYPERCONVERGED:
+        return site.kept()
+    started = site.instantiate("kept", node=site.leader().name)
+    ask(started, "record")
+    return started
+
+
+@pytest.fixture(scope="module")
+def guest_client(request: pytest.FixtureRequest) -> Client | None:
+    """A client that writes records to the VM."""
     if FIRST_FORMAT:
         return None
-    provide(lab)
-    checkout = earlier.checkout()
-    environment = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg")}
-    run("molecule/default/resources.yml", inventory, *declared, cwd=checkout, env=environment).must_succeed()
-    guest = Site(lab, cloud.api, cloud.ca, session, endpoints, machines).kept()
-    return served(Client(guest.address, PATIENCE_S, interval=1.0))
+    timeout, interval = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (PATIENCE_S, 1.0)
+    return served(Client(request.getfixturevalue("guest").address, timeout, interval))
 
 
 @pytest.fixture(scope="module")
-def takeover(zone, machines, lab, inventory, declared, guest_client, tmp_path_factory) -> Takeover:
-    """Customize the cloud as users do, run site.yml in check mode, and then run it while clients write."""
+def backup(site: Site, guest: Guest, backup_server: object) -> Backup:
+    """Make a backup that has the user `earlier`, and then replace that user with `later`."""
+    records = ask(guest, "records")
+    user = site.call("one.user.allocate", "earlier", "a-long-password", "core", [1])
+    listing = make_backup(site)
+    site.call("one.user.delete", user)
+    site.call("one.user.allocate", "later", "a-long-password", "core", [1])
+    return Backup(re.findall(r"^  ([0-9a-f]{8}) ", listing, re.MULTILINE)[-1], listing, records)
+
+
+@pytest.fixture(scope="module")
+def before(site: Site, guest: Guest, mailbox: object, backup: Backup) -> Before:
+    """Add a VM that its user has powered off and a file in CephFS, and record the state."""
+    stopped = site.power_off(site.instantiate("stopped", node="one3"))
+    site.shell("one1", f"head --bytes 1M /dev/urandom | runuser -u oneadmin -- dd of={CEPHFS_FILE} conv=fsync")
+    return Before(backup, describe_ceph(site), qemu.running(site, guest), stopped)
+
+
+@pytest.fixture(scope="module")
+def customized(request, zone, lab, guest_client, tmp_path_factory) -> None:
+    """Use and customize the earlier release's cloud as users do."""
+    if HYPERCONVERGED:
+        request.getfixturevalue("before")
+        zone.write_interval = 0.5  # the hosts also run Ceph and an emulated VM
+    else:
+        for name, frontend in zone.frontends.items():
+            frontend.run(f"sudo -u oneadmin sh -c 'echo {name} > {IMAGE.format(name)}'")
     root = zone.frontends["one1"].host.root
     for path, text in OWN.items():
         (root / path[1:]).write_text(text)
@@ -121,38 +227,55 @@ def takeover(zone, machines, lab, inventory, declared, guest_client, tmp_path_fa
         file = root / path[1:]
         assert old in file.read_text()
         file.write_text(file.read_text().replace(old, new))
-    for name, frontend in zone.frontends.items():
-        frontend.run(f"sudo -u oneadmin sh -c 'echo {name} > {IMAGE.format(name)}'")
     # Publish a later release next to the installed one.
     published = releases.build(LATER, tmp_path_factory.mktemp("release"))
     for package in lab.repository.glob("*.deb"):
         shutil.copy(package, published)
     publish_folder(published, lab.repository, origin="two releases")
-    vault, lacked, before = (inventory / VAULT).read_bytes(), lacking(machines["one1"]), packages(machines)
-    prints = {name: fingerprint(machine) for name, machine in machines.items()}
-    looked = run(SITE, inventory, *declared, "--check", "--diff", seconds=LONGEST)
-    touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
+
+
+@pytest.fixture(scope="module")
+def takeover(customized, zone, machines, inventory, declared) -> Takeover:
+    """Run site.yml while clients write."""
+    vault, lacked, installed = (inventory / VAULT).read_bytes(), lacking(machines["one1"]), packages(machines)
+    began = time.time()
     step = under_writes(zone, "takeover-", NAMES, lambda: run(SITE, inventory, *declared, seconds=LONGEST))
-    return Takeover(vault, lacked, before, looked, touched, step)
+    return Takeover(vault, lacked, installed, step, began, time.time())
 
 
-def test_check_mode_succeeds_and_changes_nothing(takeover: Takeover) -> None:
+@pytest.fixture(scope="module")
+def report(takeover: Takeover, inventory: Path) -> dict[str, Any]:
+    """The health report after the takeover."""
+    return wait_for(lambda: health(inventory), lambda found: found["healthy"] and found["protection"], 180)
+
+
+@pytest.fixture
+def real_opennebula(lab: Lab) -> None:
+    if stored(lab).kind == "standin":
+        pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb")
+
+
+# This test comes first, because it needs the cloud before its takeover.
+@pytest.mark.soak
+def test_check_mode_succeeds_and_changes_nothing(customized, machines, inventory, declared) -> None:
     """Files, packages and processes are compared."""
-    takeover.looked.must_succeed()
-    assert not any(takeover.touched.values()), takeover.touched
+    prints = {name: fingerprint(machine) for name, machine in machines.items()}
+    run(SITE, inventory, *declared, "--check", "--diff", seconds=LONGEST).must_succeed()
+    touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
+    assert not any(touched.values()), touched
 
 
 def test_no_write_is_lost(takeover: Takeover, figures: list[str]) -> None:
     """Every write during the takeover is in all databases exactly once."""
-    check(takeover.step, "taken over", figures)
+    check(takeover.step, f"taken over in {takeover.ended - takeover.began:.0f} s", figures)
 
 
 @pytest.mark.skipif(FIRST_FORMAT, reason="format 1 cannot declare a VM's resources")
 def test_the_vm_keeps_running(takeover: Takeover, guest_client: Client) -> None:
     """The VM was never restarted, and every acknowledged record is on its disk."""
     so_far = len(guest_client.answers)
-    assert served(guest_client).end() == []
-    assert len(guest_client.answers) > so_far
+    assert wait_for(lambda: len(guest_client.answers) > so_far, bool, 120)
+    assert guest_client.end() == []
     assert len({answer.record.boot for answer in guest_client.answers}) == 1
 
 
@@ -167,6 +290,7 @@ def test_user_settings_are_preserved(takeover: Takeover, machines: Mapping[str, 
     assert lacking(machines["one1"]) == set()
 
 
+@pytest.mark.skipif(HYPERCONVERGED, reason="this cloud has its images in Ceph")
 def test_images_stay_where_they_are(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
     """Each image is on one front-end only, whichever leads now."""
     assert [content(machines[name], IMAGE.format(name)).strip() for name in NAMES] == list(NAMES)
@@ -206,6 +330,81 @@ def test_large_log_is_rotated_and_compressed(takeover: Takeover, machines: Mappi
 def test_missing_shared_storage_is_only_a_warning(takeover: Takeover) -> None:
     """The cloud was deployed without it, and must keep working."""
     assert [line for line in takeover.step.play.said if "each image is stored only on the front-end" in line]
+
+
+@pytest.mark.skipif(not HYPERCONVERGED, reason="this format has no Ceph, monitoring or backups")
+@pytest.mark.usefixtures("takeover")
+class TestHyperconverged:
+    """The last tests crash and restore the VM, so the order matters."""
+
+    def test_frontends_restart_one_at_a_time(self, takeover: Takeover, site: Site) -> None:
+        """Every oned has to restart, because the earlier release lacks the datastore guard."""
+        downtimes = sorted(downtime for name in NAMES for downtime in list_downtimes(site, name, takeover.began))
+        assert {name for _, _, name in downtimes} == set(NAMES)
+        assert all(first[1] < second[0] for first, second in pairwise(downtimes)), downtimes
+
+    def test_the_vm_has_the_same_qemu_process(self, before: Before, site: Site, guest: Guest) -> None:
+        assert qemu.running(site, guest) == before.process
+
+    def test_ceph_keeps_its_identity_and_data(self, before: Before, site: Site, guest: Guest) -> None:
+        assert [name for name in before.ceph["images"] if name.endswith(f"-{guest.number}-0")]
+        assert describe_ceph(site) == before.ceph
+        assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 120) == "HEALTH_OK"
+
+    def test_the_vm_is_protected(self, report: dict[str, Any], guest: Guest) -> None:
+        assert report["healthy"], report["problems"]
+        assert {vm["id"]: vm["state"] for vm in report["protection"]["vms"]} == {guest.number: "protected"}
+
+    def test_a_powered_off_vm_stays_off(self, before: Before, site: Site) -> None:
+        found = site.guests()[before.stopped.name]
+        assert (found.state, found.records) == (POWEROFF, before.stopped.records)
+
+    @pytest.mark.parametrize("name", NAMES)
+    def test_prometheus_keeps_its_history_and_gets_new_samples(self, takeover: Takeover, site: Site, name: str) -> None:
+        assert query_prometheus(site, name, query='up{job="nebula-health"}', time=takeover.began) == set(NAMES)
+        fresh = f"nebula_cloud_healthy == 1 and timestamp(nebula_cloud_healthy) > {takeover.ended}"
+        assert wait_for(partial(query_prometheus, site, name, query=fresh), set(NAMES).__eq__, 180, 5) == set(NAMES)
+        assert wait_for(partial(query_prometheus, site, name, query="up == 0"), set().__eq__, 90, 5) == set()
+
+    def test_every_frontend_delivers_a_test_alert(self, inventory: Path, mailbox) -> None:
+        began = time.monotonic()
+        run("playbooks/test_alert.yml", inventory).must_succeed()
+        subjects = {mail.subject for mail in mailbox.since(began)}
+        assert subjects >= {f"[OpenNebula] Test alert from {name}" for name in NAMES}
+
+    def test_the_earlier_backup_is_listed(self, takeover: Takeover, backup: Backup, site: Site, report) -> None:
+        assert site.shell("one2", "nebula-backup list", 120) == backup.listing
+        assert 0 < report["backups"]["saved"] < takeover.began
+
+    def test_the_earlier_backup_is_readable_after_a_new_one(self, backup: Backup, site: Site) -> None:
+        assert set(backup.listing.splitlines()) < set(make_backup(site).splitlines())
+        users = site.shell("one1", READ_BACKUP.format(backup.id), 300).split()
+        assert {"earlier", "later"}.intersection(users) == {"earlier"}
+
+    def test_the_vm_is_restarted_after_a_crash(self, backup: Backup, site: Site, guest: Guest) -> None:
+        crashed = time.monotonic()
+        qemu.kill(site, guest)
+        qemu.restarted(site, guest, crashed, 180)
+        assert ask(guest, "records").startswith(backup.records)
+
+    @pytest.mark.usefixtures("real_opennebula")
+    def test_the_earlier_control_plane_is_restored(self, backup: Backup, site: Site, guest: Guest, inventory) -> None:
+        process = qemu.running(site, guest)
+        restore(inventory, control_plane=True, backup=backup.id).must_succeed()
+        site.whole()
+        restore(inventory, confirm=True).must_succeed()
+        wait_until_healthy(site, inventory)
+        users = site.call("one.userpool.info")
+        assert ["<NAME>earlier</NAME>" in users, "<NAME>later</NAME>" in users] == [True, False]
+        assert qemu.running(site, guest) == process
+
+    @pytest.mark.usefixtures("real_opennebula")
+    def test_the_earlier_vm_backup_is_restored(self, backup: Backup, site: Site, guest: Guest, inventory) -> None:
+        name = backup.listing.partition(f"VM {guest.name} ({guest.number}):")[2].split()[0]
+        site.call("one.vm.action", "terminate-hard", guest.number)
+        assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
+        restore(inventory, vm=guest.name, backup=name).must_succeed()
+        assert ask(site.running(guest.name), "records").startswith(backup.records)
 
 
 @pytest.mark.parametrize("pattern", ["playbooks/*.yml", "roles/*", "plugins/modules/*.py", "plugins/filter/*.py"])
