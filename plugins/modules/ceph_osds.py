@@ -127,15 +127,14 @@ def remove_leftovers(fsid: str, keep: Sequence[Device], creating: bool) -> bool:
 
     Ceph reuses IDs, also on other hosts, and ceph-volume fails in a directory that has been used before.
     """
-    complete = {device.label.uuid for device in keep if device.label}
-    osds = {f"ceph-{osd['osd']}": osd for osd in query("osd", "dump")["osds"]}
+    in_use = {f"ceph-{device.label.osd}" for device in keep if device.label}
+    unused = [directory for directory in sorted(DATA.glob("ceph-*")) if directory.name not in in_use]
+    osds = {f"ceph-{osd['osd']}": osd for osd in query("osd", "dump")["osds"]} if unused else {}
     changed = False
-    for directory in sorted(DATA.glob("ceph-*")):
+    for directory in unused:
         if directory.is_mount() or read_file(directory / "ceph_fsid") not in ("", fsid):
             continue
         osd = osds.get(directory.name)
-        if osd and osd["uuid"] in complete:
-            continue
         if osd and read_file(directory / "fsid") in ("", osd["uuid"]):
             if osd["up_from"]:
                 continue

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 import re
 import subprocess
@@ -12,6 +13,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from ..cloud.probes import ProbeError, run_probes
 from .state import ClusterState
 
 ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
@@ -19,6 +21,13 @@ ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
 COMMAND_TIMEOUT_S = 60.0
 CONNECT_TIMEOUT_S = 20
 POLL_S = 1.0
+# The queries that the monitors answer themselves, as librados takes them (src/mon/MonCommands.h in Ceph 16.2 and 18.2).
+MONITOR_QUERIES = {
+    **{name: {"prefix": name} for name in ("auth ls", "config dump", "fs dump", "mon dump", "osd dump", "osd tree")},
+    "osd pool ls detail": {"prefix": "osd pool ls", "detail": "detail"},
+    "status": {"prefix": "status"},
+}
+QUERY_TIMEOUT_S = 30.0
 # ceph-volume and `auth ls` print keys.
 KEY = re.compile(r"AQ[A-Za-z0-9+/]{36}==")
 
@@ -47,8 +56,42 @@ def ceph(*words: str, stdin: str = "") -> str:
 
 
 def query(*words: str) -> Any:
-    """Run the ceph command and parse its output."""
-    return json.loads(ceph(*words, "--format=json"))
+    """Return the parsed response to one query."""
+    return query_all(" ".join(words))[0]
+
+
+def query_all(*queries: str) -> list[Any]:
+    """Return the parsed responses to queries such as `osd dump`.
+
+    One librados session takes a fraction of the time of a single ceph command. The command serves the manager's
+    queries, and interpreters that lack python3-rados.
+    """
+    try:
+        rados = importlib.import_module("rados") if set(queries) <= set(MONITOR_QUERIES) else None
+    except ImportError:
+        rados = None
+    if rados is None:
+        return [json.loads(ceph(*text.split(), "--format=json")) for text in queries]
+    # In a child process, because librados tries to connect ten times, each with the full timeout.
+    result = run_probes({"ceph": (lambda: _query_monitors(rados, queries), QUERY_TIMEOUT_S)})["ceph"]
+    if result["failure"]:
+        raise CephError(f"`ceph {result.get('query', queries[0])}` failed: {result['failure']}")
+    return list(result["responses"])
+
+
+def _query_monitors(rados: Any, queries: Sequence[str]) -> dict[str, Any]:
+    responses = []
+    try:
+        with rados.Rados(conffile="") as cluster:
+            for text in queries:
+                command = json.dumps({**MONITOR_QUERIES[text], "format": "json"})
+                status, output, error = cluster.mon_command(command, b"")
+                if status:
+                    raise ProbeError(error or f"error {-status}", query=text)
+                responses.append(json.loads(output))
+    except rados.Error as error:
+        raise ProbeError(str(error)) from None
+    return {"responses": responses}
 
 
 def find_objection(*words: str) -> str:
@@ -62,8 +105,8 @@ def find_objection(*words: str) -> str:
 
 def read_state(usage: bool = False) -> ClusterState:
     """Read the cluster's state. The OSDs' usage needs a manager."""
-    tree = query("osd", "df", "tree") if usage else query("osd", "tree")
-    return ClusterState.parse(query("status"), query("mon", "dump"), query("osd", "dump"), tree)
+    status, monitor_map, osd_map, tree = query_all("status", "mon dump", "osd dump", "osd tree")
+    return ClusterState.parse(status, monitor_map, osd_map, query("osd", "df", "tree") if usage else tree)
 
 
 def wait_until(goal: str, find_obstacle: Callable[[], str], timeout: float) -> None:

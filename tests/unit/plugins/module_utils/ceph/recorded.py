@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Responses of a healthy Ceph 16.2.15 on three hosts, trimmed, and a `ceph` command that replays them."""
+"""Responses of a healthy Ceph 16.2.15 on three hosts, trimmed, and doubles of `ceph` and `rados` that replay them."""
 
 from __future__ import annotations
 
+import errno
 import json
+import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -31,14 +34,42 @@ def load() -> dict[str, Any]:
     return responses
 
 
+class FakeSession:
+    """A rados.Rados that responds from the files of the `ceph` double, and counts its connections."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+
+    def __enter__(self) -> FakeSession:
+        with (self.directory / "sessions").open("a") as log:
+            log.write("connected\n")
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        pass
+
+    def mon_command(self, command: str, _input: bytes) -> tuple[int, bytes, str]:
+        arguments = json.loads(command)
+        assert arguments.pop("format") == "json"
+        # Arguments are not part of the prefix, and `osd df` is the manager's command.
+        if arguments["prefix"].endswith(" detail") or arguments["prefix"].startswith("osd df"):
+            return -errno.EINVAL, b"", "command not known"
+        words = " ".join(arguments.values())
+        if (refusal := self.directory / f"{words}.error").exists():
+            return -errno.EBUSY, b"", refusal.read_text()
+        return 0, (self.directory / f"{words}.json").read_bytes(), ""
+
+
 class FakeCeph:
-    """A `ceph` on PATH. It responds to queries from `responses`, and logs all other commands."""
+    """A `ceph` on PATH and a module `rados`. They respond to queries from `responses`. Other commands are logged."""
 
     def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.directory, self.responses = directory, load()
         directory.mkdir(exist_ok=True)
         self.install("ceph", COMMAND)
         monkeypatch.setenv("PATH", f"{directory}:/usr/bin:/bin")
+        rados = SimpleNamespace(Rados=lambda conffile: FakeSession(directory), Error=ConnectionError)
+        monkeypatch.setitem(sys.modules, "rados", rados)
         self.save()
 
     def install(self, name: str, script: str) -> None:

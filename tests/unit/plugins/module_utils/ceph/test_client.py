@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import signal
+import sys
 from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.ceph import client
 from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError
 
-from .recorded import DUMMY_KEY, FakeCeph
+from .recorded import DUMMY_KEY, FakeCeph, FakeSession
 
 
 @pytest.mark.parametrize(
@@ -36,6 +38,44 @@ def test_a_failure_shows_no_key() -> None:
 def test_ok_to_stop_refusal_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     FakeCeph(tmp_path, monkeypatch).refuse("osd ok-to-stop 1", "Error EBUSY: unsafe")
     assert [client.find_objection("osd", "ok-to-stop", osd) for osd in "12"] == ["EBUSY: unsafe", ""]
+
+
+def test_state_is_read_in_one_session_without_the_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    FakeCeph(tmp_path, monkeypatch).install("ceph", "#!/bin/sh\nexit 1\n")
+    assert [osd.id for osd in client.read_state().osds_on("one1")] == [1]
+    assert (tmp_path / "sessions").read_text() == "connected\n"
+
+
+@pytest.mark.parametrize("library", [True, False], ids=["librados", "command"])
+def test_library_and_command_agree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: bool) -> None:
+    ceph = FakeCeph(tmp_path, monkeypatch)
+    if not library:
+        monkeypatch.setitem(sys.modules, "rados", None)
+    ceph.responses["auth ls"] = {"auth_dump": []}
+    ceph.save()
+    assert client.query_all(*client.MONITOR_QUERIES) == [ceph.responses[name] for name in client.MONITOR_QUERIES]
+    assert client.query("osd", "df", "tree") == ceph.responses["osd df tree"]
+    ceph.refuse("osd dump", "access denied")
+    with pytest.raises(CephError, match=r"osd dump.*` failed: access denied"):
+        client.read_state()
+
+
+def test_failed_connection_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def reject(_session: FakeSession) -> None:
+        raise sys.modules["rados"].Error("RADOS permission denied")
+
+    FakeCeph(tmp_path, monkeypatch)
+    monkeypatch.setattr(FakeSession, "__enter__", reject)
+    with pytest.raises(CephError, match="`ceph status` failed: RADOS permission denied"):
+        client.query("status")
+
+
+def test_connection_without_a_quorum_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    FakeCeph(tmp_path, monkeypatch)
+    monkeypatch.setattr(FakeSession, "__enter__", lambda _session: signal.pause())
+    monkeypatch.setattr(client, "QUERY_TIMEOUT_S", 0.01)
+    with pytest.raises(CephError, match=r"`ceph status` failed: no response within 0\.01 s"):
+        client.query("status")
 
 
 def test_wait_until_retries_after_errors(monkeypatch: pytest.MonkeyPatch) -> None:
