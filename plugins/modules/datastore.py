@@ -33,6 +33,11 @@ options:
     description:
       - Id of the datastore.
     type: int
+  ids:
+    description:
+      - Ids of several datastores that get the same attributes, instead of O(id).
+    type: list
+    elements: int
   name:
     description:
       - Name of the datastore, instead of O(id).
@@ -62,12 +67,12 @@ datastore:
   description: >-
     The datastore's id, name and template, including attributes that oned derives from the drivers. Null in check mode
     if oned does not respond.
-  returned: success
+  returned: success, unless O(ids) is used
   type: dict
   sample: {id: 1, name: default, template: {TM_MAD: shared, DS_MAD: fs, CLONE_TARGET: SYSTEM}}
 """
 
-from typing import Any, Dict, NoReturn, Optional
+from typing import Any, Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
@@ -79,26 +84,27 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import Chang
 class DatastoreTask:
     """Bring a datastore's attributes to the requested values."""
 
-    def __init__(self, module: AnsibleModule, client: Client) -> None:
+    def __init__(self, module: AnsibleModule, client: Client, number: Optional[int] = None) -> None:
         self.module = module
         self.params: Dict[str, Any] = module.params
         self.client = client
+        self.number = self.params["id"] if number is None else number
         self.wanted = {name.upper(): str(value) for name, value in module.params["template"].items()}
 
-    def run(self) -> None:
-        """Read the datastore and update the attributes that differ."""
+    def run(self) -> Dict[str, Any]:
+        """Read the datastore, update the attributes that differ, and return the result."""
         before = first_look(self.module, self.find, self.params["wait"])
         if before is None:
-            self.finish({}, self.wanted, None)
+            return self.describe({}, None)
         found = {name: before.attributes.get(name, "") for name in self.wanted}
         differing = {name: value for name, value in self.wanted.items() if found[name] != value}
         if differing and not self.module.check_mode:
-            self.finish(found, self.wanted, self.update(before, differing))
-        self.finish(found, self.wanted, before)
+            return self.describe(found, self.update(before, differing))
+        return self.describe(found, before)
 
     def find(self) -> Datastore:
         """Look up the datastore by ID or name. Raise ChangeError if it does not exist."""
-        number, name = self.params["id"], self.params["name"]
+        number, name = self.number, self.params["name"]
         pool = self.client.datastores()
         for datastore in pool:
             if number in (None, datastore.id) and name in (None, datastore.name):
@@ -125,19 +131,31 @@ class DatastoreTask:
             self.params["wait"],
         )
 
-    def finish(self, before: Dict[str, str], after: Dict[str, str], datastore: Optional[Datastore]) -> NoReturn:
-        """Exit the module with its result and diff."""
-        self.module.exit_json(
-            changed=before != after,
-            datastore=None
+    def describe(self, before: Dict[str, str], datastore: Optional[Datastore]) -> Dict[str, Any]:
+        """Return the result and diff."""
+        return {
+            "changed": before != self.wanted,
+            "datastore": None
             if datastore is None
             else {"id": datastore.id, "name": datastore.name, "template": dict(datastore.attributes)},
-            diff={
+            "diff": {
                 "before": template_text(before) + "\n" if before else "",
-                "after": template_text(after) + "\n",
+                "after": template_text(self.wanted) + "\n",
             },
-        )
-        raise AssertionError("exit_json does not return")
+        }
+
+
+def update_datastores(module: AnsibleModule, client: Client) -> None:
+    """Update the selected datastores, and exit."""
+    if module.params["ids"] is None:
+        module.exit_json(**DatastoreTask(module, client).run())
+    results = {number: DatastoreTask(module, client, number).run() for number in module.params["ids"]}
+    diff = [
+        {**result["diff"], "before_header": f"datastore {number}", "after_header": f"datastore {number}"}
+        for number, result in results.items()
+        if result["changed"]
+    ]
+    module.exit_json(changed=bool(diff), diff=diff)
 
 
 def main() -> None:
@@ -146,19 +164,20 @@ def main() -> None:
         argument_spec={
             **connection_spec(),
             "id": {"type": "int"},
+            "ids": {"type": "list", "elements": "int"},
             "name": {"type": "str"},
             "template": {"type": "dict", "required": True},
             "wait": {"type": "float", "default": 30},
         },
-        required_one_of=[("id", "name")],
-        mutually_exclusive=[("id", "name")],
+        required_one_of=[("id", "ids", "name")],
+        mutually_exclusive=[("id", "ids", "name")],
         supports_check_mode=True,
     )
     error = ""
     for name, value in module.params["template"].items():
         if isinstance(value, (dict, list)):
             error = f"{name} in template is a list or dictionary. Specify a string, as OpenNebula shows it."
-    run_task(module, lambda client: DatastoreTask(module, client).run(), error)
+    run_task(module, lambda client: update_datastores(module, client), error)
 
 
 if __name__ == "__main__":

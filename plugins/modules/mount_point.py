@@ -15,7 +15,8 @@ author:
 description:
   - Gives the directory to root with mode 0555 and removes its empty subdirectories, so that oneadmin cannot write to
     the local disk while the storage is not mounted. Fails if mounting would hide files.
-  - Works in a private mount namespace, so it never touches the storage, even if that gets mounted meanwhile.
+  - Works in a private mount namespace, so it never changes the storage, even if that gets mounted meanwhile.
+  - With O(storage), it also reports whether the mounted storage needs any work, which saves a role several tasks.
 extends_documentation_fragment:
   - nebula.ha.attributes
 attributes:
@@ -30,6 +31,29 @@ options:
     description: The mount point.
     type: path
     required: true
+  storage:
+    description: The expected state of the storage, for RV(ready).
+    type: dict
+    suboptions:
+      cloud:
+        description: The name of the cloud, as for M(nebula.ha.shared_storage).
+        type: str
+        required: true
+      datastores:
+        description: IDs of the datastores that need a directory.
+        type: list
+        elements: int
+        default: []
+      source:
+        description: The source in C(/etc/fstab).
+        type: str
+      fstype:
+        description: The file system type in C(/etc/fstab).
+        type: str
+      options:
+        description: The mount options in C(/etc/fstab). If empty, that file is not checked.
+        type: str
+        default: ""
 """
 
 EXAMPLES = r"""
@@ -43,21 +67,49 @@ source:
   description: What is mounted at O(path). Empty if nothing is.
   returned: success
   type: str
+ready:
+  description:
+    - Whether the storage is mounted and in C(/etc/fstab) as in O(storage), and M(nebula.ha.shared_storage) would
+      neither change nor report anything. False if the storage does not respond within 10 s.
+  returned: success
+  type: bool
 """
 
 import ctypes
 import os
 import re
 import stat
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import find_fstab_entries, read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils.system.shared_storage import initialize, verify
 
 CLONE_NEWNS = 0x20000
 MODE = 0o555
+ONEADMIN = 9869
+PROBE_TIMEOUT_S = 10
 # OpenNebula leaves this marker in datastores that it monitors as local storage.
 MARKER = re.compile(r"[0-9]+/\.monitor")
+
+
+def is_ready(path: Path, storage: Mapping[str, Any]) -> bool:
+    """Test without writing whether the mounted storage needs no work. Any error or doubt means that it does."""
+
+    def probe() -> dict[str, Any]:
+        if storage["options"]:
+            wanted = [storage["source"], str(path), storage["fstype"], storage["options"], "0", "0"]
+            if find_fstab_entries(Path("/etc/fstab").read_text(encoding="utf-8"), str(path)) != [wanted]:
+                return {}
+        # Unlike a directory listing, this request is never served from the client's cache.
+        os.statvfs(path)
+        incomplete = initialize(path, storage["cloud"], storage["datastores"], ONEADMIN, check_mode=True)
+        return {"ready": not incomplete and not verify(path, storage["cloud"], ONEADMIN)}
+
+    return bool(run_probes({"storage": (probe, PROBE_TIMEOUT_S)})["storage"].get("ready"))
 
 
 def uncover(module: AnsibleModule, parent: Path) -> None:
@@ -101,8 +153,22 @@ def protect(module: AnsibleModule, path: Path, mounted: bool) -> bool:
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(argument_spec={"path": {"type": "path", "required": True}}, supports_check_mode=True)
-    given = Path(module.params["path"])
+    storage_options = {
+        "cloud": {"type": "str", "required": True},
+        "datastores": {"type": "list", "elements": "int", "default": []},
+        "source": {"type": "str"},
+        "fstype": {"type": "str"},
+        # Mount options may hold a password.
+        "options": {"type": "str", "default": "", "no_log": True},
+    }
+    module = AnsibleModule(
+        argument_spec={
+            "path": {"type": "path", "required": True},
+            "storage": {"type": "dict", "options": storage_options},
+        },
+        supports_check_mode=True,
+    )
+    given, storage = Path(module.params["path"]), module.params["storage"]
     path = given.parent.resolve() / given.name
     mounts = read_mounts()
     source = mounts[str(path)].source if str(path) in mounts else ""
@@ -111,17 +177,18 @@ def main() -> None:
         module.fail_json(
             msg=f"The shared storage would hide the mount at {nested[0]}. Move its files to the storage and unmount it."
         )
+    ready = bool(source and storage) and is_ready(given, storage)
     try:
         if path.parent.exists():
             uncover(module, path.parent)
         if os.path.lexists(path):
-            module.exit_json(changed=protect(module, path, bool(source)), source=source)
+            module.exit_json(changed=protect(module, path, bool(source)), source=source, ready=ready)
         if not module.check_mode:
             os.umask(0o022)
             path.mkdir(MODE, parents=True)
     except OSError as error:
         module.fail_json(msg=f"Cannot write-protect the mount point {path}: {error}")
-    module.exit_json(changed=True, source=source)
+    module.exit_json(changed=True, source=source, ready=ready)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parse the kernel's mount table, which can be read even while a storage server is unresponsive."""
+"""Parse fstab and the kernel's mount table, which can be read even while a storage server is unresponsive."""
 
 from __future__ import annotations
 
@@ -33,6 +33,12 @@ def read_mounts() -> dict[str, Mount]:
     """Read the mounts of this process."""
     with open("/proc/self/mountinfo", encoding="utf-8", errors="replace") as handle:
         return parse_mounts(handle.read())
+
+
+def find_fstab_entries(fstab: str, path: str) -> list[list[str]]:
+    """Return the fields of each line of fstab(5) that has this mount point."""
+    entries = ([_unescape(field) for field in line.partition("#")[0].split()] for line in fstab.split("\n"))
+    return [fields for fields in entries if fields[1:2] == [path]]
 
 
 def _unescape(field: str) -> str:

@@ -7,23 +7,16 @@
     units:
       nebula-cephfs: {}
 
-- name: Wait until CephFS is mounted
-  ansible.builtin.command: findmnt --mountpoint {{ __datastore_path }}
-  register: __datastore_cephfs
-  until: __datastore_cephfs.rc == 0
-  retries: "{{ datastore_timeout_s }}"
-  delay: 1
-  changed_when: false
-  when: not __datastore_was_mounted and not ansible_check_mode
-
-- name: Find the settings of OpenNebula's KVM driver
-  ansible.builtin.stat:
-    path: "{{ item }}"
-    get_checksum: false
-    get_mime: false
-  # The front-ends' copy, and the one that OpenNebula has made on a registered node.
-  loop: [/var/lib/one/remotes/etc/vmm/kvm/kvmrc, /var/tmp/one/etc/vmm/kvm/kvmrc]
+# The front-ends' copy, and the one that OpenNebula has made on a registered node.
+- name: Find the settings of OpenNebula's KVM driver that lack the migration option
+  ansible.builtin.command: >-
+    grep --files-with-matches --line-regexp --no-messages '#MIGRATE_OPTIONS=--unsafe'
+    /var/lib/one/remotes/etc/vmm/kvm/kvmrc /var/tmp/one/etc/vmm/kvm/kvmrc
   register: __datastore_kvmrc
+  changed_when: false
+  check_mode: false
+  # Exit status 1 means no match, and 2 a missing file.
+  failed_when: __datastore_kvmrc.rc not in [0, 1, 2]
 
 # libvirt 9.0 does not recognize ceph-fuse as shared storage, though its caches are coherent. An operator's own options are kept.
 - name: Allow the live migration of VMs with volatile disks
@@ -31,4 +24,4 @@
     path: "{{ item }}"
     regexp: ^#MIGRATE_OPTIONS=--unsafe$
     replace: MIGRATE_OPTIONS=--unsafe
-  loop: "{{ __datastore_kvmrc.results | selectattr('stat.exists') | map(attribute='item') }}"
+  loop: "{{ __datastore_kvmrc.stdout_lines }}"

@@ -1,18 +1,12 @@
 ---
-- name: Write-protect the local directory under the mount
-  nebula.ha.mount_point:
-    path: "{{ __datastore_path }}"
-  register: __datastore_mounted
-
 - name: Check that the mounted storage is one_datastore_source
   ansible.builtin.assert:
-    that: __datastore_mounted.source | regex_replace(__datastore_trailing_slashes, '') in __datastore_names
+    that: __datastore_source_matches
     quiet: true
     fail_msg: >-
       {{ inventory_hostname }} has {{ __datastore_mounted.source }} mounted at {{ __datastore_path }}, but the inventory specifies
       {{ datastore_source }} (one_datastore_source). Correct the inventory, or move the images and VMs and unmount it first.
-  # A local device may be named by its label, and mount resolves the names of Ceph monitors.
-  when: __datastore_was_mounted and (datastore_fstype is match('nfs|glusterfs') or __one_cephfs)
+  when: __datastore_was_mounted
 
 - name: Mount the shared storage within a time limit
   timeout: "{{ datastore_timeout_s }}"
@@ -37,8 +31,17 @@
       when: not __one_cephfs
 
     - name: Mount the cloud's CephFS
-      ansible.builtin.import_tasks: cephfs.yml
+      ansible.builtin.include_tasks: cephfs.yml
       when: __one_cephfs
+
+    - name: Wait until CephFS is mounted
+      ansible.builtin.command: findmnt --mountpoint {{ __datastore_path }}
+      register: __datastore_cephfs
+      until: __datastore_cephfs.rc == 0
+      retries: "{{ datastore_timeout_s }}"
+      delay: 1
+      changed_when: false
+      when: __one_cephfs and not __datastore_was_mounted and not ansible_check_mode
   rescue:
     - name: Report why the shared storage is unavailable
       ansible.builtin.fail:
@@ -92,11 +95,3 @@
     - name: Report why the shared storage cannot be used
       ansible.builtin.fail:
         msg: "{{ __datastore_error }}"
-
-- name: Install the service that retries the mount after boot
-  nebula.ha.service:
-    files:
-      /etc/systemd/system/nebula-ha-datastores.service: "{{ lookup('ansible.builtin.template', 'nebula-ha-datastores.service.j2') }}"
-    units:
-      nebula-ha-datastores: {started: false}
-  when: not __one_cephfs

@@ -3,10 +3,9 @@
   nebula.ha.datastore:
     host: "{{ datastore_address }}"
     port: "{{ datastore_port }}"
-    id: "{{ item }}"
+    ids: "{{ datastore_ids }}"
     template:
       TM_MAD: "{{ datastore_tm_mad }}"
-  loop: "{{ datastore_ids }}"
   run_once: true
   # The driver needs the shared storage, which such a run has not mounted.
   when: "'configure' not in ansible_skip_tags"

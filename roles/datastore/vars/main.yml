@@ -14,6 +14,11 @@ __datastore_trailing_slashes: (?<=[^:/])/+$
 __datastore_parts: "{{ (datastore_source | regex_replace(__datastore_trailing_slashes, '')).split(':/', 1) }}"
 __datastore_names: >-
   {{ ['ceph-fuse'] if __one_cephfs else __datastore_parts[0].split(',') | product(__datastore_parts[1:]) | map('join', ':/') }}
+# Other types are not compared: a local device may be named by its label, and mount resolves the names of Ceph monitors.
+__datastore_source_matches: >-
+  {{ not (datastore_fstype is match('nfs|glusterfs') or __one_cephfs)
+  or __datastore_mounted.source | regex_replace(__datastore_trailing_slashes, '') in __datastore_names }}
+__datastore_ready: "{{ __datastore_mounted.ready and __datastore_source_matches }}"
 
 __datastore_cephfs_directory: /usr/local/lib/nebula-ha/cephfs
 __datastore_cephfs_files: >-

@@ -31,7 +31,10 @@ def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
     }
     hosts = {name: {"datastore_source": source, "datastore_fstype": kind} for name, (source, kind, _) in shares.items()}
     hosts["slash"]["datastore_options"] = "rw,bg,intr"
-    answers = {name: {"mount_point": [{"source": mounted}]} for name, (_, _, mounted) in shares.items()}
+    answers = {
+        name: {"mount_point": [{"source": mounted, "ready": name == "other"}]}
+        for name, (_, _, mounted) in shares.items()
+    }
     output, mounts = run(tmp_path, hosts, answers)
     assert re.search(r"other has old:/one mounted .* inventory specifies nas:/one", output)
     assert re.findall(r"failed on (.*)", output)[-1] == "other"
@@ -46,10 +49,49 @@ def test_only_rejected_storage_that_this_run_mounted_is_unmounted(tmp_path, reje
     failure = [{"failed": True, "msg": "the cause", "rejected": rejected}]
     sources = {"fe1": "", "fe2": "", "fe3": "nas:/one"}
     answers = {
-        name: {"mount_point": [{"source": source}], "shared_storage": failure} for name, source in sources.items()
+        name: {"mount_point": [{"source": source, "ready": False}], "shared_storage": failure}
+        for name, source in sources.items()
     }
     output, mounts = run(tmp_path, {name: {} for name in sources}, answers)
     for name in sources:
         assert f"{name} cannot use the shared storage nas:/one (nfs): the cause" in output
     new = ["mounted", "unmounted", "absent_from_fstab"] if rejected else ["mounted"]
     assert [[call["state"] for call in calls] for calls in mounts.values()] == [new, new, ["present"]]
+
+
+@pytest.mark.parametrize("tags", ["all", "configure"])
+def test_only_hosts_whose_storage_is_not_ready_mount_and_verify_it(tmp_path, tags):
+    hosts = {"fe1": {}, "fe2": {}}
+    answers = {name: {"mount_point": [{"source": "nas:/one", "ready": name == "fe1"}]} for name in hosts}
+    answers["all"] = {"service": [{"missing": []}]}
+    variables = {"datastore_packages": [], "one_datastore_source": "nas:/one"}
+    calls = played(tmp_path, role("datastore"), hosts, answers, f"--tags={tags}", **variables)
+    ready, other = ({module: given for host, module, given in calls if host == name} for name in hosts)
+    assert list(ready) == ["mount_point", "service"]
+    assert list(other) == ["mount_point", "command", "mount", "shared_storage", "service"]
+    expected, written = other["mount_point"]["storage"], other["mount"]
+    assert [expected[key] for key in ("source", "fstype", "options")] == [
+        written[key] for key in ("src", "fstype", "opts")
+    ]
+
+
+@pytest.mark.parametrize("ready", [True, False])
+def test_cephfs_client_and_migration_option_are_always_checked(tmp_path, ready):
+    answers = {
+        "mount_point": [{"source": "ceph-fuse" * ready, "ready": ready}],
+        "service": [{"missing": []}],
+        "command": [{"rc": 2, "stdout": "/kvmrc"}, {"rc": 0}],
+    }
+    variables = ("--extra-vars", json.dumps({"__one_cephfs": True, "datastore_packages": []}))
+    calls = played(
+        tmp_path,
+        role("datastore"),
+        {"fe1": {}},
+        {"all": answers},
+        *variables,
+        "--tags=service",
+        one_datastore_source="CephFS",
+    )
+    mounting = [] if ready else ["command", "shared_storage", "shared_storage"]
+    assert [module for _host, module, _given in calls] == ["mount_point", "service", "command", "replace", *mounting]
+    assert calls[3][2]["path"] == "/kvmrc"

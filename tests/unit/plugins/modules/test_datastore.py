@@ -41,6 +41,14 @@ def test_only_changed_attributes_are_written(run: Run, auth: str) -> None:
         assert oned.writes == ["datastore.update"]
 
 
+def test_several_datastores_are_updated_in_one_call(run: Run, auth: str) -> None:
+    with Pools(datastores={0: dict(SSH), 1: dict(SSH), 2: {**SSH, "TM_MAD": "shared"}}) as oned:
+        result = go(run, oned.port, auth, ids=[0, 2])
+        assert result["changed"] and [diff["after_header"] for diff in result["diff"]] == ["datastore 0"]
+        assert [template["TM_MAD"] for template in oned.datastores.values()] == ["shared", "ssh", "shared"]
+        assert go(run, oned.port, auth, ids=[0, 2])["changed"] is False
+
+
 def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
         result = go(run, oned.port, auth, id=0, check=True)
@@ -86,7 +94,7 @@ def test_only_check_mode_succeeds_before_the_first_deployment(run: Run, auth: st
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        ({}, "one of the following is required: id, name"),
+        ({}, "one of the following is required: id, ids, name"),
         ({"id": 0, "name": "x"}, "mutually exclusive"),
         ({"id": 0, "template": {"X": {"Y": "Z"}}}, "X in template is a list or dictionary"),
     ],

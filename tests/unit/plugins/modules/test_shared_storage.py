@@ -20,7 +20,7 @@ class Host:
     """A mount point, and a directory that plays the server's export."""
 
     def __init__(self, root):
-        self.local, self.export = root / "one/datastores", root / "export"
+        self.local, self.export, self.fstab = root / "one/datastores", root / "export", root / "fstab"
         for directory in (self.local, self.export):
             directory.mkdir(parents=True)
             os.chown(directory, ONEADMIN, ONEADMIN)
@@ -28,6 +28,8 @@ class Host:
 
     def call(self, module, *, mounted=True, squash=False, check=False, **arguments):
         mount = f"mount --no-mtab --bind {self.export} {self.local} && " if mounted else ""
+        if self.fstab.exists():
+            mount += f"mount --no-mtab --bind {self.fstab} /etc/fstab && "
         program = [*(SQUASH if squash else ()), sys.executable, "-m", f"{shared_storage.__package__}.{module}"]
         done = subprocess.run(
             ["unshare", "--mount", "sh", "-c", f'{mount}exec "$@"', "sh", *program],
@@ -42,6 +44,9 @@ class Host:
 
     def protect(self, **options):
         return self.call("mount_point", path=str(self.local), **options)
+
+    def is_ready(self, mounted=True, **expected):
+        return self.protect(mounted=mounted, storage={"cloud": "home", "datastores": [0, 1], **expected})["ready"]
 
     def storage(self, state="initialized", **options):
         return self.call(
@@ -157,3 +162,45 @@ def test_local_images_are_reported_and_kept(host):
     assert "1/image, which the shared storage would hide" in host.protect(mounted=False)["msg"]
     assert "1/image" in str(host.protect()["warnings"])
     assert ((host.local / "1/image").read_text(), tree(host.local)["1"]) == ("data", (0, 0o555))
+
+
+def test_storage_is_ready_once_it_is_mounted_and_initialized(host):
+    assert not host.is_ready()
+    assert list(host.export.iterdir()) == []
+    host.storage()
+    assert (host.is_ready(), host.is_ready(mounted=False), host.is_ready(cloud="other")) == (True, False, False)
+
+
+@pytest.mark.parametrize(
+    "drift",
+    [
+        lambda export: (export / "1").rmdir(),
+        lambda export: (export / "1").chmod(0o777),
+        lambda export: os.chown(export, 0, 0),
+        lambda export: create(export / ".meta/graphs/active/vms-write-behind"),
+    ],
+    ids=["directory", "mode", "owner", "write-behind"],
+)
+def test_storage_with_a_drift_is_not_ready_and_left_unchanged(host, drift):
+    host.storage()
+    drift(host.export)
+    before = tree(host.export)
+    assert not host.is_ready()
+    assert tree(host.export) == before
+
+
+@pytest.mark.parametrize(
+    ("line", "ready"),
+    [
+        ("nas:/Cloud\\040Images\t{} nfs hard,password=hidden 0 0 # comment", True),
+        ("nas:/Cloud\\040Images {} nfs soft 0 0", False),
+        ("#nas:/Cloud\\040Images {} nfs hard,password=hidden 0 0", False),
+    ],
+    ids=["equal", "other options", "commented out"],
+)
+def test_storage_is_ready_only_with_its_fstab_entry(host, line, ready):
+    host.storage()
+    host.fstab.write_text(f"/dev/sda1 / ext4 defaults 0 1\n\n{line.format(host.local)}\n")
+    storage = {"cloud": "home", "source": "nas:/Cloud Images", "fstype": "nfs", "options": "hard,password=hidden"}
+    result = host.protect(storage=storage)
+    assert result["ready"] is ready and "hidden" not in str(result)
