@@ -1,22 +1,13 @@
 ---
-- name: Find the host's monitor
-  nebula.ha.ceph_host_info:
-    name: "{{ inventory_hostname }}"
-  register: __ceph_cluster_info
-
-# All at once, because none has a quorum alone.
-- name: Start the existing monitors
-  nebula.ha.service:
-    units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} }}"
-  when: __ceph_cluster_info.monitor | length > 0
-
 - name: Create the first monitor
   nebula.ha.ceph_monitor:
     name: "{{ inventory_hostname }}"
     secret: "{{ __ceph_cluster_secret }}"
     members: "{{ {inventory_hostname: __ceph_cluster_layout.monitors[inventory_hostname]} }}"
     wait: "{{ ceph_cluster_wait_s }}"
-  when: __ceph_cluster_founds
+  when:
+    - not __ceph_cluster_info.monitor
+    - __ceph_cluster_founds
 
 - name: Add the other monitors one at a time
   nebula.ha.ceph_monitor:
@@ -26,8 +17,8 @@
     wait: "{{ ceph_cluster_wait_s }}"
   throttle: 1
   when:
-    - __ceph_cluster_monitors_here
     - not __ceph_cluster_info.monitor
+    - __ceph_cluster_monitors_here
     - not __ceph_cluster_founds
 
 - name: Set Ceph's options and create its users

@@ -1,33 +1,49 @@
 ---
 - name: Add the Ceph repository
-  ansible.builtin.import_tasks: repository.yml
+  ansible.builtin.include_tasks:
+    file: repository.yml
+    apply:
+      tags: [install]
   when: __ceph_cluster_repository | length > 0
   tags: [install]
 
+- name: Find the host's monitor
+  nebula.ha.ceph_host_info:
+    name: "{{ inventory_hostname }}"
+  register: __ceph_cluster_info
+  when: __ceph_cluster_runs_daemons
+  tags: [service]
+
 # Clients need the file too: VMs read the current monitors from it when they start.
-- name: Install Ceph and write its configuration
+- name: Install and configure Ceph, and start the existing monitors
   nebula.ha.service:
     packages: "{{ __ceph_cluster_packages if inventory_hostname in ceph_cluster_hosts else [] }}"
     files: >-
       {{ {'/etc/ceph/ceph.conf': lookup('ansible.builtin.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
     obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
+    # All at once, because none has a quorum alone.
+    units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} if __ceph_cluster_info.monitor | default('') else {} }}"
     # ceph-crash has no key, and would retry every report each ten minutes. Ceph 18's manager writes 23 false ones whenever it starts.
     stopped: "{{ ['ceph-crash.service'] if inventory_hostname in ceph_cluster_hosts else [] }}"
   register: __ceph_cluster_installed
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
-- name: Write the keyrings
-  ansible.builtin.import_tasks: keyrings.yml
+# After the packages, because other tasks take the administrator's keyring to mean that Ceph is installed.
+- name: Write the keyrings of the daemons and the administrator
+  nebula.ha.text_files:
+    directories: >-
+      {{ dict(__ceph_cluster_daemon_keyrings | map('dirname') | product([{'owner': 'ceph', 'group': 'ceph', 'mode': '0750'}])) }}
+    secret_files: "{{ __ceph_cluster_keyrings | combine(__ceph_cluster_daemon_keyrings) }}"
   when:
     - inventory_hostname in ceph_cluster_hosts
     - not (ansible_check_mode and __ceph_cluster_installed.missing | default([]) | length > 0)
   tags: [configure]
 
 - name: Start the daemons and create the pools
-  ansible.builtin.import_tasks: daemons.yml
-  when:
-    - inventory_hostname in ceph_cluster_hosts
-    # The daemons need the keyrings, which such a run has not written.
-    - "'configure' not in ansible_skip_tags"
+  ansible.builtin.include_tasks:
+    file: daemons.yml
+    apply:
+      tags: [service]
+  when: __ceph_cluster_runs_daemons
   tags: [service]

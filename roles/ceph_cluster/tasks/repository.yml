@@ -7,10 +7,9 @@
     no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
 
 - name: Write the source of the Ceph repository
-  ansible.builtin.template:
-    src: ceph.sources.j2
-    dest: /etc/apt/sources.list.d/nebula-ha-ceph.sources
-    mode: "0644"
+  nebula.ha.text_files:
+    files:
+      /etc/apt/sources.list.d/nebula-ha-ceph.sources: "{{ lookup('ansible.builtin.template', 'ceph.sources.j2') }}"
 
 # On every run, because an interrupted one may have written the source without reading it.
 - name: Update apt's package lists

@@ -4,6 +4,8 @@ __ceph_cluster_secret: "{{ 'one_ceph_secret' | nebula.ha.setting }}"
 __ceph_cluster_repository: "{{ 'one_ceph_repository' | nebula.ha.setting }}"
 __ceph_cluster_monitors_here: "{{ inventory_hostname in __ceph_cluster_layout.monitors }}"
 __ceph_cluster_pool: "{{ 'one_ceph_pool' | nebula.ha.setting }}"
+# The daemons need the keyrings, which a run that skips `configure` has not written.
+__ceph_cluster_runs_daemons: "{{ inventory_hostname in ceph_cluster_hosts and 'configure' not in ansible_skip_tags }}"
 
 # A new cluster is founded only if no host has a monitor, which a run without some of the hosts cannot know.
 __ceph_cluster_founds: >-
@@ -34,13 +36,18 @@ __ceph_cluster_files: >-
   __ceph_cluster_drop_in % 'osd': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})})
   | combine({__ceph_cluster_overrides ~ '/bcrypt.py': '# Written by nebula.ha.ceph_cluster\n'} if __ceph_cluster_hides_bcrypt else {}) }}
 
-# The users of a host's daemons, by the directory of their keyring.
-__ceph_cluster_daemon_users: >-
-  {{ {'/var/lib/ceph/mgr/ceph-' ~ inventory_hostname: 'mgr.' ~ inventory_hostname,
-  '/var/lib/ceph/mds/ceph-' ~ inventory_hostname: 'mds.' ~ inventory_hostname} if __ceph_cluster_monitors_here else {} }}
-__ceph_cluster_keyrings: >-
-  {{ dict(__ceph_cluster_daemon_users | map('regex_replace', '$', '/keyring') | zip(__ceph_cluster_daemon_users.values()))
-  | combine({'/var/lib/ceph/bootstrap-osd/ceph.keyring': 'client.bootstrap-osd', '/etc/ceph/ceph.client.admin.keyring': 'client.admin'}) }}
+__ceph_cluster_keyrings:
+  /etc/ceph/ceph.client.admin.keyring:
+    content: "{{ 'client.admin' | nebula.ha.ceph_keyring(__ceph_cluster_secret) }}"
+  /var/lib/ceph/bootstrap-osd/ceph.keyring:
+    content: "{{ 'client.bootstrap-osd' | nebula.ha.ceph_keyring(__ceph_cluster_secret) }}"
+    owner: ceph
+__ceph_cluster_daemon_keyrings: >-
+  {{ {'/var/lib/ceph/mgr/ceph-' ~ inventory_hostname ~ '/keyring':
+  {'content': ('mgr.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'},
+  '/var/lib/ceph/mds/ceph-' ~ inventory_hostname ~ '/keyring':
+  {'content': ('mds.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'}}
+  if __ceph_cluster_monitors_here else {} }}
 
 __ceph_cluster_capabilities:
   mgr: {mon: allow profile mgr, osd: allow *, mds: allow *}

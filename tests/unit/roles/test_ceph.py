@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The tasks of the roles ceph_cluster and ceph, on simulated hosts."""
+
+import json
+
+from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_key, render_keyring
+
+from tests.unit.roles.pretended import played, role
+
+SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"
+HOSTS = {f"one{number}": {"one_address": f"192.0.2.{number}"} for number in (1, 2, 3)}
+
+
+def run(directory, monitors, *options):
+    """Run both roles with one1 and one2 in ceph_hosts. Return each host's calls of modules."""
+    groups = directory / "groups.yml"
+    groups.write_text(json.dumps({"ceph_hosts": {"hosts": {"one1": {}, "one2": {}}}}))
+    answers = {name: {"ceph_host_info": [{"monitor": "192.0.2.1" * (name in monitors)}]} for name in HOSTS}
+    answers["all"] = {"service": [{"missing": []}], "ceph_osds": [{"actions": [], "lost": []}]}
+    play = role("ceph_cluster") + "    - nebula.ha.ceph\n"
+    variables = {"one_ceph_secret": SECRET, "one_subnet": "192.0.2.0/24", "ceph_cluster_hide_bcrypt": False}
+    calls = played(directory, play, HOSTS, answers, f"--inventory={groups}", *options, **variables)
+    return [[(module, given) for host, module, given in calls if host == name] for name in HOSTS]
+
+
+def test_existing_monitor_starts_before_a_new_one_joins(tmp_path):
+    existing, new, client = run(tmp_path, ["one1"])
+    common = ["ceph_host_info", "service", "text_files"]
+    assert [module for module, _ in existing] == [
+        *common,
+        "ceph_cluster",
+        "service",
+        "ceph_osds",
+        "ceph_cluster",
+        "service",
+    ]
+    assert [module for module, _ in new] == [*common, "ceph_monitor", "service", "ceph_osds", "service"]
+    assert [module for module, _ in client] == ["service", "service"]
+    assert (list(existing[1][1]["units"]), new[1][1]["units"], client[0][1]["units"]) == (
+        ["ceph-mon@one1.service"],
+        {},
+        {},
+    )
+    assert list(new[3][1]["members"]) == ["one1", "one2"]
+
+    keyrings = new[2][1]
+    assert list(keyrings["directories"]) == ["/var/lib/ceph/mgr/ceph-one2", "/var/lib/ceph/mds/ceph-one2"]
+    assert list(keyrings["secret_files"].values()) == [
+        {"content": render_keyring(SECRET, "client.admin")},
+        *(
+            {"content": render_keyring(SECRET, user), "owner": "ceph"}
+            for user in ("client.bootstrap-osd", "mgr.one2", "mds.one2")
+        ),
+    ]
+    keyring = client[1][1]["secret_files"]["/etc/ceph/nebula-ha.keyring"]
+    assert keyring == {"content": render_keyring(SECRET, "client.one"), "group": "oneadmin", "mode": "0640"}
+    assert derive_key(SECRET, "client.one") not in (tmp_path / "output").read_text()
+
+
+def test_only_the_first_host_founds_a_new_cluster(tmp_path):
+    hosts = run(tmp_path, [], "--tags=service")
+    members = [[list(given["members"]) for module, given in calls if module == "ceph_monitor"] for calls in hosts]
+    assert members == [[["one1"]], [["one1", "one2"]], []]
+
+
+def test_skipping_configure_starts_no_daemon(tmp_path):
+    calls = run(tmp_path, ["one1"], "--skip-tags=configure")[0]
+    assert [(module, given.get("units", {}), given["secret_files"]) for module, given in calls] == [
+        ("service", {}, {})
+    ] * 2
