@@ -19,19 +19,6 @@
   ignore_unreachable: true
   any_errors_fatal: false
 
-- name: Plan the host's declared network
-  nebula.ha.host_network:
-    state: inspected
-    bridge: "{{ __preflight_declaration.bridge }}"
-    interfaces: "{{ __preflight_declaration.interfaces }}"
-    addresses: "{{ __preflight_declaration.addresses }}"
-  vars:
-    __preflight_declaration: "{{ inventory_hostname | nebula.ha.host_network(hostvars) }}"
-  register: __preflight_network
-  ignore_unreachable: true
-  any_errors_fatal: false
-  when: __preflight_declaration | length > 0 and 'facts' in __preflight_facts
-
 # If --limit excludes all front-ends, the hosts in the run must still get the front-ends' release.
 - name: Read OpenNebula's release on front-ends outside this run
   ansible.builtin.command: dpkg-query --show --showformat=${Version} opennebula
@@ -56,25 +43,16 @@
       if preflight_ask_repository else {} }}
   run_once: true
 
-- name: Query the package repository
-  ansible.builtin.import_role:
-    name: nebula.ha.repository
-    tasks_from: ask.yml
-  vars:
-    __repository_directories: "{{ __preflight_queries[inventory_hostname] }}"
-  when: inventory_hostname in __preflight_queries
-
-- name: Inspect the disks for Ceph
-  nebula.ha.ceph_host_info:
-    name: "{{ inventory_hostname }}"
-    disks: "{{ 'one_ceph_disks' | nebula.ha.setting }}"
-  register: __preflight_ceph
-  when: "'ceph_hosts' in group_names and __preflight_facts.facts is defined"
+- name: Run the inspections that apply to the host
+  ansible.builtin.include_tasks: inspect/{{ __preflight_inspection }}.yml
+  loop: "{{ __preflight_inspections | dict2items | selectattr('value') | map(attribute='key') }}"
+  loop_control:
+    loop_var: __preflight_inspection
 
 - name: Check that the hosts meet the requirements
   nebula.ha.preflight_machines:
     found: "{{ __preflight_all }}"
-    ceph: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['__preflight_ceph']))) }}"
+    ceph: "{{ __preflight_disks }}"
     plans: "{{ __preflight_plans }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
@@ -93,8 +71,9 @@
 
 - name: Record the outdated OpenNebula packages
   ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - a fact that other roles read
-    packages_outdated: "{{ __preflight_machines.outdated[inventory_hostname] }}"
+    packages_outdated: "{{ __preflight_machines.outdated[item] }}"
     cacheable: true
-  when:
-    - preflight_ask_repository
-    - inventory_hostname in __preflight_machines.outdated
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  loop: "{{ __preflight_machines.outdated | select('in', ansible_play_hosts) if preflight_ask_repository else [] }}"
+  run_once: true

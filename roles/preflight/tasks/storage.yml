@@ -1,5 +1,9 @@
 ---
 # machines.yml accepts an unresponsive CephFS, so that Ceph can be repaired. Nothing else may run without the storage.
+- name: End the role if the shared storage has responded
+  ansible.builtin.meta: end_role
+  when: not __preflight_storage_hung
+
 - name: Wait until the unresponsive CephFS is writable
   nebula.ha.preflight_facts:
     share: "{{ preflight_share }}"
@@ -8,7 +12,6 @@
   until: __preflight_storage.facts.share.writable | default(false) is true or __preflight_storage.attempts >= 8
   retries: 8
   delay: 3
-  when: __preflight_storage_hung
 
 - name: Require a writable CephFS
   ansible.builtin.assert:
@@ -17,4 +20,3 @@
       CephFS is unresponsive. Run nebula.ha.site to repair Ceph. If `ceph status` shows no problem, run `systemctl restart nebula-cephfs`
       on this host.
     quiet: true
-  when: __preflight_storage_hung

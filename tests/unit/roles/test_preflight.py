@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Each host gets the inspections that apply to it, and its own facts."""
+
+from .pretended import played
+
+PLAY = """
+- hosts: frontends
+  gather_facts: false
+  tasks:
+    - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
+    - ansible.builtin.ping: {data: "{{ ansible_facts['packages_outdated'] | join }}"}
+"""
+
+
+def facts(version):
+    found = {
+        "system": "debian",
+        "release": "13",
+        "init": "systemd",
+        "opennebula": {"packages": {"opennebula": version}},
+    }
+    shared = {"distribution": "Debian", "distribution_major_version": "13", "packages_outdated": []}
+    return {"preflight_facts": [{"facts": found, "ansible_facts": shared}]}
+
+
+def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
+    bond = {"bond0": {"bond": ["eth0", "eth1"]}}
+    hosts = {"fe1": {"one_address": "192.0.2.1", "one_interfaces": bond}, "fe2": {"one_address": "192.0.2.2"}}
+    answers = {
+        "fe1": facts("7.4.1-1"),
+        "fe2": facts("7.4.0-1"),
+        "all": {"repository_offer": [{"offer": {"address": "https://192.0.2.9", "versions": ["7.4.1-1"]}}]},
+    }
+    calls = played(tmp_path, PLAY, hosts, answers, one_version="7.4.1")
+    assert {name: [module for host, module, _ in calls if host == name] for name in hosts} == {
+        "fe1": ["preflight_facts", "host_network", "ping"],
+        "fe2": ["preflight_facts", "repository_offer", "ping"],
+    }
+    assert {host: given["data"] for host, module, given in calls if module == "ping"} == {
+        "fe1": "",
+        "fe2": "opennebula",
+    }
