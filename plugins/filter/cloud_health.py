@@ -93,11 +93,11 @@ def cloud_health(
         raise AnsibleFilterError(
             "cloud_health expects a dictionary, and an inventory with hosts in the group frontends"
         )
-    hosts = [
-        build_host(name, host_address(name, hostvars[name]), parts, hostvars[name].get(machine))
-        for name, parts in map_host_groups(groups, PARTS).items()
-        if name not in leaving
-    ]
+    hosts = []
+    for name, parts in map_host_groups(groups, PARTS).items():
+        if name not in leaving:
+            own = hostvars[name]  # each access copies the host's facts
+            hosts.append(build_host(name, host_address(name, own), parts, own.get(machine)))
     found = [hostvars[name].get(zone) for name in groups["frontends"]]
     zone_results = [verdict for verdict in found if isinstance(verdict, Mapping)]
     failure = next((str(verdict["msg"]) for verdict in zone_results if verdict.get("msg")), "")

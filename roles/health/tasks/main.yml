@@ -10,10 +10,9 @@
     apply:
       tags: [health, always]
       when: __health_retry
-  loop: "{{ range(1, health_looks | int) | list }}"
+  loop: "{{ range(1, health_looks | int) | list if __health_retry else [] }}"
   loop_control:
     loop_var: __health_attempt
-  when: __health_retry
   tags: [health, always]
 
 - name: Write the health report to a file

@@ -6,15 +6,14 @@ __health_probes:
   # Front-ends and nodes must resolve node names to deploy or migrate VMs.
   names: >-
     {{ groups['nodes'] | default([]) | reject('in', health_leaving) | list
-    if inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else [] }}
-  balancer: "{{ __health_balancer if inventory_hostname in groups['balancers'] | default([]) else none }}"
-  cache: "{{ __health_cache if inventory_hostname in groups['caches'] | default([]) else none }}"
-  sunstone: "{{ __health_sunstone if inventory_hostname in groups['sunstones'] | default([]) else none }}"
-  frontend: "{{ __health_frontend if inventory_hostname in groups['frontends'] else none }}"
-  node: "{{ {} if inventory_hostname in groups['nodes'] | default([]) else none }}"
-  share: >-
-    {{ __health_share if health_cloud.share and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else none }}
-  ceph: "{{ health_ceph if health_ceph and inventory_hostname in groups['frontends'] + groups['nodes'] | default([]) else none }}"
+    if 'frontends' in group_names or 'nodes' in group_names else [] }}
+  balancer: "{{ __health_balancer if 'balancers' in group_names else none }}"
+  cache: "{{ __health_cache if 'caches' in group_names else none }}"
+  sunstone: "{{ __health_sunstone if 'sunstones' in group_names else none }}"
+  frontend: "{{ __health_frontend if 'frontends' in group_names else none }}"
+  node: "{{ {} if 'nodes' in group_names else none }}"
+  share: "{{ __health_share if ('frontends' in group_names or 'nodes' in group_names) and health_cloud.share else none }}"
+  ceph: "{{ health_ceph if ('frontends' in group_names or 'nodes' in group_names) and health_ceph else none }}"
   ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else none }}"
   monitoring: "{{ __health_monitoring if __one_exporters else none }}"
   backup: "{{ {} if __one_backups and inventory_hostname in 'frontends' | nebula.ha.staying else none }}"
