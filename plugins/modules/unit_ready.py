@@ -10,7 +10,7 @@ DOCUMENTATION = r"""
 module: unit_ready
 short_description: Wait until systemd units run and their service responds
 description:
-  - Waits until the URL and the port respond or, without either, until all units are active. Starts nothing.
+  - Waits until the URLs and the port respond or, without any, until all units are active. Starts nothing.
   - Fails early if a unit has failed or keeps crashing. The error carries the last lines of the units' journal.
 version_added: 0.5.0
 author:
@@ -27,6 +27,11 @@ options:
     description: An HTTP URL that must respond with O(status). No proxy is used.
     type: str
     default: ""
+  urls:
+    description: Further URLs like O(url).
+    type: list
+    elements: str
+    default: []
   status:
     description: The expected HTTP status.
     type: int
@@ -67,9 +72,9 @@ import time
 from http.client import HTTPException
 from typing import Any, Mapping
 from urllib.error import HTTPError
+from urllib.request import ProxyHandler, build_opener
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import open_url
 from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     PAUSE,
     crashed,
@@ -85,16 +90,17 @@ GRACE_S = 15
 def http_status(url: str) -> int:
     """Request the URL and return the status of the response."""
     try:
-        with open_url(url, use_proxy=False, use_netrc=False, timeout=PROBE_TIMEOUT_S) as response:
+        # Ansible's open_url takes longer to import than this module takes to run.
+        with build_opener(ProxyHandler({})).open(url, timeout=PROBE_TIMEOUT_S) as response:
             return int(response.status)
     except HTTPError as error:
         with error:
             return error.code
 
 
-def probe(params: Mapping[str, Any]) -> str:
+def probe(params: Mapping[str, Any], url: str) -> str:
     """Describe why the service does not respond; return an empty string if it does."""
-    url, address, port = params["url"], params["address"], params["port"]
+    address, port = params["address"], params["port"]
     try:
         if port:
             socket.create_connection((address, port), PROBE_TIMEOUT_S).close()
@@ -111,6 +117,7 @@ def main() -> None:
         argument_spec={
             "units": {"type": "list", "elements": "str", "required": True},
             "url": {"type": "str", "default": ""},
+            "urls": {"type": "list", "elements": "str", "default": []},
             "status": {"type": "int", "default": 200},
             "address": {"type": "str", "default": "127.0.0.1"},
             "port": {"type": "int", "default": 0},
@@ -119,11 +126,12 @@ def main() -> None:
         supports_check_mode=True,
     )
     units, began = module.params["units"], time.monotonic()
+    urls = [url for url in (module.params["url"], *module.params["urls"]) if url]
     first = states = unit_states(module, units)
     while True:
         down = [name for name in units if states[name].get("ActiveState") != "active"]
-        if module.params["url"] or module.params["port"]:
-            problem = probe(module.params)
+        if urls or module.params["port"]:
+            problem = next(filter(None, (probe(module.params, url) for url in urls or [""])), "")
         else:
             problem = f"{', '.join(down)} is not running" if down else ""
         waited = time.monotonic() - began

@@ -94,6 +94,18 @@ def test_http_status_decides_and_no_proxy_is_used(run, systemd, closed_port, mon
     assert "HTTP 501 instead of 200" in unexpected["msg"]
 
 
+def test_every_url_must_respond(run, systemd, closed_port):
+    systemd("active")
+    with HTTPServer(("127.0.0.1", 0), BaseHTTPRequestHandler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        up, down = (f"http://127.0.0.1:{port}/" for port in (server.server_port, closed_port))
+        given = {"units": ["flow"], "status": 501, "timeout": 0}
+        ready, waiting = run("unit_ready", urls=[up, up], **given), run("unit_ready", urls=[up, down], **given)
+        server.shutdown()
+    assert not ready["failed"]
+    assert f"{down} does not respond" in waiting["msg"]
+
+
 @pytest.mark.parametrize(
     ("before", "state"), [("active", "restarted"), ("failed", "started"), ("activating", "started")]
 )
