@@ -110,6 +110,10 @@ ansible_facts:
     onecfg_due:
       description: Whether an update of OpenNebula was interrupted before C(onecfg upgrade) had run.
       type: bool
+    own_units:
+      description: The systemd services of this collection that are installed, such as V(nebula-backup.service).
+      type: list
+      elements: str
     own_name:
       description: The host name. Empty if it would change after a reboot.
       type: str
@@ -196,6 +200,7 @@ facts:
       type: bool
 """
 
+import glob
 import json
 import os
 import select
@@ -365,6 +370,11 @@ def half_installed(rows: List[List[str]], root: str) -> bool:
     return was_interrupted(root) or any(is_unfinished(row[0]) for row in rows if row)
 
 
+def own_units(root: str) -> List[str]:
+    """Return the names of the collection's service units that are installed."""
+    return sorted(map(os.path.basename, glob.glob(os.path.join(root, "etc/systemd/system/nebula-*.service"))))
+
+
 def own_name(root: str) -> str:
     """Return the host name if it persists across reboots, otherwise an empty string."""
     name = read(os.path.join(root, "etc/hostname")).strip()
@@ -522,6 +532,7 @@ def main() -> None:
             "packages_outdated": [] if wanted is None or wanted.is_series else outdated(own, wanted),
             "packages_half_installed": half_installed(rows, root),
             "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
+            "own_units": own_units(root),
             "own_name": own_name(root),
             "own_timezone": own_timezone(root),
             "hosts_template": HOSTS_TEMPLATE if os.path.isfile(os.path.join(root, HOSTS_TEMPLATE[1:])) else "",

@@ -1,12 +1,12 @@
 ---
-- name: Set up scheduled backups, or make one now
-  ansible.builtin.include_tasks:
-    file: "{{ backup_of }}.yml"
-  when: __one_backups or backup_of == 'now'
+- name: End the role if backups are disabled and their service is not installed
+  ansible.builtin.meta: end_role
+  when:
+    - "'nebula-backup.service' not in ansible_facts['own_units'] | default(['nebula-backup.service'])"
+    - not __one_backups and backup_of != 'now'
   tags: [always]
 
-- name: Stop the backup service if backups are disabled
-  nebula.ha.service:
-    stopped: [nebula-backup.service]
-  when: not __one_backups and __backup_frontend
-  tags: [service]
+- name: Set up or stop scheduled backups, or make one now
+  ansible.builtin.include_tasks:
+    file: "{{ backup_of if __one_backups or backup_of == 'now' else 'stop' }}.yml"
+  tags: [always]

@@ -1,29 +1,31 @@
 ---
-- name: Configure access to the repository
-  ansible.builtin.import_tasks: access.yml
-  tags: [configure]
-
 - name: Correct OpenNebula's backup drivers
-  ansible.builtin.import_tasks: drivers.yml
+  nebula.ha.backup_drivers:
+    corrections: "{{ dict(__backup_corrections | zip(query('ansible.builtin.file', *__backup_corrections, rstrip=false))) }}"
+    copies:
+      # The front-ends' copy, and the one that OpenNebula has made on a registered node.
+      - path: /var/lib/one/remotes
+        lines: "{{ __backup_driver_lines + (__backup_frontend_driver_lines if __backup_frontend else []) }}"
+      - path: /var/tmp/one
+        lines: "{{ __backup_driver_lines }}"
   tags: [configure]
 
-- name: Install the programs that OpenNebula's backup drivers call
-  nebula.ha.packages:
-    name: [file, jq, libnbd-bin]
-    install_recommends: false
-  tags: [install]
-
-- name: Install and start the backup service
+# Nodes send the VMs' disks themselves, so they need the drivers' programs and access to an SFTP server.
+- name: Configure access to the repository and start the backup service
   nebula.ha.service:
-    packages: [restic]
-    files: "{{ __backup_files }}"
-    obsolete: ["{{ __backup_program }}/lib-*"]
-    units:
-      nebula-backup.service:
-        at_once: true
-        restart: "{{ [__backup_directory ~ '/config.json'] + __backup_files.keys() | list }}"
-  when: __backup_frontend
+    packages: "{{ ['file', 'jq', 'libnbd-bin'] + (['restic'] if __backup_frontend else []) }}"
+    directories:
+      /etc/nebula-ha/backup: {owner: root, group: root, mode: "0755"}
+    files: "{{ (__backup_service.files if __backup_frontend else {}) | combine(__backup_ssh.files if __backup_sftp else {}) }}"
+    secret_files: "{{ (__backup_service.secrets if __backup_frontend else {}) | combine(__backup_ssh.secrets if __backup_sftp else {}) }}"
+    obsolete: "{{ [__backup_program ~ '/lib-*'] if __backup_frontend else [] }}"
+    units: "{{ __backup_service.units if __backup_frontend else {} }}"
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+
+- name: End the role on all hosts but the first front-end
+  ansible.builtin.meta: end_role
+  when: inventory_hostname != __backup_first or ansible_check_mode
+  tags: [service]
 
 # A backup server that is down must not block a run.
 - name: Check the repository
@@ -32,7 +34,6 @@
   register: __backup_check
   changed_when: "'was created' in __backup_check.stdout | default('')"
   failed_when: false
-  when: inventory_hostname == __backup_first and not ansible_check_mode
   tags: [service]
 
 - name: Report why backups will fail

@@ -7,8 +7,6 @@ __backup_frontend: "{{ inventory_hostname in __backup_frontends }}"
 __backup_first: "{{ __backup_frontends | select('in', ansible_play_hosts) | first | default('') }}"
 __backup_sftp: "{{ 'one_backup_repository' | nebula.ha.setting is match('sftp:') }}"
 __backup_access: "{{ 'one_backup_repository' | nebula.ha.setting | nebula.ha.backup_access(one_backup_password) }}"
-__backup_corrections: [backup_ids, backup_secrets, ceph_backup, ceph_export, live_backup, stale_bitmaps]
-__backup_driver_copies: "{{ __backup_drivers.results | selectattr('stat.exists') | map(attribute='item') | list }}"
 __backup_ready: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__backup_installed.stat', 'defined')
   | selectattr('__backup_installed.stat.exists') | map(attribute='inventory_hostname') | list }}
@@ -17,3 +15,59 @@ __backup_files: >-
   {{ lookup('nebula.ha.program', 'backup', directory=__backup_program, launchers={__backup_program ~ '/__main__.py': 'cli'})
   | combine({__backup_command: lookup('ansible.builtin.template', 'nebula-backup.j2'),
   '/etc/systemd/system/nebula-backup.service': lookup('ansible.builtin.template', 'nebula-backup.service.j2')}) }}
+__backup_service:
+  files: "{{ __backup_files }}"
+  secrets:
+    /etc/nebula-ha/backup/config.json: "{{ lookup('ansible.builtin.template', 'config.json.j2') }}"
+  units:
+    nebula-backup.service:
+      at_once: true
+      restart: "{{ [__backup_directory ~ '/config.json'] + __backup_files | list }}"
+__backup_ssh:
+  files:
+    /etc/ssh/ssh_config.d/nebula-backup.conf: "{{ lookup('ansible.builtin.template', 'ssh.conf.j2') }}"
+  secrets:
+    /etc/nebula-ha/backup/ssh_key:
+      content: "{{ __backup_access.private_key }}"
+      owner: oneadmin
+      group: oneadmin
+
+__backup_corrections:
+  - nebula_backup_ids.rb
+  - nebula_backup_secrets.rb
+  - nebula_ceph_backup.rb
+  - nebula_ceph_export.rb
+  - nebula_live_backup.rb
+  - nebula_stale_bitmaps.rb
+
+# The lines that load the corrections into OpenNebula's drivers.
+__backup_driver_lines:
+  # Full backups read running VMs through libvirt.
+  - files: [tm/lib/backup_qcow2.rb]
+    line: require_relative 'nebula_live_backup'
+    after: ^require_relative 'backup_kvm'$
+    present: "{{ 'live_backup' | nebula.ha.works_around }}"
+  # Full backups remove each disk's own bitmaps.
+  - files: [tm/lib/backup_qcow2.rb]
+    line: require_relative 'nebula_stale_bitmaps'
+    after: ^require_relative 'backup_kvm'$
+    present: "{{ 'stale_bitmaps' | nebula.ha.works_around }}"
+  # The export of Ceph disks is replaced.
+  - files: [tm/lib/backup_rbd.rb]
+    line: require_relative 'nebula_ceph_export'
+    after: ^require 'DriverLogger'$
+    present: "{{ 'ceph_export' | nebula.ha.works_around }}"
+  # The repository's credentials stay out of VMs' logs.
+  - files: [tm/lib/tm_action.rb]
+    line: require_relative 'nebula_backup_secrets'
+    present: "{{ 'backup_secrets' | nebula.ha.works_around }}"
+__backup_frontend_driver_lines:
+  # Ceph's driver backs up Ceph disks.
+  - files: "{{ ['tm/shared', 'tm/qcow2'] | product(['prebackup', 'prebackup_live', 'postbackup', 'postbackup_live']) | map('join', '/') }}"
+    line: require_relative '../lib/nebula_ceph_backup'
+    before: ^_?vm_xml = STDIN.read$
+    present: "{{ 'ceph_backup' | nebula.ha.works_around }}"
+  # The restic driver checks the IDs in backup images.
+  - files: [datastore/restic/restic.rb]
+    line: require_relative '../../tm/lib/nebula_backup_ids'
+    present: "{{ 'backup_ids' | nebula.ha.works_around }}"

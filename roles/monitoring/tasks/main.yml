@@ -1,12 +1,12 @@
 ---
-- name: Set up monitoring
-  ansible.builtin.include_tasks:
-    file: deploy.yml
-  when: __one_exporters
+- name: End the role if monitoring is disabled and not installed
+  ansible.builtin.meta: end_role
+  when:
+    - ansible_facts['own_units'] | default(__monitoring_all_units) | intersect(__monitoring_all_units) | length == 0
+    - not __one_exporters
   tags: [always]
 
-- name: Stop the monitoring services that are disabled
-  nebula.ha.service:
-    stopped: "{{ __monitoring_server_units + ([] if __one_exporters else __monitoring_exporter_units) }}"
-  when: not __monitoring_servers
-  tags: [service]
+- name: Set up or stop monitoring
+  ansible.builtin.include_tasks:
+    file: "{{ 'deploy.yml' if __one_exporters else 'stop.yml' }}"
+  tags: [always]

@@ -5,8 +5,6 @@ __monitoring_address: "{{ 'one_address' | nebula.ha.setting }}"
 __monitoring_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 __monitoring_evaluates: "{{ inventory_hostname in __monitoring_frontends }}"
 __monitoring_servers: "{{ __monitoring_evaluates and 'one_monitoring' | nebula.ha.setting }}"
-__monitoring_exporter_units: [nebula-node-exporter.service, nebula-probes.service, nebula-exporter.service]
-__monitoring_server_units: [nebula-prometheus.service, nebula-alertmanager.service]
 
 __monitoring_code: >-
   {{ lookup('nebula.ha.program', 'monitoring', directory=__monitoring_program,
@@ -27,9 +25,14 @@ __monitoring_server_files:
   /etc/nebula-ha/monitoring/mail.tmpl: "{{ lookup('ansible.builtin.file', 'mail.tmpl', rstrip=false) }}"
   /etc/systemd/system/nebula-prometheus.service: "{{ lookup('ansible.builtin.template', 'nebula-prometheus.service.j2') }}"
   /etc/systemd/system/nebula-alertmanager.service: "{{ lookup('ansible.builtin.template', 'nebula-alertmanager.service.j2') }}"
+__monitoring_server_secrets:
+  /etc/nebula-ha/monitoring/alertmanager.yml:
+    content: "{{ 'alertmanager' | nebula.ha.monitoring_config }}"
+    group: nebula-alertmanager
+    mode: "0640"
 
 __monitoring_sources: "{{ [__monitoring_program ~ '/prober', __monitoring_directory ~ '/exporter.json'] }}"
-__monitoring_units:
+__monitoring_exporter_units:
   nebula-node-exporter.service:
     at_once: true
     restart: [/etc/systemd/system/nebula-node-exporter.service]
@@ -39,3 +42,14 @@ __monitoring_units:
   nebula-exporter.service:
     at_once: true
     restart: "{{ __monitoring_sources + ['/etc/systemd/system/nebula-exporter.service'] }}"
+__monitoring_server_units:
+  nebula-alertmanager.service:
+    at_once: true
+    restart: [/etc/systemd/system/nebula-alertmanager.service]
+    reload: [/etc/nebula-ha/monitoring/alertmanager.yml, /etc/nebula-ha/monitoring/mail.tmpl]
+  nebula-prometheus.service:
+    at_once: true
+    restart: [/etc/systemd/system/nebula-prometheus.service]
+    reload: [/etc/nebula-ha/monitoring/prometheus.yml, /etc/nebula-ha/monitoring/rules.yml]
+# In the order in which they are stopped, so that stopping the exporters raises no alert.
+__monitoring_all_units: "{{ __monitoring_server_units | list + __monitoring_exporter_units | list }}"

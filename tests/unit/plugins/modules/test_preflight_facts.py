@@ -333,6 +333,15 @@ def test_a_check_that_cannot_be_killed_is_abandoned(tmp_path, monkeypatch, check
     assert {str(Path(f"/proc/{process.pid}/fd/{number}").readlink()) for number in range(3)} == {os.devnull}
 
 
+def test_only_the_collections_services_are_listed(run: Run, root: Path) -> None:
+    units = root / "etc/systemd/system"
+    units.mkdir(parents=True, exist_ok=True)
+    for name in ("nebula-probes.service", "nebula-backup.service", "opennebula.service"):
+        (units / name).touch()
+    facts = run("preflight_facts", root=str(root))["ansible_facts"]
+    assert facts["own_units"] == ["nebula-backup.service", "nebula-probes.service"]
+
+
 def test_interrupted_update_leaves_onecfg_due(run: Run, root: Path) -> None:
     assert not run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
     (root / "var/lib").mkdir(parents=True, exist_ok=True)

@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backups and monitoring run no module while they are disabled, unless there are services to stop."""
+
+import pytest
+
+from .pretended import played
+
+PLAY = """
+- hosts: frontends
+  gather_facts: false
+  tasks:
+    - ansible.builtin.set_fact: {own_units: "{{ installed }}", cacheable: true}
+      when: installed is defined
+    - ansible.builtin.import_role: {name: nebula.ha.backup, rolespec_validate: false}
+    - ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
+    - ansible.builtin.ping:
+"""
+HOSTS = {
+    "never": {"installed": ["nebula-health-agent.service"]},
+    "earlier": {"installed": ["nebula-backup.service", "nebula-probes.service"]},
+    "unknown": {},
+}
+
+
+@pytest.fixture(scope="module")
+def calls(tmp_path_factory):
+    return played(tmp_path_factory.mktemp("play"), PLAY, HOSTS, {"all": {}})
+
+
+def test_host_without_the_services_continues_with_the_next_task(calls):
+    assert [module for host, module, _ in calls if host == "never"] == ["ping"]
+
+
+@pytest.mark.parametrize("name", ["earlier", "unknown"])
+def test_services_that_may_be_installed_are_stopped(calls, name):
+    stopped = {unit for host, _, given in calls if host == name for unit in given.get("stopped", ())}
+    services = ("backup", "prometheus", "alertmanager", "node-exporter", "probes", "exporter")
+    assert stopped == {f"nebula-{service}.service" for service in services}
