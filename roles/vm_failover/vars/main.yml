@@ -25,7 +25,7 @@ __vm_failover_started: >-
   + ([__vm_failover_guard] if __vm_failover_guards else []) }}
 __vm_failover_units: >-
   {{ dict(__vm_failover_started
-  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_files.keys() | list}])) }}
+  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_code | list + __vm_failover_files | list}])) }}
 __vm_failover_boards: >-
   {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('extract', hostvars, 'vm_failover_board') | map('default', {}))) }}
 
@@ -33,11 +33,17 @@ __vm_failover_code: >-
   {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_directory,
   launchers={__vm_failover_directory ~ '/__main__.py': 'cli'}) }}
 
-__vm_failover_files: >-
-  {{ __vm_failover_code
-  | combine({__vm_failover_command: lookup('ansible.builtin.template', 'nebula-vm-failover.j2'),
-  '/etc/systemd/system/' ~ __vm_failover_unit: lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2'),
-  '/etc/systemd/system/' ~ __vm_failover_guard: lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2'),
-  '/etc/systemd/system/' ~ __vm_failover_agent: lookup('ansible.builtin.template', 'nebula-vm-agent.service.j2'),
-  '/etc/ssh/ssh_config.d/nebula-vm-failover.conf': lookup('ansible.builtin.template', 'ssh.conf.j2'),
-  '/etc/sysctl.d/90-nebula-ha-ping.conf': lookup('ansible.builtin.template', 'ping.conf.j2')}) }}
+# A mapping, so that listing the paths renders no template.
+__vm_failover_files:
+  /usr/local/bin/nebula-vm-failover: "{{ lookup('ansible.builtin.template', 'nebula-vm-failover.j2') }}"
+  /etc/systemd/system/nebula-vm-failover.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2') }}"
+  /etc/systemd/system/nebula-vm-guard.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2') }}"
+  /etc/systemd/system/nebula-vm-agent.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-agent.service.j2') }}"
+  /etc/ssh/ssh_config.d/nebula-vm-failover.conf: "{{ lookup('ansible.builtin.template', 'ssh.conf.j2') }}"
+  /etc/sysctl.d/90-nebula-ha-ping.conf: "{{ lookup('ansible.builtin.template', 'ping.conf.j2') }}"
+
+# The file contains the BMC passwords.
+__vm_failover_config_file:
+  content: "{{ lookup('ansible.builtin.template', 'vm-failover.json.j2') }}"
+  group: oneadmin
+  mode: "0640"

@@ -11,7 +11,7 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 
-from tests.unit.roles.pretended import ROOT
+from tests.unit.roles.pretended import ROOT, played, role
 
 VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
@@ -96,3 +96,16 @@ def test_settings_render_as_valid_json(own_ceph: bool) -> None:
 
 def test_front_end_is_not_its_own_witness() -> None:
     assert evaluate("others", "fe1", vm_failover_frontends=["fe1", "fe2"]) == ["fe2"]
+
+
+def test_one_call_installs_the_services_and_keeps_bmc_passwords_secret(tmp_path):
+    board = {"agent": "fence_ipmilan", "password": "made-up-word"}
+    hosts = {"fe1": {"vm_failover_board": board}, "fe2": {"vm_failover_mode": "ignore"}}
+    variables = {"vm_failover_nodes": ["fe1"], "vm_failover_packages": [], "one_floating_address": "192.0.2.10"}
+    calls = played(tmp_path, role("vm_failover"), hosts, {"all": {}}, **variables)
+    active, ignoring = (given for _host, _module, given in sorted(calls, key=lambda call: call[0]))
+    config = active["secret_files"]["/etc/nebula-ha/vm-failover.json"]
+    assert (json.loads(config["content"])["boards"], config["mode"]) == ({"fe1": board}, "0640")
+    assert "made-up-word" not in str(active["files"])
+    assert active["units"]["nebula-vm-agent.service"]["restart"] == [*active["secret_files"], *active["files"]]
+    assert ignoring["files"] == ignoring["secret_files"] == ignoring["units"] == {}
