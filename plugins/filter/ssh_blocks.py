@@ -58,9 +58,9 @@ def _format_known_hosts(name: str, variables: Mapping[str, Any]) -> str:
 
 
 def _format_authorized_key(name: str, variables: Mapping[str, Any]) -> str:
-    """Return the authorized_keys line for a host's oneadmin user."""
-    kind, key = variables["__oneadmin_ssh_pair"]["public_key"].split()[:2]
-    return f"{kind} {key} oneadmin@{name}"
+    """Return the authorized_keys line for a host's oneadmin user. In check mode, a new host has no key yet."""
+    words = variables["__oneadmin_ssh_pair"]["public_key"].split()[:2]
+    return " ".join([*(words or ["(a new key)"]), f"oneadmin@{name}"])
 
 
 def ssh_blocks(names: Iterable[str], file: str, hostvars: Mapping[str, Mapping[str, Any]]) -> Dict[str, str]:

@@ -1,11 +1,19 @@
 ---
+- name: Check whether libvirt is installed
+  ansible.builtin.stat:
+    path: /etc/libvirt/qemu.conf
+    get_checksum: false
+    get_mime: false
+  register: __kvm_node_qemu_conf_file
+  when: ansible_check_mode
+
 - name: Install libvirt, QEMU and OpenNebula's node package
   nebula.ha.packages:
     name: "{{ kvm_node_packages }}"
     install_recommends: false
   when:
     - not ansible_check_mode or __kvm_node_qemu_conf_file.stat.exists
-    - kvm_node_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+    - __kvm_node_lacks_packages
 
 - name: Upgrade OpenNebula's node package
   ansible.builtin.include_role:

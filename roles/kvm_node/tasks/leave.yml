@@ -8,3 +8,4 @@
     state: absent
   delegate_to: "{{ kvm_node_frontend }}"
   throttle: 5 # below sshd's MaxStartups and MaxSessions
+  tags: [service]

@@ -1,27 +1,12 @@
 ---
+__kvm_node_lacks_packages: "{{ kvm_node_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0 }}"
+
 # VMs run as oneadmin, who owns their disks. libvirt must not change that ownership.
 __kvm_node_qemu_conf:
   user: '"oneadmin"'
   group: '"oneadmin"'
   dynamic_ownership: "0"
 
-__kvm_node_files:
-  - path: /etc/libvirt/qemu.conf
-    block: "{{ __kvm_node_settings.keys() | zip(__kvm_node_settings.values()) | map('join', ' = ') | join('\n') }}"
-    about: settings
-    before: BOF
-    mode: "0600"
-  # libvirt treats hosts with the same SMBIOS UUID as one host and refuses to migrate between them.
-  - path: /etc/libvirt/libvirtd.conf
-    block: host_uuid_source = "machine-id"
-    about: settings
-    before: BOF
-    mode: "0644"
-  # libvirt compiles these rules into a VM's profile when the VM starts, so no reload is needed.
-  - path: "{{ 'apparmor_vm_rules' | nebula.ha.of_system }}"
-    block: "{{ lookup('ansible.builtin.template', 'apparmor.j2') }}"
-    about: datastores
-    mode: "0644"
 __kvm_node_settings: >-
   {{ __kvm_node_qemu_conf | combine(__kvm_node_tpm if 'swtpm-tools' in kvm_node_packages else {},
   {} if 'migration_host' in kvm_node_qemu_conf else __kvm_node_migration, kvm_node_qemu_conf) }}
@@ -43,8 +28,3 @@ __kvm_node_links: >-
   | combine('firmware_links' | nebula.ha.of_system if 'ovmf' in kvm_node_packages else {}) }}
 
 __kvm_node_frontend_address: "{{ kvm_node_frontend | nebula.ha.host_address(hostvars) }}"
-
-# libvirt's network sockets.
-__kvm_node_network_sockets: [libvirtd-tcp.socket, libvirtd-tls.socket]
-# libvirt's local read-write and read-only sockets.
-__kvm_node_local_sockets: [libvirtd.socket, libvirtd-ro.socket]

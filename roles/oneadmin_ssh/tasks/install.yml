@@ -1,11 +1,17 @@
 ---
+- name: Check whether oneadmin's .ssh directory exists
+  ansible.builtin.stat:
+    path: /var/lib/one/.ssh
+    get_checksum: false
+    get_mime: false
+  register: __oneadmin_ssh_directory
+  when: ansible_check_mode
+
 - name: Install the package that creates the user oneadmin
   nebula.ha.packages:
     name: "{{ oneadmin_ssh_packages }}"
     install_recommends: false
-  when:
-    - not ansible_check_mode or __oneadmin_ssh_directory.stat.exists
-    - oneadmin_ssh_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: not ansible_check_mode or __oneadmin_ssh_directory.stat.exists
 
 - name: Show what the first run would do
   ansible.builtin.debug:

@@ -5,15 +5,3 @@ __oneadmin_ssh_play_hosts: "{{ oneadmin_ssh_hosts | union(oneadmin_ssh_web_serve
 __oneadmin_ssh_authorized_hosts: >-
   {{ __oneadmin_ssh_play_hosts | select('in', oneadmin_ssh_hosts if inventory_hostname in oneadmin_ssh_hosts else groups['frontends']) }}
 __oneadmin_ssh_removed_blocks: "{{ dict(oneadmin_ssh_leaving | product([''])) }}"
-# The known_hosts and authorized_keys files, with the hosts to list in each.
-__oneadmin_ssh_files:
-  - path: /etc/ssh/ssh_known_hosts
-    kind: known_hosts
-    owner: root
-    mode: "0644"
-    hosts: "{{ __oneadmin_ssh_play_hosts }}"
-  - path: /var/lib/one/.ssh/authorized_keys
-    kind: authorized_keys
-    owner: oneadmin
-    mode: "0600"
-    hosts: "{{ __oneadmin_ssh_authorized_hosts }}"

@@ -11,7 +11,7 @@ PLAY = """
 - hosts: frontends
   gather_facts: true
   tasks:
-    - ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: configure.yml}
+    - ansible.builtin.import_role: {name: nebula.ha.kvm_node}
 """
 HOSTS = {
     "bookworm": {"one_address": "192.0.2.1", "kvm_node_storage_paths": ["/mnt/fast ssd/"]},
@@ -19,7 +19,6 @@ HOSTS = {
     "noble": {"one_address": "192.0.2.3", "kvm_node_qemu_conf": {"migration_host": '"198.51.100.3"'}},
 }
 SYSTEMS = {"bookworm": ("Debian", "12"), "trixie": ("Debian", "13"), "noble": ("Ubuntu", "24.04")}
-PRESENT, MISSING = {"stat": {"exists": True}}, {"stat": {"exists": False}}
 
 
 @pytest.fixture(scope="module")
@@ -28,22 +27,16 @@ def calls(tmp_path_factory):
         host: {"setup": [{"ansible_facts": {"distribution": name, "distribution_version": version}}]}
         for host, (name, version) in SYSTEMS.items()
     }
-    answers["all"] = {
-        "command": [{"rc": 0}],
-        "stat": [PRESENT, MISSING],
-        "unit_info": [{"masked": [], "active": [], "enabled": [], "stale": False}],
-    }
-    answers["noble"]["stat"] = [PRESENT, PRESENT, PRESENT, MISSING]
-    return played(tmp_path_factory.mktemp("node"), PLAY, HOSTS, answers)
+    return played(tmp_path_factory.mktemp("node"), PLAY, HOSTS, {**answers, "all": {}}, "--tags=configure")
 
 
-def blocks(calls, host):
-    return {given["path"]: given["block"] for name, module, given in calls if (name, module) == (host, "blockinfile")}
+def options(calls, host):
+    (found,) = [given for name, module, given in calls if (name, module) == (host, "libvirt_host")]
+    return found
 
 
-def links(calls, host):
-    files = [given for name, module, given in calls if (name, module) == (host, "file")]
-    return {given["dest"]: given["src"] for given in files if given["state"] == "link"}
+def qemu_conf(calls, host):
+    return options(calls, host)["settings"]["/etc/libvirt/qemu.conf"]["block"].splitlines()
 
 
 @pytest.mark.parametrize(
@@ -55,24 +48,31 @@ def links(calls, host):
     ],
 )
 def test_migration_uses_the_inventory_address_unless_the_user_sets_another(calls, host, expected):
-    lines = blocks(calls, host)["/etc/libvirt/qemu.conf"].splitlines()
-    assert [line for line in lines if line.startswith("migration_")] == expected
+    assert [line for line in qemu_conf(calls, host) if line.startswith("migration_")] == expected
 
 
 def test_swtpm_runs_as_oneadmin_and_may_issue_certificates(calls):
-    assert 'swtpm_user = "oneadmin"' in blocks(calls, "bookworm")["/etc/libvirt/qemu.conf"].splitlines()
-    owners = {given.get("path"): given.get("owner") for _host, module, given in calls if module == "file"}
-    assert owners["/var/lib/swtpm-localca"] == "oneadmin"
+    assert 'swtpm_user = "oneadmin"' in qemu_conf(calls, "bookworm")
+    assert options(calls, "bookworm")["user_directories"] == ["/var/lib/swtpm-localca"]
 
 
-def test_only_missing_firmware_is_linked(calls):
-    assert links(calls, "bookworm") == {}
-    assert links(calls, "trixie") == {
+def test_firmware_is_linked_on_systems_that_lack_it(calls):
+    emulator = {"/usr/bin/qemu-kvm-one": "qemu-system-x86_64"}
+    assert options(calls, "bookworm")["fallback_links"] == emulator
+    assert options(calls, "trixie")["fallback_links"] == {
+        **emulator,
         "/usr/share/OVMF/OVMF_CODE.fd": "OVMF_CODE_4M.fd",
         "/usr/share/OVMF/OVMF_CODE.secboot.fd": "OVMF_CODE_4M.secboot.fd",
         "/usr/share/OVMF/OVMF_VARS.fd": "OVMF_VARS_4M.fd",
     }
-    assert list(links(calls, "noble")) == ["/usr/share/OVMF/OVMF_VARS.fd"]
+
+
+@pytest.mark.parametrize(("skipped", "kept"), [("configure", "manage_units"), ("service", "configure")])
+def test_skipping_a_tag_keeps_the_other_step(tmp_path, skipped, kept):
+    answers = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
+    calls = played(tmp_path, PLAY, {"node1": {}}, answers, f"--skip-tags=install,{skipped}")
+    assert [module for _host, module, _given in calls] == ["setup", "libvirt_host"]
+    assert [step for step in ("configure", "manage_units") if options(calls, "node1")[step]] == [kept]
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_only_missing_firmware_is_linked(calls):
     ],
 )
 def test_the_apparmor_parser_reads_the_rules(calls, host, file, extra):
-    rules = blocks(calls, host)[f"/etc/apparmor.d/{file}"]
+    rules = options(calls, host)["apparmor"][f"/etc/apparmor.d/{file}"]
     parsed = subprocess.check_output(
         [ROOT / ".cache/apparmor/sbin/apparmor_parser", "--skip-kernel-load", "--skip-cache", "--debug"],
         input=f"profile vm {{\n{rules}\n}}\n",
@@ -97,7 +97,8 @@ REGISTER = """
 - hosts: node*
   gather_facts: false
   tasks:
-    - ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: register.yml}
+    - ansible.builtin.import_role: {name: nebula.ha.kvm_node}
+      vars: {kvm_node_of: zone}
     - ansible.builtin.ping:
 """
 NODES = [f"node{number}" for number in range(20)]

@@ -182,3 +182,5 @@ def test_ssh_blocks_renders_known_hosts_and_authorized_keys() -> None:
     known = "fe1,10.0.0.1 ssh-ed25519 AAAe\nfe1,10.0.0.1 ssh-rsa AAAr\n"
     assert ssh_blocks(hostvars, "known_hosts", hostvars) == {"fe1": known, "fe2": ""}
     assert ssh_blocks(["fe1"], "authorized_keys", hostvars) == {"fe1": "ssh-rsa AAAo oneadmin@fe1"}
+    pair["public_key"] = ""
+    assert ssh_blocks(["fe1"], "authorized_keys", hostvars) == {"fe1": "(a new key) oneadmin@fe1"}

@@ -3,6 +3,7 @@
   nebula.ha.cpu_model_info:
     virt_type: "{{ kvm_node_emulation }}"
   register: __kvm_node_probe
+  tags: [service]
 
 # A fact, because hostvars lacks the role's defaults.
 - name: Collect the node's settings
@@ -18,6 +19,7 @@
       cpu: >-
         {{ __kvm_node_probe.cpu
         | combine({'name': kvm_node_name, 'cluster': kvm_node_cluster | default(none, true), 'model': kvm_node_cpu_model | string}) }}
+  tags: [service]
 
 # One call for all nodes: by default, sshd drops connections beyond ten at once.
 - name: Update the zone
@@ -25,6 +27,7 @@
   run_once: true
   # Otherwise an unreachable front-end would fail only the first node, and the others would continue without a result.
   any_errors_fatal: true
+  tags: [service]
   vars:
     __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
   block:
@@ -49,6 +52,7 @@
     msg: "{{ __kvm_node_cpu_models.messages }}"
   run_once: true
   when: __kvm_node_cpu_models.messages | length > 0
+  tags: [service]
 
 - name: Check the node's registration
   ansible.builtin.fail:
@@ -56,3 +60,4 @@
   vars:
     __kvm_node_errors: "{{ __kvm_node_cpu_models.errors | combine(__kvm_node_registration.errors) }}"
   when: __kvm_node_entry.host.name in __kvm_node_errors
+  tags: [service]

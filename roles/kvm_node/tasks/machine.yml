@@ -1,0 +1,32 @@
+---
+- name: Install the node's packages
+  ansible.builtin.include_tasks:
+    file: install.yml
+    apply:
+      tags: [install]
+  when: __kvm_node_lacks_packages or ansible_facts['packages_outdated'] | default([]) | length > 0
+  tags: [install]
+
+- name: Configure libvirt and AppArmor for OpenNebula's VMs
+  nebula.ha.libvirt_host:
+    author: nebula.ha.kvm_node
+    settings:
+      /etc/libvirt/qemu.conf:
+        block: "{{ __kvm_node_settings.items() | map('join', ' = ') | join('\n') }}"
+        mode: "0600"
+      # libvirt treats hosts with the same SMBIOS UUID as one host and refuses to migrate between them.
+      /etc/libvirt/libvirtd.conf:
+        block: host_uuid_source = "machine-id"
+        mode: "0644"
+    # libvirt compiles these rules into a VM's profile when the VM starts, so no reload is needed.
+    apparmor: "{{ {'apparmor_vm_rules' | nebula.ha.of_system: lookup('ansible.builtin.template', 'apparmor.j2')} }}"
+    hooks:
+      /etc/libvirt/hooks/qemu.d/restore-uefi-variables: "{{ lookup('ansible.builtin.file', 'restore-uefi-variables', rstrip=false) }}"
+    user: oneadmin
+    # swtpm issues the certificates of virtual TPMs there.
+    user_directories: >-
+      {{ ['/var/lib/swtpm-localca'] if __kvm_node_settings.swtpm_user | default('') == __kvm_node_tpm.swtpm_user else [] }}
+    fallback_links: "{{ __kvm_node_links }}"
+    configure: "{{ 'configure' not in ansible_skip_tags }}"
+    manage_units: "{{ 'service' not in ansible_skip_tags }}"
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]

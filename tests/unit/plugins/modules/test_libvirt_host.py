@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""libvirt's files in a temporary directory, with test doubles for systemd and the groups."""
+
+import os
+import pwd
+import stat
+
+import pytest
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.modules import libvirt_host
+
+from .test_service import Machine
+
+BLOCK = "# BEGIN settings of OpenNebula, written by x\n{}\n# END settings of OpenNebula, written by x\n"
+
+
+@pytest.fixture
+def host(monkeypatch):
+    """A node whose units and groups are correct."""
+    found = Machine()
+    for name in ("libvirtd.service", "libvirt-guests.service", "polkit.service", *libvirt_host.LOCAL_SOCKETS):
+        found.runs(name)
+    for name in libvirt_host.NETWORK_SOCKETS:
+        found.runs(name, ActiveState="inactive", UnitFileState="masked")
+    monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda _self, name, **_more: name)
+    monkeypatch.setattr(AnsibleModule, "run_command", found.answer)
+    monkeypatch.setattr(libvirt_host, "is_member", lambda user, group: (user, group) != ("outsider", "libvirt"))
+    return found
+
+
+@pytest.fixture
+def apply(run, host):
+    return lambda **options: run("libvirt_host", **{"author": "x", "user": "nobody", **options})
+
+
+def test_settings_go_first_and_restart_libvirt_even_after_an_interrupted_run(apply, host, tmp_path):
+    conf = tmp_path / "qemu.conf"
+    conf.write_text('user = "root"\n')
+    settings = {str(conf): {"block": 'user = "oneadmin"', "mode": "0600"}}
+    assert apply(check=True, settings=settings)["units"] == ["libvirtd.service"]
+    assert conf.read_text() == 'user = "root"\n'
+    apply(settings=settings, manage_units=False)
+    assert conf.read_text() == BLOCK.format('user = "oneadmin"') + 'user = "root"\n'
+    assert (stat.S_IMODE(conf.stat().st_mode), host.orders) == (0o600, [])
+    apply(settings=settings, configure=False)
+    assert host.orders == ["restart libvirtd.service"]
+    host.runs("libvirtd.service")
+    assert not apply(settings=settings)["changed"]
+
+
+def test_existing_block_is_replaced_in_place_through_a_link(apply, tmp_path):
+    (tmp_path / "real").write_text("first\n" + BLOCK.format("old") + "last\n")
+    (tmp_path / "link").symlink_to("real")
+    apply(settings={str(tmp_path / "link"): {"block": "new", "mode": "0644"}})
+    assert (tmp_path / "real").read_text() == "first\n" + BLOCK.format("new") + "last\n"
+
+
+def test_missing_configuration_fails_except_in_check_mode(apply, tmp_path):
+    settings = {str(tmp_path / "qemu.conf"): {"block": "a = 1", "mode": "0600"}}
+    assert apply(check=True, settings=settings)["changed"]
+    assert "qemu.conf does not exist" in apply(settings=settings)["msg"]
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_hook_restarts_libvirt_and_apparmor_rules_do_not(apply, host, tmp_path):
+    rules, hook = tmp_path / "abstractions/rules", tmp_path / "qemu.d/hook"
+    apply(apparmor={str(rules): "/dev/vhost-net rw,\n"})
+    assert (rules.read_text(), host.orders) == (
+        BLOCK.replace("settings", "datastores").format("/dev/vhost-net rw,"),
+        [],
+    )
+    apply(hooks={str(hook): "#!/bin/sh\n"})
+    assert (stat.S_IMODE(hook.stat().st_mode), host.orders) == (0o755, ["restart libvirtd.service"])
+
+
+def test_only_missing_paths_are_linked(apply, tmp_path):
+    for name in ("target", "packaged"):
+        (tmp_path / name).write_text(name)
+    apply(fallback_links={str(tmp_path / name): "target" for name in ("packaged", "missing")})
+    assert ((tmp_path / "packaged").read_text(), (tmp_path / "missing").readlink().name) == ("packaged", "target")
+    assert "absent does not exist" in apply(fallback_links={str(tmp_path / "other"): "absent"})["msg"]
+
+
+def test_user_joins_missing_groups(apply, host):
+    assert (apply(check=True, user="outsider")["changed"], host.orders) == (True, [])
+    apply(user="outsider")
+    assert host.orders == ["usermod --append --groups libvirt outsider"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_user_gets_its_directories_but_not_what_they_link_to(apply, tmp_path):
+    top, outside = tmp_path / "ca", tmp_path / "outside"
+    (top / "sub").mkdir(parents=True)
+    outside.mkdir()
+    (top / "sub/key").touch()
+    (top / "link").symlink_to(outside)
+    directories = [str(top), str(tmp_path / "new")]
+    assert apply(check=True, user_directories=directories)["written"] == directories
+    assert top.stat().st_uid == 0
+    assert apply(user_directories=directories)["written"] == directories
+    assert {path.stat().st_uid for path in (top, top / "sub/key", tmp_path / "new")} == {pwd.getpwnam("nobody").pw_uid}
+    assert outside.stat().st_uid == 0
+    assert not apply(user_directories=directories)["changed"]
+
+
+@pytest.mark.parametrize(
+    ("unit", "active", "enabled", "commands"),
+    [
+        ("libvirtd-tcp.socket", "inactive", "disabled", ["mask"]),
+        ("libvirtd-tls.socket", "active", "masked", ["mask", "stop"]),
+        ("libvirtd.socket", "inactive", "enabled", ["start"]),
+        ("libvirtd-ro.socket", "active", "disabled", ["enable", "start"]),
+        ("libvirt-guests.service", "inactive", "enabled", ["start"]),
+        ("libvirt-guests.service", "inactive", "disabled", []),
+        ("libvirtd.service", "inactive", "enabled", []),
+    ],
+)
+def test_units_are_corrected(apply, host, unit, active, enabled, commands):
+    host.runs(unit, ActiveState=active, UnitFileState=enabled)
+    assert (apply(check=True)["changed"], host.orders) == (bool(commands), [])
+    assert (apply()["changed"], host.orders) == (bool(commands), [f"{command} {unit}" for command in commands])
+
+
+def test_dbus_is_reloaded_while_polkit_is_inactive(apply, host):
+    host.runs("polkit.service", ActiveState="inactive")
+    assert (apply()["changed"], host.orders) == (False, ["reload-or-restart dbus.service"])
