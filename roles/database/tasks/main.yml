@@ -4,7 +4,7 @@
   nebula.ha.service:
     packages: "{{ database_packages }}"
     files:
-      /etc/mysql/mariadb.conf.d/90-opennebula.cnf: "{{ lookup('ansible.builtin.template', 'opennebula.cnf.j2') }}"
+      /etc/mysql/mariadb.conf.d/90-opennebula.cnf: "{{ lookup('nebula.ha.template', 'opennebula.cnf.j2') }}"
     units:
       mariadb: {}
   register: __database_service

@@ -28,13 +28,13 @@ __fireedge_preloads: >-
 # default, datastores accept images from below /var/tmp.
 __fireedge_uploads: "/var/tmp/sunstone/{{ inventory_hostname }}"
 __fireedge_files:
-  /etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'guacd.conf.j2') }}"
+  /etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'guacd.conf.j2') }}"
   /usr/local/lib/nebula-ha/local_oned.js: "{{ lookup('ansible.builtin.file', 'local_oned.js') }}\n"
   /usr/local/lib/nebula-ha/listen_or_exit.js: "{{ lookup('ansible.builtin.file', 'listen_or_exit.js') }}\n"
   /usr/local/lib/nebula-ha/shared_logins.js: "{{ lookup('ansible.builtin.file', 'shared_logins.js') }}\n"
   /usr/local/lib/nebula-ha/vm_logs.js: "{{ lookup('ansible.builtin.file', 'vm_logs.js') }}\n"
-  /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'unit.conf.j2') }}"
-  /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('ansible.builtin.template', 'nebula-uploads.conf.j2') }}"
+  /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'unit.conf.j2') }}"
+  /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('nebula.ha.template', 'nebula-uploads.conf.j2') }}"
 
 __fireedge_settings:
   host: "{{ fireedge_address }}"

@@ -45,5 +45,5 @@ __health_agent_templates:
 
 # The contents of all files that the role writes, by path.
 __health_agent_files: >-
-  {{ dict(__health_agent_templates.values() | zip(query('ansible.builtin.template', *__health_agent_templates)))
+  {{ dict(__health_agent_templates.values() | zip(query('nebula.ha.template', *__health_agent_templates)))
   | combine(__health_agent_code) }}

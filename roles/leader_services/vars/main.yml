@@ -30,13 +30,13 @@ __leader_services_own:
 __leader_services_files: >-
   {{ __leader_services_code
   | combine(dict(__leader_services_own | map('regex_replace', '^', '/etc/systemd/system/')
-  | zip(query('ansible.builtin.template', *(__leader_services_own | map('regex_replace', '$', '.j2'))))),
+  | zip(query('nebula.ha.template', *(__leader_services_own | map('regex_replace', '$', '.j2'))))),
   dict(__leader_services_guarded | select('search', 'service$')
   | map('regex_replace', '^', '/etc/systemd/system/') | map('regex_replace', '$', '.d/nebula-ha.conf')
-  | product([lookup('ansible.builtin.template', 'unit.conf.j2', template_vars={'kind': 'service'})])),
+  | product([lookup('nebula.ha.template', 'unit.conf.j2', template_vars={'kind': 'service'})])),
   dict(__leader_services_guarded | select('search', 'timer$')
   | map('regex_replace', '^', '/etc/systemd/system/') | map('regex_replace', '$', '.d/nebula-ha.conf')
-  | product([lookup('ansible.builtin.template', 'unit.conf.j2', template_vars={'kind': 'timer'})]))) }}
+  | product([lookup('nebula.ha.template', 'unit.conf.j2', template_vars={'kind': 'timer'})]))) }}
 
 # The ports of the HTTP services, by package name, which is also the unit name.
 __leader_services_http: "{{ 'leader_services' | nebula.ha.of_series | selectattr('port') | items2dict('package', 'port') }}"

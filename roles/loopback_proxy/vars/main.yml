@@ -9,7 +9,7 @@ __loopback_proxy_nearest: >-
   + loopback_proxy_frontends | reject('equalto', inventory_hostname) | list }}
 
 __loopback_proxy_files:
-  /etc/haproxy/loopback.cfg: "{{ lookup('ansible.builtin.template', 'loopback.cfg.j2') }}"
-  /etc/systemd/system/nebula-loopback.service: "{{ lookup('ansible.builtin.template', 'nebula-loopback.service.j2') }}"
+  /etc/haproxy/loopback.cfg: "{{ lookup('nebula.ha.template', 'loopback.cfg.j2') }}"
+  /etc/systemd/system/nebula-loopback.service: "{{ lookup('nebula.ha.template', 'nebula-loopback.service.j2') }}"
 __loopback_proxy_oned_files:
-  /etc/systemd/system/opennebula.service.d/nebula-loopback.conf: "{{ lookup('ansible.builtin.template', 'opennebula.service.conf.j2') }}"
+  /etc/systemd/system/opennebula.service.d/nebula-loopback.conf: "{{ lookup('nebula.ha.template', 'opennebula.service.conf.j2') }}"

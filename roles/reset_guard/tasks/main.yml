@@ -8,7 +8,7 @@
     nft_table_name: reset_guard
     nft_table_description: Drop early TCP resets sent to oned
     nft_table_packages: "{{ reset_guard_packages }}"
-    nft_table_rules: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') }}"
+    nft_table_rules: "{{ lookup('nebula.ha.template', 'rules.nft.j2') }}"
     nft_table_priority: filter - 10
     nft_table_before: [opennebula.service]
     # Enable conntrack byte counters for new connections. Loading the rules has already loaded the kernel module.

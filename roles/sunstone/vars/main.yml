@@ -19,7 +19,7 @@ __sunstone_files:
   /usr/lib/one/sunstone/routes/nebula_consoles.rb: >
     {{ lookup('ansible.builtin.file', 'nebula_consoles.rb') if 'sunstone_routes' | nebula.ha.works_around else '# one_workarounds_off' }}
   /usr/lib/one/sunstone/routes/nebula_checks.rb: "{{ lookup('ansible.builtin.file', 'nebula_checks.rb') }}\n"
-  /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('ansible.builtin.template', 'nebula-uploads.conf.j2') }}"
+  /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('nebula.ha.template', 'nebula-uploads.conf.j2') }}"
 
 __sunstone_settings:
   tmpdir: "{{ __sunstone_uploads }}"

@@ -8,5 +8,5 @@ __vm_logs_sends: "{{ inventory_hostname in 'frontends' | nebula.ha.staying and _
 # Web hosts need only the program, which the front-ends call over SSH.
 __vm_logs_files: >-
   {{ __vm_logs_code
-  | combine({'/etc/systemd/system/nebula-vm-logs.service': lookup('ansible.builtin.template', 'nebula-vm-logs.service.j2')}
+  | combine({'/etc/systemd/system/nebula-vm-logs.service': lookup('nebula.ha.template', 'nebula-vm-logs.service.j2')}
   if __vm_logs_sends else {}) }}

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The lookup nebula.ha.template renders what Ansible's own lookup renders."""
+
+import json
+
+from tests.unit.roles.pretended import played
+
+TEMPLATES = {
+    "lines.j2": "{% for host in groups['frontends'] %}\n  {{ host }} {{ lazy }} {{ extra }}\n{% endfor %}\n\n",
+    "backslashes.j2": "\\1 {{ 'a\\tb' }} \\r\\n\n",
+    "imports.j2": "{% import 'parts/macros.j2' as parts with context %}\n{{ parts.show() }}\n",
+    "json.j2": '{"port": {{ 80 }}}\n',
+    "plain.j2": "no expression\n",
+    "untrusted.j2": "{{ reply.text }}\n",
+}
+
+
+def test_both_lookups_agree(tmp_path):
+    (tmp_path / "templates/parts").mkdir(parents=True)
+    for name, text in {**TEMPLATES, "parts/macros.j2": "{% macro show() %}{{ lazy }}{% endmacro %}"}.items():
+        (tmp_path / "templates" / name).write_text(text)
+    results = {
+        lookup: f"{{{{ query('{lookup}.template', *{list(TEMPLATES)}, template_vars={{'extra': 1}}) }}}}"
+        for lookup in ("ansible.builtin", "nebula.ha")
+    }
+    tasks = [{"ping": {}, "register": "reply"}, {"ping": {"data": results | {"leaked": "{{ extra is defined }}"}}}]
+    variables = {"lazy": "{{ inventory_hostname | upper }}", "unused": "{{ never_defined }}"}
+    play = [{"hosts": "frontends", "gather_facts": False, "vars": variables, "tasks": tasks}]
+    calls = played(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {"ping": [{"text": "{{ 6 * 7 }}"}]}})
+    rendered = calls[-1][2]["data"]
+    assert rendered["nebula.ha"] == rendered["ansible.builtin"]
+    assert rendered["nebula.ha"][0].startswith("  fe1 FE1 1\n")
+    assert (rendered["nebula.ha"][-1], rendered["leaked"]) == ("{{ 6 * 7 }}\n", False)
