@@ -1,12 +1,4 @@
 ---
-- name: Check whether the load balancer has a certificate
-  ansible.builtin.stat:
-    path: "{{ __balancer_certificate }}"
-    get_checksum: false
-    get_mime: false
-  register: __balancer_certificate_file
-  tags: [configure]
-
 # Install packages first: validating HAProxy's configuration needs the certificate, and creating that needs the packages.
 - name: Install the load balancer's packages
   nebula.ha.packages:
@@ -15,28 +7,26 @@
   when: __balancer_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
   tags: [install]
 
+- name: Check the certificate and find the interface for the virtual IP
+  nebula.ha.balancer_info:
+    certificate: "{{ __balancer_certificate }}"
+    ca: "{{ '' if balancer_certificate else one_ca_certificate | default('') }}"
+    names: "{{ __balancer_san }}"
+    renew_days: "{{ balancer_certificate_renew_days }}"
+    address: "{{ balancer_address if balancer_floating_address else '' }}"
+  register: __balancer_state
+  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+
+# A supplied certificate never counts as current: the task that installs it compares the files.
 - name: Install the load balancer's certificate
-  ansible.builtin.import_tasks: certificate.yml
-  when: not ansible_check_mode or __balancer_certificate_file.stat.exists
-  tags: [configure]
-
-- name: Find the interface that has one_address
-  ansible.builtin.command: ip -json -4 address show to {{ balancer_address }}
-  register: __balancer_links
-  changed_when: false
-  check_mode: false
-  when: balancer_floating_address | length > 0
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
-
-- name: Require an interface with one_address
-  ansible.builtin.fail:
-    msg: >-
-      No interface of {{ inventory_hostname }} has the address {{ balancer_address }}, so there is no interface for the virtual IP
-      {{ balancer_floating_address }}. Set one_address to one of this host's addresses.
+  ansible.builtin.include_tasks:
+    file: certificate.yml
+    apply:
+      tags: [configure]
   when:
-    - balancer_floating_address | length > 0
-    - "'ifname' not in __balancer_links.stdout"
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+    - not __balancer_state.current or __balancer_state.key_exposed
+    - not ansible_check_mode or __balancer_state.exists
+  tags: [configure]
 
 - name: Configure and start the load balancer's services
   nebula.ha.service:
@@ -64,21 +54,10 @@
   when: __balancer_turns | length > 0
   tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
 
-- name: Start keepalived on a new load balancer
-  nebula.ha.unit_started:
-    name: keepalived
+- name: Bring a new load balancer into service
+  ansible.builtin.include_tasks:
+    file: first_start.yml
+    apply:
+      tags: [configure, service]
   when: __balancer_is_new
-  tags: [configure, service]
-
-- name: Wait until the virtual IP responds
-  ansible.builtin.wait_for:
-    host: "{{ balancer_floating_address }}"
-    port: "{{ balancer_web_port }}"
-    timeout: 60
-    msg: >-
-      The virtual IP does not respond at {{ balancer_floating_address }}:{{ balancer_web_port }}: see 'journalctl --unit keepalived' on
-      {{ balancer_hosts | join(' and ') }}.
-  when:
-    - __balancer_is_new
-    - not ansible_check_mode
   tags: [configure, service]

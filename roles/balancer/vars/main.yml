@@ -15,14 +15,14 @@ __balancer_is_new: >-
 __balancer_turns: "{{ '__balancer_service' | nebula.ha.turns(balancer_hosts) }}"
 
 __balancer_haproxy_files:
-  /etc/haproxy/haproxy.cfg: "{{ lookup('ansible.builtin.template', 'haproxy.cfg.j2') }}"
+  /etc/haproxy/haproxy.cfg: "{{ lookup('nebula.ha.template', 'haproxy.cfg.j2') }}"
   /etc/haproxy/wait_for_leader.lua: "{{ lookup('ansible.builtin.file', 'wait_for_leader.lua', rstrip=false) }}"
-  /etc/systemd/system/haproxy.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'haproxy.service.conf.j2') }}"
+  /etc/systemd/system/haproxy.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'haproxy.service.conf.j2') }}"
 __balancer_keepalived_files:
-  /etc/keepalived/keepalived.conf: "{{ lookup('ansible.builtin.template', 'keepalived.conf.j2') }}"
-  /etc/keepalived/ask-haproxy: "{{ lookup('ansible.builtin.template', 'ask-haproxy.j2') }}"
+  /etc/keepalived/keepalived.conf: "{{ lookup('nebula.ha.template', 'keepalived.conf.j2') }}"
+  /etc/keepalived/ask-haproxy: "{{ lookup('nebula.ha.template', 'ask-haproxy.j2') }}"
   /etc/keepalived/drain-vip: "{{ lookup('ansible.builtin.file', 'drain-vip', rstrip=false) }}"
-  /etc/systemd/system/keepalived.service.d/nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'keepalived.service.conf.j2') }}"
+  /etc/systemd/system/keepalived.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'keepalived.service.conf.j2') }}"
   # Both load balancers bind the virtual IP, even while the other one holds it.
   /etc/sysctl.d/90-nebula-ha-balancer.conf: |
     net.ipv4.ip_nonlocal_bind=1

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.unit.roles.pretended import played
 
 PLAY = """
@@ -20,6 +22,7 @@ PLAY = """
   roles:
     - nebula.ha.balancer
 """
+CURRENT = {"exists": True, "current": True, "key_usable": True, "key_exposed": False, "interface": "eth0"}
 
 
 def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -> None:
@@ -28,7 +31,7 @@ def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -
         "old": {"one_address": "10.0.0.1", "installed": ["haproxy", "keepalived"]},
         "new": {"one_address": "10.0.0.2", "installed": []},
     }
-    links = {"command": [{"stdout": '[{"ifname": "eth0"}]', "rc": 0}]}
+    links = {"balancer_info": [CURRENT], "command": [{"stdout": "", "rc": 0}]}
     made = {"old": {"started": [], "reload": ["keepalived"]}, "new": {"started": ["haproxy"], "reload": []}}
     answers = {name: {"service": [{"changed": True, "restart": [], **told}]} for name, told in made.items()}
     cloud = {"one_version": "6.10", "one_floating_address": "10.0.0.9", "balancer_hosts": ["old", "new"]}
@@ -37,3 +40,29 @@ def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -
     assert (told["old"]["started"], told["new"]["started"]) == (True, False)
     keepalived = [(host, module) for host, module, given in calls if given.get("name") == "keepalived"]
     assert keepalived == [("old", "unit_started"), ("new", "unit_started")]
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_certificate_tasks_run_only_where_they_are_needed(tmp_path: Path, check: bool) -> None:
+    states = {
+        "current": CURRENT,
+        "exposed": CURRENT | {"key_exposed": True},
+        "supplied": CURRENT | {"current": False},
+        "fresh": CURRENT | {"current": False, "exists": False},
+    }
+    hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(states, 1)}
+    for name in ("supplied", "fresh"):
+        hosts[name] |= {"balancer_certificate": __file__, "balancer_certificate_key": __file__}
+    answers = {"all": {}, **{name: {"balancer_info": [state]} for name, state in states.items()}}
+    cloud = {"one_version": "7.4", "one_ca_certificate": "CA", "installed": ["haproxy"], "balancer_packages": []}
+    calls = played(tmp_path, PLAY, hosts, answers, *(["--check"] if check else []), **cloud)
+    assert {name: [module for host, module, _ in calls if host == name] for name in states} == {
+        "current": ["balancer_info", "service"],
+        "exposed": ["balancer_info", "file", "service"],
+        "supplied": ["balancer_info", "haproxy_certificate", "service"],
+        "fresh": ["balancer_info", *([] if check else ["haproxy_certificate"]), "service"],
+    }
+    assert {host for host, module, given in calls if module == "balancer_info" and given["ca"]} == {
+        "current",
+        "exposed",
+    }

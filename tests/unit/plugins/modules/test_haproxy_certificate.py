@@ -97,23 +97,26 @@ def test_truncated_chain_is_diagnosed(length):
     assert "no END marker" in preflight(OWN + OTHER[:length], KEY)
 
 
-def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(installed, tmp_path):
+def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, installed, tmp_path):
     rsa = self_signed(tmp_path, 2048)
     variables = {
         "ansible_python_interpreter": sys.executable,
         "__balancer_certificate": str(installed[0]),
         "__balancer_key": str(installed[1]),
-        "__balancer_certificate_file": {"stat": {"exists": True}},
         "__balancer_san": ["DNS:cloud.example.org"],
         "balancer_name": "cloud.example.org",
         "balancer_certificate": "",
         "balancer_certificate_days": 365,
-        "balancer_certificate_renew_days": 60,
         "one_ca_certificate": rsa[0].read_text(),
         "one_ca_key": rsa[1].read_text(),
     }
 
+    def read_state():
+        wanted = {"ca": variables["one_ca_certificate"], "names": variables["__balancer_san"], "renew_days": 60}
+        return run("balancer_info", certificate=str(installed[0]), **wanted)
+
     def play(**changed):
+        changed["__balancer_state"] = read_state()
         tasks = [{"import_tasks": str(ROOT / "roles/balancer/tasks/certificate.yml")}]
         book = tmp_path / "play.yml"
         book.write_text(
@@ -133,5 +136,8 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(installed, 
     valid_for = datetime.now(UTC) - x509.load_pem_x509_certificate(signed[0]).not_valid_before_utc
     assert valid_for > timedelta(hours=14), "the controller's clock may be ahead by a time zone's offset"
     assert sorted(tmp_path.glob("one.pem*")) == list(installed)
+    assert read_state()["current"]
+    variables["__balancer_san"] = ["DNS:cloud.example.org", "IP:2001:DB8:0::1"]
     assert play() == ""
-    assert contents(installed) == signed
+    assert read_state()["current"]
+    assert installed[0].read_bytes() != signed[0] and installed[1].read_bytes() == signed[1], "a renewal keeps the key"
