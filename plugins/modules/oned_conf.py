@@ -101,6 +101,11 @@ options:
           - V(true) selects live migration and the guarded optimizer, and saves the earlier values in the file.
           - V(false) restores the saved values, if there are any.
         type: bool
+      variables:
+        description:
+          - Shell variables to set in a file such as C(defaultrc). Values are plain words or numbers, and are not
+            masked. The entry's other edits are ignored.
+        type: dict
   backup:
     description:
       - Create a timestamped backup next to the file.
@@ -188,6 +193,9 @@ class MaskingModule(AnsibleModule):
 
 def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]:
     """Return the edited text and the list of changes. Raise ConfError if the file or an edit is invalid."""
+    if params.get("variables"):
+        after = oned_conf.set_variables(before, params["variables"])
+        return after, [line for line in after.splitlines() if line not in before.splitlines()]
     try:
         oned_conf.parse(before)
     except ConfError as error:
@@ -211,7 +219,9 @@ def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str,
     except ConfError as error:
         module.fail_json(msg=f"{error}.")
     result: Dict[str, Any] = {"changed": after != before, "path": path, "changes": changes}
-    if after != before:
+    if after != before and options.get("variables"):
+        result["diff"] = make_diff(path, before, after)
+    elif after != before:
         secrets_changed = oned_conf.secrets(before) != oned_conf.secrets(after)
         result["diff"] = make_diff(path, oned_conf.masked(before, False), oned_conf.masked(after, secrets_changed))
     return {"text": after, "result": result}
@@ -247,6 +257,7 @@ def main() -> None:
                     "settings": settings,
                     "sections": sections,
                     "rebalancing": {"type": "bool"},
+                    "variables": {"type": "dict"},
                 },
             },
             "backup": {"type": "bool", "default": False},

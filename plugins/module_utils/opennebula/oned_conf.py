@@ -12,10 +12,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any, Callable
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_\-./]*")
 _BARE = re.compile(r"-?[0-9]+")
+_ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=-?\w*", re.ASCII)
 _SECRET = re.compile(r"PASSW|SECRET|TOKEN", re.IGNORECASE)
 # All are required: oned's built-in defaults for RAFT differ greatly from the values in the shipped file.
 RAFT_KEYS = (
@@ -158,6 +160,8 @@ class _Reader:
         return value
 
 
+# Every edit parses the text again, and most edits change nothing.
+@lru_cache(maxsize=2)
 def parse(text: str) -> tuple[Entry, ...]:
     """Parse a configuration into entries. Raise ConfError with the line number on a syntax error."""
     reader = _Reader(text)
@@ -442,6 +446,20 @@ def edit(text: str, settings: Mapping[str, Any], sections: Sequence[Section] = (
         new = edit_section(new, section)
     parse(new)
     return new
+
+
+def set_variables(text: str, variables: Mapping[str, Any]) -> str:
+    """Set NAME=value in a file such as defaultrc, by replacing the last assignment or appending one."""
+    for name, value in variables.items():
+        line = f"{name}={value}"
+        if not _ASSIGNMENT.fullmatch(line):
+            raise ConfError(f"the variable {name} cannot be set; use letters, digits and _ in its name and value")
+        found = list(re.finditer(f"^{name}=.*", text, re.MULTILINE))
+        if found:
+            text = text[: found[-1].start()] + line + text[found[-1].end() :]
+        else:
+            text += ("\n" if text and not text.endswith("\n") else "") + line + "\n"
+    return text
 
 
 def _plain_or_none(where: str, value: Any) -> str | None:

@@ -1,24 +1,16 @@
 ---
-- name: Write oneadmin's password into one_auth
-  nebula.ha.zone_credentials:
-    files:
-      .one/one_auth:
-        content: "{{ ('oneadmin:' ~ frontend_oneadmin_password ~ '\n') | b64encode }}"
-        mode: "0600"
-  no_log: true
-
 # Before oned.conf names the guard, because oned does not start without it.
-- name: Write oned's systemd drop-in and the datastore guard
+- name: Write oneadmin's password, oned's systemd drop-in and the datastore guard
   nebula.ha.service:
-    files: "{{ __frontend_guard_files | combine({__frontend_drop_in: lookup('ansible.builtin.template', 'unit.conf.j2')}) }}"
+    directories:
+      /var/lib/one/.one: {owner: oneadmin, group: oneadmin, mode: "0700"}
+    secret_files:
+      /var/lib/one/.one/one_auth:
+        content: "oneadmin:{{ frontend_oneadmin_password }}\n"
+        owner: oneadmin
+        group: oneadmin
+    files: "{{ __frontend_guard_files | combine({__frontend_drop_in: lookup('nebula.ha.template', 'unit.conf.j2')}) }}"
     obsolete: ["{{ __frontend_guard | dirname }}/lib-*"]
-
-# At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
-- name: Set the priority of OpenNebula's drivers
-  ansible.builtin.lineinfile:
-    path: /etc/one/defaultrc
-    regexp: ^PRIORITY=
-    line: PRIORITY={{ frontend_driver_nice | int }}
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing
@@ -29,7 +21,7 @@
   when: __frontend_rebalances
 
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
-- name: Write oned.conf and monitord.conf
+- name: Write oned.conf, monitord.conf and defaultrc
   nebula.ha.oned_conf:
     files:
       - path: /etc/one/oned.conf
@@ -39,4 +31,8 @@
         rebalancing: "{{ __frontend_rebalances }}"
       - path: /etc/one/monitord.conf
         settings: "{{ __frontend_monitor_settings }}"
+      # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
+      - path: /etc/one/defaultrc
+        variables:
+          PRIORITY: "{{ frontend_driver_nice | int }}"
   register: __frontend_conf

@@ -13,7 +13,7 @@
       - >-
         import sys; sys.path.insert(0, '/usr/lib/one/python'); import pulp, xsdata.formats.dataclass.parsers, yaml;
         sys.exit(0 if pulp.PULP_CBC_CMD().available() else 'the solver CBC is missing')
-    removes: "{{ __frontend_schedulers }}/one_drs/optimize"
+    removes: /var/lib/one/remotes/scheduler/one_drs/optimize
   register: __frontend_one_drs
   changed_when: false
   failed_when: false
@@ -25,18 +25,13 @@
       typing-extensions in /usr/lib/one/python. Install OpenNebula packages that include them, or set one_rebalance to off.
   when: __frontend_one_drs.rc | default(0) != 0
 
-- name: Create the directory of the guarded optimizer
-  ansible.builtin.file:
-    path: "{{ __frontend_schedulers }}/nebula_drs"
-    state: directory
-    owner: oneadmin
-    group: oneadmin
-    mode: "0755"
-
 - name: Install the guarded optimizer
-  ansible.builtin.copy:
-    src: drs_guard.py
-    dest: "{{ __frontend_schedulers }}/nebula_drs/optimize"
-    owner: oneadmin
-    group: oneadmin
-    mode: "0755"
+  nebula.ha.text_files:
+    directories:
+      /var/lib/one/remotes/scheduler/nebula_drs: {owner: oneadmin, group: oneadmin}
+    files:
+      /var/lib/one/remotes/scheduler/nebula_drs/optimize:
+        content: "{{ lookup('ansible.builtin.file', 'drs_guard.py', rstrip=false) }}"
+        owner: oneadmin
+        group: oneadmin
+        mode: "0755"

@@ -50,7 +50,6 @@ __frontend_console_settings: >-
   {{ {'VNC_PORTS': {'RESERVED': (inventory_hostname | nebula.ha.ceph_layout).reserved_ports}} if __one_own_ceph else {} }}
 
 __frontend_rebalances: "{{ 'one_rebalance' | nebula.ha.setting != 'off' }}"
-__frontend_schedulers: /var/lib/one/remotes/scheduler
 
 # Added to the attributes that oned.conf already restricts.
 __frontend_restricted:

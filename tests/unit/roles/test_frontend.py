@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.frontends import steps
 
 from tests.unit.plugins.module_utils.frontends.test_planner import endpoint, fresh, healthy, moved, servers, stopped
-from tests.unit.roles.pretended import Call, played
+from tests.unit.roles.pretended import Call, played, role
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
@@ -26,7 +26,7 @@ def texts(path: Path) -> str:
     """Return the text of a task file, the files that it includes, and their templates."""
     text = path.read_text(encoding="utf-8")
     tasks = re.findall(r"(?:import|include)_tasks: ([\w./]+)", text)
-    templates = re.findall(r"lookup\('ansible.builtin.template', '([\w.-]+)'\)", text)
+    templates = re.findall(r"lookup\('[\w.]+.template', '([\w.-]+)'\)", text)
     others = [path.parent / name for name in tasks] + [ROLE / "templates" / name for name in templates]
     return "\n".join([text, *map(texts, others)])
 
@@ -178,3 +178,14 @@ def test_no_server_leaves_while_another_cannot_be_read(tmp_path: Path) -> None:
     with pytest.raises(AssertionError, match="fe2 failed earlier in this run"):
         played(tmp_path, play, hosts, answers, frontend_forget=["fe4"])
     assert "zone_server" not in (tmp_path / "calls").read_text()
+
+
+def test_run_without_changes_needs_three_module_calls(tmp_path: Path) -> None:
+    members = [healthy(rank, 3) for rank in range(3)]
+    hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
+    answers = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
+    calls = played(tmp_path, role("frontend"), hosts, answers, frontend_zone_name="", frontend_packages=[])
+    own = [(module, given) for host, module, given in calls if host == "fe1"]
+    assert [module for module, _ in own] == ["service", "oned_conf", "zone_member"]
+    assert own[0][1]["secret_files"]["/var/lib/one/.one/one_auth"]["content"] == f"oneadmin:{'a' * 32}\n"
+    assert own[1][1]["files"][-1] == {"path": "/etc/one/defaultrc", "variables": {"PRIORITY": 0}}

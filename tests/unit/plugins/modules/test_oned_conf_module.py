@@ -189,3 +189,26 @@ def test_no_secret_in_a_verbose_run_or_the_log(conf: Path, tmp_path: Path) -> No
     assert SECRET not in done.stdout + done.stderr
     assert "Invoked with" in log.read_text() and SECRET not in log.read_text()
     assert conf.read_bytes().count(SECRET.encode()) == 2
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("ONE_MAD_DEBUG=\n#PRIORITY=1\nPRIORITY=19\nA=b\n", "ONE_MAD_DEBUG=\n#PRIORITY=1\nPRIORITY=-5\nA=b\n"),
+        ("PRIORITY=-5\nPRIORITY=19 # later\n", "PRIORITY=-5\nPRIORITY=-5\n"),
+        ("export A=b", "export A=b\nPRIORITY=-5\n"),
+        ("", "PRIORITY=-5\n"),
+    ],
+)
+def test_shell_variable_is_set_once(run: Run, conf: Path, before: str, after: str) -> None:
+    conf.write_text(before)
+    files = [{"path": str(conf), "variables": {"PRIORITY": -5}}]
+    assert run("oned_conf", files=files, check=True)["diff"][0]["after"] == after
+    assert conf.read_text() == before
+    assert [run("oned_conf", files=files)["changed"] for _ in range(2)] == [True, False]
+    assert (conf.read_text(), stat.S_IMODE(conf.stat().st_mode)) == (after, 0o640)
+
+
+def test_shell_variable_with_special_characters_is_rejected(run: Run, conf: Path) -> None:
+    result = run("oned_conf", files=[{"path": str(conf), "variables": {"PRIORITY": "0; reboot"}}])
+    assert "PRIORITY cannot be set" in result["msg"]
