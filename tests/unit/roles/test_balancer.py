@@ -66,3 +66,11 @@ def test_certificate_tasks_run_only_where_they_are_needed(tmp_path: Path, check:
         "current",
         "exposed",
     }
+
+
+def test_tag_configure_renews_the_certificate(tmp_path: Path) -> None:
+    answers = {"all": {"balancer_info": [CURRENT | {"current": False, "key_usable": False}]}}
+    hosts = {"lb1": {"one_address": "10.0.0.1", "installed": []}}
+    calls = played(tmp_path, PLAY, hosts, answers, "--tags=configure", "--check", one_version="7.4")
+    keys = [given["path"] for _, module, given in calls if module == "openssl_privatekey"]
+    assert keys == ["/etc/haproxy/one.pem.key.new"]
