@@ -1,19 +1,42 @@
-"""Bounds in seconds that a slow or busy machine keeps as well."""
+"""Timeouts and time limits that also hold on a slow or busy machine."""
 
 from __future__ import annotations
 
 import json
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
-# What turn() took there: an agent cost 2 % of a core where it takes this, and 2.9 % where it takes 10 ms.
+# The timeout for anything that is expected to happen. Only a failing test waits this long. At the lowest priority
+# beside a lab, a process gets about 1% of a CPU.
+TIMEOUT_S = 300.0
+# The CPU time of turn() on the machine where the CPU limits of the tests were set.
 MEASURED = 0.0065
 TURNS = 9
 
 
+def wait_until(what: str, condition: Callable[[], object], seconds: float = TIMEOUT_S) -> None:
+    """Poll until a condition holds."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        assert time.monotonic() < deadline, f"{what}: not after {seconds:g} s"
+        time.sleep(0.02)
+
+
+def growing_timeouts(first: float) -> Iterator[float]:
+    """Yield doubling timeouts until the caller leaves the loop, and fail if it never does.
+
+    For a test in which one real timeout must expire for a hung peer, but leave a healthy one enough time.
+    """
+    seconds = first
+    while seconds < TIMEOUT_S / 2:
+        yield seconds
+        seconds *= 2
+    raise AssertionError(f"the expected result did not come with any timeout up to {seconds / 2:g} s")
+
+
 def turn() -> float:
-    """Seconds of a processor for what services written in Python do all day."""
+    """Return the CPU time of a fixed, typical Python workload."""
     started = time.thread_time()
     for number in range(400):
         text = json.dumps({"index": number, "servers": [str(number)] * 20})
@@ -22,14 +45,14 @@ def turn() -> float:
 
 
 def slowness() -> float:
-    """How many times as long anything takes here; 1 on a faster machine as well."""
+    """Return how many times slower this CPU is than the reference, and at least 1."""
     return max(statistics.median(turn() for _ in range(TURNS)) / MEASURED, 1.0)
 
 
 def quickest(measure: Callable[[], float], limit: float, tries: int = 5) -> float:
-    """The least seconds of some tries, of which the first within the limit is the last.
+    """Return the shortest of several measurements, stopping at the first one within the limit.
 
-    Whatever else a machine does delays one or the other; what is wrong with the code delays all.
+    Other load delays some of them, whereas a fault in the code delays all.
     """
     taken = []
     for _ in range(tries):

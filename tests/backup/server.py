@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from tests.drift.play import ROOT
+from tests.pace import TIMEOUT_S
 from tests.zone.ask import wait_for
 
 SSHD = ROOT / ".cache/openssh-server/usr/sbin/sshd"
@@ -65,11 +66,11 @@ class BackupServer:
         log = self._directory / "log"
         with log.open("wb") as stream:
             self._process = subprocess.Popen(command, cwd=self._directory, stderr=stream)
-        assert "Server listening" in wait_for(log.read_text, lambda text: "Server listening" in text, 20)
+        assert "Server listening" in wait_for(log.read_text, lambda text: "Server listening" in text, TIMEOUT_S, 0.05)
 
     def stop(self) -> None:
         self._process.terminate()
-        self._process.wait(20)
+        self._process.wait(TIMEOUT_S)
 
     def authorize(self, key: str) -> None:
         keys = self._directory / "srv/home/.ssh/authorized_keys"

@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import M
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, Command, run
 
+from tests.pace import TIMEOUT_S
 from tests.unit.plugins.modules.mariadb import Server, needs_mariadb, reject_tls
 
 from .documents import vm
@@ -143,7 +144,7 @@ def test_a_failing_producer_fails_the_pipeline():
     with pytest.raises(BackupError, match="sh failed: disk error"):
         run(Command(["sh", "-c", "echo half; echo disk error >&2; exit 1"]), Command(["cat"]))
     with pytest.raises(BackupError, match="false failed"):
-        run(Command(["yes"]), Command(["false"]), timeout=30)
+        run(Command(["yes"]), Command(["false"]), timeout=TIMEOUT_S)
 
 
 def test_vms_keep_their_current_records_and_what_they_use(saved, current):

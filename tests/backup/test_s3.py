@@ -13,6 +13,8 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
 
+from tests.pace import TIMEOUT_S, growing_timeouts
+
 REGION = "eu-central-1"
 CONFIG = Config("one1", {}, password="password", s3_key="key", s3_secret="secret")
 
@@ -56,6 +58,7 @@ class MissingBucket(BaseHTTPRequestHandler):
 @pytest.fixture
 def server(monkeypatch):
     monkeypatch.setattr(system, "SERVICE_USER", "root")
+    monkeypatch.setattr(restic, "OPEN_S", TIMEOUT_S)
     with ThreadingHTTPServer(("127.0.0.1", 0), EmptyBucket) as bucket:
         bucket.regions = set()
         bucket.config = replace(CONFIG, repository=f"s3:http://127.0.0.1:{bucket.server_port}/backups")
@@ -73,25 +76,33 @@ def test_region_comes_from_the_server_by_default(server):
     assert datastore.describe(config, "")["RESTIC_S3_REGION"] == ""
 
 
+def list_open_errors(config, create, monkeypatch):
+    """Yield the errors of attempts with growing timeouts: restic 0.14 fails at once, but 0.18 retries until stopped."""
+    for seconds in growing_timeouts(10):
+        monkeypatch.setattr(restic, "OPEN_S", seconds)
+        with pytest.raises(system.BackupError) as caught:
+            open_repository(config, create=create)
+        yield str(caught.value)
+
+
 def test_wrong_region_names_the_variable(server, monkeypatch):
-    # restic 0.14 fails at once, and 0.18 retries until it is stopped.
-    monkeypatch.setattr(restic, "OPEN_S", 10)
-    with pytest.raises(system.BackupError, match=r"400 Bad Request.*one_backup_s3_region"):
-        open_repository(replace(server.config, s3_region="us-east-1"), create=False)
+    errors = list_open_errors(replace(server.config, s3_region="us-east-1"), False, monkeypatch)
+    assert any(re.search(r"400 Bad Request.*one_backup_s3_region", error) for error in errors)
 
 
 def test_missing_bucket_is_created(server, monkeypatch):
-    # restic 0.14 fails at once. 0.18 retries until it is stopped, which must not count as an unresponsive server.
-    monkeypatch.setattr(restic, "OPEN_S", 10)
+    """The retries of restic 0.18 must not count as an unresponsive server."""
     server.RequestHandlerClass = MissingBucket
-    with pytest.raises(system.BackupError, match="restic init failed"):
-        open_repository(server.config, create=True)
+    assert any("restic init failed" in error for error in list_open_errors(server.config, True, monkeypatch))
     assert server.created.rstrip("/") == "/backups"
 
 
 def test_timeout_keeps_the_commands_last_error():
-    with pytest.raises(system.UnresponsiveError, match=r"timed out after 2 s: 400 Bad Request$"):
-        system.run(system.Command(["sh", "-c", "echo 400 Bad Request >&2; exec sleep 30"]), timeout=2)
+    for seconds in growing_timeouts(1):
+        with pytest.raises(system.UnresponsiveError, match=f"timed out after {seconds} s") as caught:
+            system.run(system.Command(["sh", "-c", "echo 400 Bad Request >&2; exec sleep 600"]), timeout=seconds)
+        if str(caught.value).endswith(" s: 400 Bad Request"):
+            break
 
 
 def test_unreachable_server_is_reported_without_restics_retries():

@@ -24,6 +24,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from plugins.module_utils.cloud.checks.balancer import haproxy_servers
+from tests.pace import TIMEOUT_S
 
 ROOT = Path(__file__).resolve().parents[2]
 HAPROXY = ROOT / ".cache/haproxy/usr/sbin/haproxy"
@@ -112,7 +113,7 @@ class Proxy:
         ):
             try:
                 self._master = run
-                wait_until("HAProxy answers", self._answers)
+                wait_until("HAProxy answers", self._answers, TIMEOUT_S)
                 yield self
             finally:
                 run.terminate()
@@ -149,7 +150,7 @@ class Proxy:
     def say(self, command: str) -> str:
         """Send a command to the runtime API."""
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-            connection.settimeout(5)
+            connection.settimeout(TIMEOUT_S)
             connection.connect(str(self.admin))
             connection.sendall(f"{command}\n".encode())
             return b"".join(iter(lambda: connection.recv(65536), b"")).decode()

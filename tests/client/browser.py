@@ -13,6 +13,8 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
+from tests.pace import TIMEOUT_S
+
 # Disable proxies and the browser's own background traffic.
 SWITCHES = (
     "--headless=new",
@@ -23,7 +25,6 @@ SWITCHES = (
     "--disable-dev-shm-usage",
     "--no-first-run",
 )
-PATIENCE = 60.0  # page timeout, generous for a busy host
 FINDS_LOGIN = (By.ID, "login_form")
 
 
@@ -42,11 +43,12 @@ class Visitor:
         own = (f"--user-data-dir={home / 'profile'}", f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {address}")
         for switch in (*SWITCHES, *own):
             options.add_argument(switch)
+        options.add_experimental_option("browserStartupTimeout", int(TIMEOUT_S * 1000))
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
         environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         service = Service("/usr/bin/chromedriver", env={**environment, "HOME": str(home)})
         self.driver = Chrome(options, service)
-        self.driver.set_page_load_timeout(PATIENCE)
+        self.driver.set_page_load_timeout(TIMEOUT_S)
 
     def close(self) -> None:
         """Quit the browser and its driver."""
@@ -54,11 +56,11 @@ class Visitor:
 
     def wait_for(self, *where: str) -> Any:
         """Wait for an element and return it."""
-        return WebDriverWait(self.driver, PATIENCE).until(lambda driver: driver.find_element(*where))
+        return WebDriverWait(self.driver, TIMEOUT_S).until(lambda driver: driver.find_element(*where))
 
     def wait_until(self, condition: str) -> None:
         """Wait until a JavaScript expression is true."""
-        WebDriverWait(self.driver, PATIENCE).until(lambda driver: driver.execute_script(f"return {condition}"))
+        WebDriverWait(self.driver, TIMEOUT_S).until(lambda driver: driver.execute_script(f"return {condition}"))
 
     def log_in(self, user: str, password: str) -> None:
         """Fill in and submit the login form."""

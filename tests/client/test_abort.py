@@ -7,8 +7,9 @@ import threading
 
 import pytest
 
-from tests.client.abort import KINDS, abort
+from tests.client.abort import KINDS, LONGEST, abort
 from tests.client.rpc import NotReachedError
+from tests.pace import TIMEOUT_S
 
 
 @pytest.mark.parametrize(("count", "seconds"), [(0, 1), (5001, 1), (1, 0), (1, 61)])
@@ -42,12 +43,14 @@ def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
 
         thread = threading.Thread(target=take)
         thread.start()
-        assert abort(f"http://127.0.0.1:{server.getsockname()[1]}/RPC2", count=1, kinds=[kind]) == {kind: 1}
-        thread.join(10)
+        assert abort(f"http://127.0.0.1:{server.getsockname()[1]}/RPC2", count=1, seconds=LONGEST, kinds=[kind]) == {
+            kind: 1
+        }
+        thread.join(TIMEOUT_S)
     assert ends == ["a reset"]
 
 
 def test_refused_connections_are_counted() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
-        assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=30) == {"refused": 50}
+        assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=LONGEST) == {"refused": 50}

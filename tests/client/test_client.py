@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import io
+import socket
 import threading
 import time
 import xmlrpc.client
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
+from dataclasses import replace
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
@@ -17,9 +21,12 @@ from tests.client.calls import Call, from_lines
 from tests.client.rpc import call
 from tests.client.run import Client, Plan
 from tests.client.served import served
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
 Behaviour = Callable[[str, list[object]], object]
+Run = Callable[..., list[Call]]
+SESSION = "oneadmin:secret-of-the-test"
 
 
 @contextmanager
@@ -45,11 +52,9 @@ def serve(behave: Behaviour) -> Iterator[str]:
 class Zone:
     """A fake single-server zone that records its writes and reads."""
 
-    def __init__(self, enough: Path | None = None) -> None:
-        """If `enough` is given, the third read writes that stop file, which ends the client."""
+    def __init__(self) -> None:
         self.names: list[str] = []
         self.reads: list[str] = []
-        self._enough = enough
 
     def __call__(self, method: str, arguments: list[object]) -> object:
         """Respond as oned does."""
@@ -57,53 +62,78 @@ class Zone:
             self.names.append(str(arguments[1]).split('"')[1])
             return [True, len(self.names), 0]
         self.reads.append(method)
-        if len(self.reads) == 3 and self._enough:
-            self._enough.write_text("0")
         if int(str(arguments[1])) <= len(self.names):
             return [True, "<DOCUMENT/>", 0]
         return [False, "no such document", 1024]
 
 
-def run(server: str, seconds: float = 1.6, timeout: float = 0.3, stop_file: Path | None = None) -> list[Call]:
-    """Run a client and return its log."""
-    log = io.StringIO()
-    Client(Plan(server, "oneadmin:secret-of-the-test", "p-", 0.1, timeout, seconds, stop_file), log).run()
-    return from_lines(log.getvalue().splitlines())
+@pytest.fixture
+def run(tmp_path: Path) -> Run:
+    """Provide run(server, enough), which runs a client until its log satisfies `enough`, and returns the log."""
+
+    def run_client(server: str, enough: Callable[[list[Call]], object], **options: Any) -> list[Call]:
+        stop, calls = tmp_path / "stop", []
+
+        def write(line: str) -> None:
+            calls.extend(from_lines([line]))
+            if enough(calls) and not stop.exists():
+                stop.write_text("0")
+
+        plan = replace(Plan(server, SESSION, "p-", 0.1, TIMEOUT_S, TIMEOUT_S, stop), **options)
+        Client(plan, SimpleNamespace(write=write, flush=lambda: None)).run()
+        assert stop.exists(), calls
+        return calls
+
+    return run_client
 
 
-def test_every_acknowledged_write_reached_the_zone_once(tmp_path: Path) -> None:
-    zone = Zone(tmp_path / "enough")
+def count(calls: list[Call], kind: str) -> int:
+    """Count the acknowledged calls of a kind."""
+    return sum((entry.kind, entry.outcome) == (kind, "acknowledged") for entry in calls)
+
+
+def test_every_acknowledged_write_reached_the_zone_once(run: Run) -> None:
+    zone = Zone()
     with serve(zone) as endpoint:
-        calls = run(endpoint, 60, 20, tmp_path / "enough")
+        calls = run(endpoint, lambda calls: count(calls, "write") >= 5 and count(calls, "read") >= 3)
     acknowledged = [entry.name for entry in calls if entry.kind == "write" and entry.outcome == "acknowledged"]
     assert sorted(acknowledged) == sorted(zone.names)
     assert len(set(zone.names)) == len(zone.names) >= 5
-    assert [entry.outcome for entry in calls if entry.kind == "read"].count("acknowledged") >= 3
 
 
-def test_hung_write_is_unknown_not_retried_and_does_not_delay_others() -> None:
+def test_hung_write_is_unknown_not_retried_and_does_not_delay_others(run: Run) -> None:
     zone, over = Zone(), threading.Event()
 
     def hang_once(method: str, arguments: list[object]) -> object:
         answer = zone(method, arguments)
         if "p-000000" in str(arguments[1]):
-            over.wait(60)
+            over.wait(TIMEOUT_S)
             return None
         return answer
 
+    def release_after_three_writes(calls: list[Call]) -> bool:
+        if count(calls, "write") >= 3:
+            over.set()
+        return any(entry.name == "p-000000" for entry in calls)
+
     with serve(hang_once) as endpoint:
-        writes = [entry for entry in run(endpoint, timeout=1.0) if entry.kind == "write"]
-        over.set()
+        writes = [entry for entry in run(endpoint, release_after_three_writes) if entry.kind == "write"]
     (hung,) = [entry for entry in writes if entry.name == "p-000000"]
     assert hung.outcome == "unknown"
-    assert 0.9 < hung.done - hung.sent < 30
     assert zone.names.count(hung.name) == 1
     assert [entry for entry in writes if entry.outcome == "acknowledged" and entry.done < hung.done]
 
 
-def test_write_to_a_dead_server_is_a_definite_failure() -> None:
+def test_write_without_a_response_times_out(run: Run) -> None:
+    with socket.create_server(("127.0.0.1", 0), backlog=4096) as hung:
+        first, *_others = run(f"http://127.0.0.1:{hung.getsockname()[1]}/RPC2", bool, timeout=0.5)
+    assert (first.outcome, "TimeoutError" in first.reason) == ("unknown", True)
+    assert 0.4 < first.done - first.sent < TIMEOUT_S / 2
+
+
+def test_write_to_a_dead_server_is_a_definite_failure(run: Run) -> None:
     """Nothing was sent, so the outcome is certain."""
-    writes = [entry for entry in run(f"http://127.0.0.1:{free_port()}/RPC2", seconds=0.5) if entry.kind == "write"]
+    writes = [entry for entry in run(f"http://127.0.0.1:{free_port()}/RPC2", bool) if entry.kind == "write"]
     assert {entry.outcome for entry in writes} == {"failed"}
     assert all("not reached" in entry.reason for entry in writes)
 
@@ -117,12 +147,12 @@ def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.Monk
 def test_closed_connection_gives_unknown_outcome() -> None:
     """The write may have been applied although no response arrived."""
     with serve(lambda *_: None) as endpoint:
-        assert call(endpoint, "one.document.allocate", ("s", "t", 1), 10).outcome == "unknown"
+        assert call(endpoint, "one.document.allocate", ("s", "t", 1), TIMEOUT_S).outcome == "unknown"
 
 
 def test_rejected_call_fails_with_oneds_message() -> None:
     with serve(lambda *_: [False, "oned cluster in election mode", 8192]) as endpoint:
-        answer = call(endpoint, "one.document.allocate", ("s", "t", 1), 10)
+        answer = call(endpoint, "one.document.allocate", ("s", "t", 1), TIMEOUT_S)
     assert answer.outcome == "failed"
     assert "election mode" in answer.reason
 
@@ -131,37 +161,32 @@ def test_run_ends_by_stop_file_or_time_limit(tmp_path: Path) -> None:
     """The test that injects the fault sets the stop time. Without it, the time limit applies."""
     stop = tmp_path / "stop"
     stop.write_text(f"{time.time() + 0.5}")
-    with ExitStack() as stack:
-        endpoint = stack.enter_context(serve(Zone()))
-        started = time.monotonic()
-        run(endpoint, seconds=30, stop_file=stop)
-        assert time.monotonic() - started < 15
-        started = time.monotonic()
-        run(endpoint, seconds=0.5, stop_file=tmp_path / "never")
-        assert time.monotonic() - started < 15
+    with serve(Zone()) as endpoint:
+        for seconds, stop_file in ((TIMEOUT_S, stop), (0.5, tmp_path / "never")):
+            started = time.monotonic()
+            Client(Plan(endpoint, SESSION, "p-", seconds=seconds, stop_file=stop_file), io.StringIO()).run()
+            assert time.monotonic() - started < TIMEOUT_S / 2
 
 
-def test_credentials_are_not_in_log_or_plan_repr() -> None:
+def test_credentials_are_not_in_log_or_plan_repr(run: Run) -> None:
     with serve(lambda *_: [False, "no", 256]) as endpoint:
-        assert "secret-of-the-test" not in "".join(entry.to_line() for entry in run(endpoint, seconds=0.5))
-    assert "secret-of-the-test" not in repr(Plan("x", "oneadmin:secret-of-the-test", "p-"))
+        assert "secret-of-the-test" not in "".join(entry.to_line() for entry in run(endpoint, bool))
+    assert "secret-of-the-test" not in repr(Plan("x", SESSION, "p-"))
 
 
-def test_reads_use_their_own_endpoint_and_interval(tmp_path: Path) -> None:
-    enough = tmp_path / "enough"
-    zone, reads = Zone(), Zone(enough)
+def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
+    def writes_outpace_reads(calls: list[Call]) -> bool:
+        turns = [int(entry.name.removeprefix("read ")) for entry in calls if entry.kind == "read"]
+        return len(turns) >= 3 and count(calls, "write") > 2 * max(turns)
+
+    zone, reads = Zone(), Zone()
     started = time.monotonic()
     with serve(zone) as endpoint, serve(reads) as other:
-        log = io.StringIO()
-        plan = Plan(endpoint, "s", "p-", 0.1, 1.5, 60, stop_file=enough, read_server=other, read_interval=0.5)
-        Client(plan, log).run()
+        calls = run(endpoint, writes_outpace_reads, read_server=other, read_interval=0.5)
     assert set(reads.reads) == {"one.document.info"}
     assert len(zone.names) <= (time.monotonic() - started) / 0.1 + 1
-    calls = from_lines(log.getvalue().splitlines())
-    turns = max(int(call.name.removeprefix("read ")) for call in calls if call.kind == "read")
-    assert len(zone.names) > 2 * turns, "five writes in the time of a read, on a fast machine"
     assert {(call.kind, call.server) for call in calls} == {("write", endpoint), ("read", other)}
-    assert plan.at_once(0.02) >= 15
+    assert Plan(endpoint, SESSION, "p-", timeout=1.5).at_once(0.02) >= 15
 
 
 @pytest.mark.parametrize(

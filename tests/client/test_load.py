@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from http.server import BaseHTTPRequestHandler
 
@@ -9,34 +10,38 @@ import pytest
 
 from tests.client.load import Load, load
 from tests.client.served import served
+from tests.pace import TIMEOUT_S, wait_until
 
 
 def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
-    """The rate stays at 20 per second although each request takes 0.2 s."""
-    status = [200]
+    """The server holds its responses until 20 requests are open."""
+    status, received, release = [200], [], threading.Event()
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            time.sleep(0.2)
-            self.send_response(status[0])
-            self.send_header("X-Served-By", f"fe{status[0]}")
+            code = status[0]
+            received.append(code)
+            release.wait(TIMEOUT_S)
+            self.send_response(code)
+            self.send_header("X-Served-By", f"fe{code}")
             self.end_headers()
 
     with served(Handler) as base:
         began = time.monotonic()
-        with load(base, "", 20) as asking:
-            time.sleep(1)
+        with load(base, "", 20, TIMEOUT_S) as asking:
+            wait_until("20 open requests", lambda: len(received) >= 20)
+            # After a stall, the generator catches up.
+            wait_until("the rate", lambda: len(asking._under_way) > 15 * (time.monotonic() - began))
             status[0] = 503
             turned = time.time()
-            time.sleep(1)
-            asked = time.monotonic() - began
-    # Sequential requests would reach only five per second.
-    assert 10 * asked < len(asking.asked) <= 20 * (time.monotonic() - began) + 1
-    assert asking.wrong
+            release.set()
+            wait_until("a later response", lambda: asking.served(turned))
+    assert len(asking.asked) <= 20 * (time.monotonic() - began) + 1
+    assert {one.wrong for one in asking.asked} == {"", "HTTP 503"}
     assert {one.wrong for one in asking.wrong} == {"HTTP 503"}
-    assert asking.served(turned + 0.3) == {"fe503"}
+    assert (asking.served(), asking.served(turned)) == ({"fe200", "fe503"}, {"fe503"})
     with load(base, "", 20) as asking:
-        time.sleep(0.3)
+        wait_until("a result", lambda: asking.asked)
     assert all("not reached" in one.wrong for one in asking.asked)
 
 

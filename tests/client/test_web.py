@@ -12,6 +12,7 @@ from tests.client.calls import Call, Outcome
 from tests.client.judge import Fault, Sessions, judge_sessions, turns
 from tests.client.served import served
 from tests.client.web import Browser
+from tests.pace import TIMEOUT_S
 
 WORD = "oneadmin:word"
 LOGIN, INSIDE = b"<form id='login_form'>", b"<script>var csrftoken = 'abc';</script>"
@@ -55,7 +56,7 @@ class Site:
 def test_lost_session_is_detected_and_login_starts_a_new_one() -> None:
     site = Site()
     with site.served() as base:
-        browser = Browser(base, WORD, "", 10.0)
+        browser = Browser(base, WORD, "", TIMEOUT_S)
         assert browser.page().outcome == "logged out"
         assert browser.login().outcome == "acknowledged"
         inside = browser.page()
@@ -71,10 +72,10 @@ def test_wrong_password_error_page_and_dead_server_are_failures() -> None:
     """None of these is mistaken for a lost session."""
     site = Site()
     with site.served() as base:
-        assert Browser(base, "oneadmin:other", "", 10.0).login().outcome == "failed"
+        assert Browser(base, "oneadmin:other", "", TIMEOUT_S).login().outcome == "failed"
         site.status = 503
-        assert Browser(base, WORD, "", 10.0).page().outcome == "failed"
-    assert Browser(base, WORD, "", 10.0).page().outcome == "failed"
+        assert Browser(base, WORD, "", TIMEOUT_S).page().outcome == "failed"
+    assert Browser(base, WORD, "", TIMEOUT_S).page().outcome == "failed"
 
 
 def page(sent: float, outcome: Outcome = "acknowledged", balancer: str = "lb1", session: int = 1) -> Call:

@@ -20,13 +20,15 @@ from tests.guests import board, ipmi
 README = Path(__file__).resolve().parents[2] / "roles/vm_failover/README.md"
 WRAPPER = README.parents[2] / "plugins/daemons/vm_failover/ipmitool"
 LOOPBACK, PASSWORD = "127.0.0.1", "made-up-word"
+# The agents' defaults, from 3 to 20 s, are too short for a busy machine.
+TIMEOUTS = dict.fromkeys(("login_timeout", "shell_timeout", "power_timeout"), 60)
 
 
 @pytest.fixture
 def ipmi_bmc(tmp_path, monkeypatch):
     monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils.zone.bmc.IPMITOOL_WRAPPER", str(WRAPPER))
     with ipmi.serving(LOOPBACK, "cloud", PASSWORD, tmp_path) as settings:
-        yield {**settings, "power_wait": 0}
+        yield {**settings, "power_wait": 0, **TIMEOUTS}
 
 
 @pytest.fixture
@@ -39,7 +41,7 @@ def redfish_bmc(tmp_path, monkeypatch):
     example = next(text for text in re.findall(r"```yaml(.*?)```", README.read_text(), re.DOTALL) if "redfish" in text)
     lab = SimpleNamespace(gateway=LOOPBACK, hosts=[SimpleNamespace(name="1")])
     with board.serving(lab, "cloud", password, tmp_path) as server:
-        here = {"ip": LOOPBACK, "ipport": server.server_address[1], "password": password}
+        here = {"ip": LOOPBACK, "ipport": server.server_address[1], "password": password, **TIMEOUTS}
         yield yaml.safe_load(example)["vm_failover_board"] | here
 
 

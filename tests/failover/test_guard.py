@@ -18,6 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph,
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
 
+from tests.pace import TIMEOUT_S
 from tests.programs import DAEMONS
 
 OWN = "10.1.0.1"
@@ -26,10 +27,10 @@ MONITORS = {OWN, "10.1.0.2", "10.1.0.3"}
 # A qemu test double. It maps the libraries named on its standard input, as qemu does for a disk, even a hot-plugged
 # one.
 QEMU = """
-import mmap, sys, time
+import mmap, sys
 libraries = [mmap.mmap(file.fileno(), 0) for file in (open(name, "r+b") for name in input().split())]
 print(flush=True)
-time.sleep(60)
+sys.stdin.read()
 """
 
 
@@ -87,8 +88,8 @@ def guests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[sub
 
 
 def running(guests: Sequence[subprocess.Popen[bytes]], wanted: list[bool]) -> list[bool]:
-    """Return which processes run, waiting up to a second for signals to take effect."""
-    for _try in range(100):
+    """Return which processes run, waiting for signals to take effect."""
+    for _try in range(int(TIMEOUT_S / 0.01)):
         texts = [Path(f"/proc/{one.pid}/stat").read_text() for one in guests]
         found = [text.rpartition(")")[2].split()[0] != "T" for text in texts]
         if found == wanted:

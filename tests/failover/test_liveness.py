@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import socket
 import threading
-import time
 from contextlib import suppress
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -16,10 +16,12 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
 
+from tests.pace import TIMEOUT_S, wait_until
+
 LOOPBACK, NODE = "127.0.0.1", "node0"
 WORKS, HANGS, STOPPED = "works", "hangs", "stopped"
-# The real timeout for a service that hangs, and for one that must respond even on a busy host.
-SHORT_S, LONG_S = 0.05, 20.0
+# The real timeout for a service that hangs.
+SHORT_S = 0.05
 
 
 class Rig:
@@ -45,7 +47,10 @@ class Rig:
         monkeypatch.setattr(monitor, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self._end_exchange))
         monkeypatch.setattr(monitor, "knock", self._knock)
         monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f"echo Welcome; cat {directory}/key"))
+        monkeypatch.setattr(ssh, "run", partial(ssh.run, timeout=TIMEOUT_S))
         monkeypatch.setattr(agents, "KEY_RETRY_S", 0.0)
+        monkeypatch.setattr(agents, "CONNECT_TIMEOUT_S", TIMEOUT_S)
+        monkeypatch.setattr(service, "IDLE_TIMEOUT_S", TIMEOUT_S)
         monkeypatch.setattr(domains, "STATUS_DIRECTORY", directory / "status")
         monkeypatch.setattr(domains, "LOG_DIRECTORY", directory / "logs")
 
@@ -81,7 +86,7 @@ class Rig:
             connection.sendall(b"SSH-2.0-mock\r\n")
 
     def _set_timeout(self, port):
-        self.monkeypatch.setattr(agents, "RESPONSE_TIMEOUT_S", SHORT_S if port in self.hanging else LONG_S)
+        self.monkeypatch.setattr(agents, "RESPONSE_TIMEOUT_S", SHORT_S if port in self.hanging else TIMEOUT_S)
 
     def _knock(self, address, port):
         self._set_timeout(port)
@@ -167,7 +172,7 @@ def test_a_slow_agent_is_not_hung_but_its_report_expires(rig, monkeypatch):
         return channel
 
     monkeypatch.setattr(rig.agents, "open_channel", open_impatiently)
-    monkeypatch.setattr(rig.agent, "report", lambda: release.wait(LONG_S) and report())
+    monkeypatch.setattr(rig.agent, "report", lambda: release.wait(TIMEOUT_S) and report())
     seen = rig.watch(24)
     release.set()
     assert not any(one.unresponsive for one in seen)
@@ -217,14 +222,12 @@ def test_a_changed_key_is_fetched_and_then_needs_no_ssh(rig, monkeypatch):
 
 def test_an_agent_without_vms_waits_to_report_the_hosts_shutdown(rig, monkeypatch):
     monkeypatch.setattr(service, "system_is_stopping", lambda: True)
-    monkeypatch.setattr(service, "ANNOUNCE_TIMEOUT_S", LONG_S)
+    monkeypatch.setattr(service, "ANNOUNCE_TIMEOUT_S", TIMEOUT_S)
     rig.start()
     rig.agent._domains.update()
     assert not rig.query().shutting_down
     stop = threading.Thread(target=rig.agent._stop)
     stop.start()
-    deadline = time.monotonic() + LONG_S / 2
-    while not rig.query().shutting_down:
-        assert time.monotonic() < deadline
-    stop.join(LONG_S / 2)
+    wait_until("the agent reports the shutdown", lambda: rig.query().shutting_down)
+    stop.join(TIMEOUT_S / 2)
     assert not stop.is_alive()

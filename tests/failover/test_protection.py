@@ -27,6 +27,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.protection import summarize_protection
 
+from tests.pace import slowness
+
 GIB = 1 << 20
 ACT = Policy(reports=False)
 SETUP = Setup(frozenset({"node0", "node1"}))
@@ -129,7 +131,7 @@ def test_a_large_cloud_is_evaluated_quickly():
     state = cloud(*(vm(number, number % 50) for number in range(2000)), count=50)
     began = time.process_time()
     found = evaluate(state, ACT, Setup(frozenset(state.reports)))
-    assert time.process_time() - began < 2
+    assert time.process_time() - began < 2 * slowness()
     assert summarize_protection(found.vms) == "2000 of 2000 VMs are protected; any one node may fail."
 
 

@@ -18,6 +18,8 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.pace import TIMEOUT_S
+
 QUICK = settings(max_examples=40)
 KEY = b"key-of-the-test"
 seconds, vms = st.floats(-1e9, 1e9), st.frozensets(st.integers(0, 2**31), max_size=5)
@@ -32,8 +34,8 @@ def connected(manager_key=KEY, agent_key=KEY):
     """Yield the channels of the manager and the agent, and their sockets."""
     near, far = socket.socketpair()
     with near, far:
-        near.settimeout(10)
-        far.settimeout(10)
+        near.settimeout(TIMEOUT_S)
+        far.settimeout(TIMEOUT_S)
         agent = Channel(far, agent_key, is_agent=True)
         yield Channel(near, manager_key), agent, near, far
 

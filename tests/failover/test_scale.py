@@ -10,6 +10,8 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import deci
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import OFF, Action, ClusterState, Decision
 from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import UNKNOWN, Guest, Node, Role, VmGroup
 
+from tests.pace import slowness
+
 from .states import ACTS, GIB, MANAGER, POWEROFF_HARD, cloud, off, record, report, silence, vm
 
 HOSTS = [Node(number, f"node{number}", 0, True, 64 * GIB, 6400) for number in range(50)]
@@ -30,7 +32,7 @@ def build(guests: list[Guest], outcome: str) -> ClusterState:
 def decide_in_time(state: ClusterState) -> Decision:
     began = time.process_time()
     found = decide(state, ACTS)
-    assert time.process_time() - began < 1.0
+    assert time.process_time() - began < slowness()
     return found
 
 

@@ -10,7 +10,32 @@ global.tokenIndex ??= {}
 
 const tokensOf = (user) => (global.sessionStore[user] ??= { tokens: [] }).tokens
 
+// With MANUAL_TIMEOUTS, the timeout of a request to the cache expires only when a test says so. Shorter timers are the pauses between
+// synchronizations, which run as usual and are recorded.
+const timeouts = new Map()
+const pauses = []
+if (process.env.MANUAL_TIMEOUTS) {
+  const { setTimeout, clearTimeout } = global
+  global.setTimeout = (callback, ms) => {
+    if (ms < 1000) {
+      pauses.push(ms)
+      return setTimeout(callback, ms)
+    }
+    const handle = {}
+    timeouts.set(handle, callback)
+    return handle
+  }
+  global.clearTimeout = (handle) => timeouts.delete(handle) || clearTimeout(handle)
+}
+
 const answers = {
+  pauses: () => JSON.stringify(pauses),
+  pending: () => String(timeouts.size > 0),
+  expire: () => {
+    timeouts.forEach((callback) => callback())
+    timeouts.clear()
+    return 'expired'
+  },
   // A user's logins share one token until it expires, and each login adds another entry for it.
   login: ({ user, expires }) => {
     const live = tokensOf(user).find((login) => login.expires > Date.now() / 1000)

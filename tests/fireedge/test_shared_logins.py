@@ -3,27 +3,32 @@
 
 from __future__ import annotations
 
+import json
 import signal
 import socket
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from statistics import median
 
 import pytest
 
-from lab.standin.sunstone.tests.services import Cache, wait_until
+from lab.standin.sunstone.tests.services import Cache
 from tests.fireedge.web import Web
+from tests.pace import TIMEOUT_S, wait_until
 
-# Seconds within which a login and a logout must take effect on all web hosts.
-KNOWN_S = 0.5
-ENDED_S = 2.0
+# The time within which a login or a logout must take effect on all web hosts.
+PROPAGATION_MS = 500
 
 
-def seconds_until(true: Callable[[], bool]) -> float:
-    began = time.monotonic()
-    wait_until("it is true", true)
-    return time.monotonic() - began
+def synchronize(*webs: Web) -> int:
+    """Wait for one complete synchronization of each host in turn. Return the sum of their longest pauses in ms."""
+    total = 0
+    for web in webs:
+        # The first one to end may already have been in progress.
+        wanted = len(json.loads(web.ask("pauses"))) + 2
+        wait_until("a synchronization", lambda web=web, wanted=wanted: len(json.loads(web.ask("pauses"))) >= wanted)
+        total += max(json.loads(web.ask("pauses")))
+    return total
 
 
 def held(cache: Cache) -> bytes:
@@ -36,7 +41,10 @@ def held(cache: Cache) -> bytes:
 
     wait_until("memcached lists its items", lists)  # memcached lists nothing while busy with its items
     (item,) = listed
-    with socket.create_connection(("127.0.0.1", cache.port), 5) as connection, connection.makefile("rwb") as stream:
+    with (
+        socket.create_connection(("127.0.0.1", cache.port), TIMEOUT_S) as connection,
+        connection.makefile("rwb") as stream,
+    ):
         stream.write(f"get {item}\r\n".encode())
         stream.flush()
         return stream.read(int(stream.readline().split()[3]))
@@ -56,7 +64,7 @@ def machine(tmp_path: Path, cache: Cache) -> Iterator[Callable[..., Web]]:
     made: list[Web] = []
 
     def make(name: str, **given: str) -> Web:
-        made.append(Web(tmp_path, name, cache.port, **given))
+        made.append(Web(tmp_path, name, cache.port, manual_timeouts=True, **given))
         made[-1].start()
         return made[-1]
 
@@ -86,16 +94,14 @@ def test_login_and_logout_apply_to_all_web_hosts(webs: tuple[Web, Web]) -> None:
 def test_logins_and_logouts_propagate_quickly(webs: tuple[Web, Web]) -> None:
     """Every login gets the same token, because it is derived from the user and the expiry time."""
     a, b = webs
-    expires = int(time.time()) + 600
-    tokens, known, ended = set(), [], []
-    for _ in range(7):
-        tokens.add(a.ask("login", user="ada", expires=expires))
-        known.append(seconds_until(lambda: b.knows("ada", *tokens)))
-        a.ask("logout", token=min(tokens))
-        ended.append(seconds_until(lambda: not b.knows("ada", *tokens)))
-    # Use the median, because other load may briefly occupy the CPU.
-    assert median(known) < KNOWN_S
-    assert median(ended) < ENDED_S
+    expires = int(time.time()) + 3600
+    for _ in range(3):
+        token = a.ask("login", user="ada", expires=expires)
+        assert synchronize(a, b) < PROPAGATION_MS
+        assert b.knows("ada", token)
+        a.ask("logout", token=token)
+        assert synchronize(a, b) < PROPAGATION_MS
+        assert not b.knows("ada", token)
 
 
 def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, Web], cache: Cache) -> None:
@@ -120,14 +126,12 @@ def test_hung_cache_does_not_delay_requests(webs: tuple[Web, Web], cache: Cache)
     token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
     cache.freeze()
+    timed_out = "cannot share logins with other web hosts: timed out"
+    wait_until("a logs the timeout", lambda: a.ask("expire") and timed_out in a.log.read_text())
+    wait_until("a waits for the cache again", lambda: a.ask("pending") == "true")
     other = a.login("bob")
-    waits = []
-    while "cannot share logins with other web hosts: timed out" not in a.log.read_text():
-        began = time.monotonic()
-        assert a.knows("ada", token) and a.knows("bob", other)
-        waits.append(time.monotonic() - began)
-    assert sum(waits) > 0.5
-    assert max(waits) < 0.5
+    assert a.knows("ada", token) and a.knows("bob", other)
+    assert a.ask("pending") == "true"
     cache.thaw()
     wait_until("b knows him", lambda: b.knows("bob", other))
     wait_until("a says so", lambda: a.log.read_text().endswith("logins are shared again\n"))
@@ -153,10 +157,12 @@ def test_host_frozen_during_a_logout_learns_of_it(webs: tuple[Web, Web], cache: 
 
 def test_login_expires_on_all_hosts(webs: tuple[Web, Web]) -> None:
     a, b = webs
-    token = a.login("ada", 4)
+    token = a.login("ada")
     wait_until("b knows her", lambda: b.knows("ada", token))
+    for web in webs:
+        web.ask("later", seconds=3601)
     wait_until("it ends", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
-    assert a.login("ada") != token
+    assert a.login("ada", 7200) != token
 
 
 def test_cache_contents_are_not_plaintext(webs: tuple[Web, Web], cache: Cache) -> None:
@@ -210,7 +216,7 @@ def test_fireedge_exits_if_its_port_is_in_use(machine: Callable[..., Web]) -> No
     with web.log.open("w"):
         other = web.process
         web.begin()
-        assert web.process.wait(20) == 1
+        assert web.process.wait(TIMEOUT_S) == 1
         web.process = other
     assert "EADDRINUSE" in web.log.read_text()
     assert web.login("ada")

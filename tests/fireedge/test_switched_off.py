@@ -15,6 +15,7 @@ import pytest
 from lab.standin.tests.conftest import maria
 from lab.standin.tests.fireedge import PROGRAM, FireEdge
 from lab.standin.tests.zone import NUMBERS, SESSION, Database, Oned, wait_for
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 from tests.unit.roles.pretended import played, role
 
@@ -87,6 +88,6 @@ def test_logins_and_calls_work_after_the_first_login(fireedge: FireEdge) -> None
 def test_fireedge_exits_when_it_cannot_open_its_port(fireedge: FireEdge) -> None:
     environment = {**os.environ, "ONE_LOCATION": str(fireedge.root)}
     with socket.create_server(("127.0.0.1", fireedge.port)):
-        done = subprocess.run(["node", PROGRAM], env=environment, capture_output=True, timeout=30, check=False)
+        done = subprocess.run(["node", PROGRAM], env=environment, capture_output=True, timeout=TIMEOUT_S, check=False)
     assert done.returncode == 1
     assert b"EADDRINUSE" in done.stderr

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from lab.standin.sunstone.tests.services import Cache, wait_until
+from lab.standin.sunstone.tests.services import Cache
 from tests.balancer.proxy import Proxy, rendered
 from tests.fireedge.web import Web
+from tests.pace import wait_until
 from tests.ports import free_port
 
 ADDRESSES = {"a": "127.0.7.11", "b": "127.0.7.12", "first": "127.0.0.1", "second": "127.0.0.1"}

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from urllib.parse import urlencode
 
-from lab.standin.sunstone.tests.services import wait_until
+from tests.pace import TIMEOUT_S, wait_until
 from tests.ports import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -20,7 +20,15 @@ LOADED = [ROOT / f"roles/fireedge/files/{name}.js" for name in ("local_oned", "l
 class Web:
     """A web host: the role's preload scripts, and a test double that keeps logins as FireEdge does."""
 
-    def __init__(self, folder: Path, name: str, cache_port: int, release: str = "7.4.0-1", key: str = "k" * 32) -> None:
+    def __init__(
+        self,
+        folder: Path,
+        name: str,
+        cache_port: int,
+        release: str = "7.4.0-1",
+        key: str = "k" * 32,
+        manual_timeouts: bool = False,
+    ) -> None:
         """Set up the host's files and environment without starting it."""
         self.log = folder / f"{name}.log"
         self._port = free_port()
@@ -34,6 +42,7 @@ class Web:
             "ONE_LOCATION": str(home),
             "NODE_OPTIONS": " ".join(f"--require={path}" for path in LOADED),
             "FIREEDGE_CACHE": f"127.0.0.1:{cache_port}",
+            "MANUAL_TIMEOUTS": "yes" if manual_timeouts else "",
             "ONE_XMLRPC": "http://127.0.0.1:12633/RPC2",
         }
 
@@ -62,14 +71,14 @@ class Web:
         self.process.wait()
 
     def ask(self, what: str, **given: str | float) -> str:
-        connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=10)
+        connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=TIMEOUT_S)
         try:
             connection.request("GET", f"/{what}?{urlencode(given)}")
             return connection.getresponse().read().decode()
         finally:
             connection.close()
 
-    def login(self, user: str, lasts: int = 600) -> str:
+    def login(self, user: str, lasts: int = 3600) -> str:
         return self.ask("login", user=user, expires=int(time.time()) + lasts)
 
     def knows(self, user: str, token: str) -> bool:

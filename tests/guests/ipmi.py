@@ -9,6 +9,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests.pace import TIMEOUT_S
 from tests.zone.ask import wait_for
 
 SIMULATOR = Path(__file__).resolve().parents[2] / ".cache/openipmi/usr/bin/ipmi_sim"
@@ -38,7 +39,7 @@ def serving(address: str, user: str, password: str, directory: Path) -> Iterator
         (directory / name).write_text(text)
     with subprocess.Popen([SIMULATOR, "-n", "-c", "lan.conf", "-f", "commands", "-s", directory], cwd=directory) as bmc:
         try:
-            assert wait_for(lambda: f":{port:04X} " in Path("/proc/net/udp").read_text(), bool, 10)
+            assert wait_for(lambda: f":{port:04X} " in Path("/proc/net/udp").read_text(), bool, TIMEOUT_S, 0.05)
             login = {"username": user, "password": password}
             # The simulator does not list its cipher suites, and ipmitool would wait for that list.
             yield {"agent": "fence_ipmilan", "ip": address, "ipport": port, **login, "lanplus": True, "cipher": 3}

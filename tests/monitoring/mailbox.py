@@ -13,6 +13,8 @@ from pathlib import Path
 from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import SMTP, AuthResult
 
+from tests.pace import TIMEOUT_S
+
 # The prompts of Postfix, Dovecot and Exchange for the mechanism LOGIN. Alertmanager knows no others.
 SMTP.AuthLoginUsernameChallenge, SMTP.AuthLoginPasswordChallenge = "Username:", "Password:"
 
@@ -35,7 +37,8 @@ class Mailbox:
     def __init__(self, address: str, port: int, user: str, password: str, directory: Path) -> None:
         self.mails: list[Mail] = []
         self.certificate, key = directory / "smtp.crt", directory / "smtp.key"
-        request = f"req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=smtp -addext subjectAltName=IP:{address}"
+        algorithm = "ec -pkeyopt ec_paramgen_curve:P-256"
+        request = f"req -x509 -newkey {algorithm} -nodes -days 2 -subj /CN=smtp -addext subjectAltName=IP:{address}"
         command = ["openssl", *request.split(), "-keyout", key, "-out", self.certificate]
         subprocess.run(command, check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -45,6 +48,7 @@ class Mailbox:
             self,
             hostname=address,
             port=port,
+            ready_timeout=TIMEOUT_S,
             tls_context=context,
             require_starttls=True,
             auth_required=True,

@@ -24,6 +24,7 @@ from selenium.webdriver.common.by import By
 
 from tests.client.browser import Visitor
 from tests.monitoring.timeline import ROOT, Timeline, configure, down, vms
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
 HERE = "127.0.0.1"
@@ -32,7 +33,9 @@ HTML = "<img src=x onerror=alert(1)></td><script>alert(2)</script>"
 
 
 @pytest.fixture
-def config(tmp_path):
+def config(tmp_path, monkeypatch):
+    monkeypatch.setattr(collector, "TIMEOUT_S", TIMEOUT_S)
+    monkeypatch.setattr(exporter.Handler, "timeout", TIMEOUT_S)
     probes = complete_probes({"monitoring": {"address": HERE}})
     return configure(tmp_path, hosts={"fe1": {"address": HERE, "groups": ["caches"]}}, port=free_port(), probes=probes)
 
@@ -48,8 +51,22 @@ def server(config, monkeypatch):
         running.shutdown()
 
 
+@pytest.fixture(scope="module")
+def browser(tmp_path_factory):
+    with contextlib.closing(Visitor(tmp_path_factory.mktemp("home"), HERE, None)) as running:
+        yield running
+
+
+@pytest.fixture
+def visitor(browser):
+    """Provide the shared browser without an earlier test's page and errors."""
+    browser.driver.get("about:blank")
+    browser.errors()
+    return browser
+
+
 def status(config, path, session=""):
-    with contextlib.closing(HTTPConnection(HERE, config.port, timeout=60)) as connection:
+    with contextlib.closing(HTTPConnection(HERE, config.port, timeout=TIMEOUT_S)) as connection:
         connection.request(
             "GET", path, headers={"Authorization": f"Basic {base64.b64encode(session.encode()).decode()}"}
         )
@@ -58,7 +75,7 @@ def status(config, path, session=""):
 
 def test_probe_results_and_events_reach_the_collector(config, server):
     assert collector.fetch(HERE, config.port) == {"msg": "nebula-probes has no results"}
-    probes = complete_probes({"cache": {"address": HERE, "port": str(free_port())}})
+    probes = complete_probes({"timeout": TIMEOUT_S, "cache": {"address": HERE, "port": str(free_port())}})
     prober.Prober(replace(config, probes=probes)).run_once()
     events.record(config.events, "node1", "fenced")
     found = collector.fetch(HERE, config.port)
@@ -70,7 +87,7 @@ def test_a_blocked_probe_is_not_repeated_until_it_exits(config, monkeypatch):
     """On hung FUSE storage, a process outlives SIGKILL."""
     signal_group, killed = os.killpg, []
     monkeypatch.setattr(os, "killpg", lambda pid, number: killed.append(pid) if number else signal_group(pid, 0))
-    monkeypatch.setattr(prober.checks, "probes", lambda _options: {"share": (lambda: time.sleep(60), 0.1)})
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {"share": (lambda: time.sleep(600), 0.1)})
     probing = prober.Prober(replace(config, probes=complete_probes({})))
     try:
         for _round in range(3):
@@ -131,21 +148,20 @@ def test_authorization_header_parses_to_a_printable_session_or_none(header):
     assert not session or (":" in session and session.isprintable())
 
 
-def test_page_refreshes_and_escapes_html(config, server, tmp_path):
+def test_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
     cloud = Timeline(tmp_path)
     cloud.record("node1", f"Restarting {HTML} on node2", HTML)
     cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
     server.evaluator.publish(cloud.snapshot)
-    with contextlib.closing(Visitor(tmp_path / "home", HERE, None)) as visitor:
-        visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status")
-        server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
-        for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
-            visitor.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
-            assert visitor.driver.execute_script("return document.body.innerText").count(HTML) >= 2
-            assert visitor.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
-        assert visitor.errors() == []
-        server.evaluator.page = ""
-        visitor.wait_until("!document.getElementById('stale').hidden")
+    visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status")
+    server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
+    for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
+        visitor.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
+        assert visitor.driver.execute_script("return document.body.innerText").count(HTML) >= 2
+        assert visitor.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
+    assert visitor.errors() == []
+    server.evaluator.page = ""
+    visitor.wait_until("!document.getElementById('stale').hidden")
 
 
 # The ports whose digits are on more than one line.
@@ -161,14 +177,13 @@ return split;
 """
 
 
-def test_urls_never_wrap_inside_the_port(config, server, tmp_path):
+def test_urls_never_wrap_inside_the_port(config, server, visitor, tmp_path):
     health = Timeline(tmp_path).run(10).snapshot.health
-    with contextlib.closing(Visitor(tmp_path / "home", HERE, None)) as visitor:
-        for length in range(1, 30, 3):
-            urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")
-            server.evaluator.page = cloud_page({**health, **urls})
-            visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status/")
-            assert visitor.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
-            for width in (700, 1200):
-                visitor.driver.set_window_size(width, 900)
-                assert visitor.driver.execute_script(SPLIT_PORTS) == [], (length, width)
+    for length in range(1, 30, 3):
+        urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")
+        server.evaluator.page = cloud_page({**health, **urls})
+        visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status/")
+        assert visitor.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
+        for width in (700, 1200):
+            visitor.driver.set_window_size(width, 900)
+            assert visitor.driver.execute_script(SPLIT_PORTS) == [], (length, width)

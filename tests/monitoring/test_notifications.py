@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring import chat, config
+from ansible_collections.nebula.ha.plugins.module_utils.monitoring import alertmanager, chat, config
 from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager import (
     Alertmanager,
     AlertmanagerError,
@@ -29,6 +29,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
 
 from tests.monitoring.mailbox import Mailbox
 from tests.monitoring.timeline import FILES, ROOT
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 from tests.zone.ask import wait_for
 
@@ -43,7 +44,6 @@ LAUNCHER = (
     UNPACKED,
 )
 PASSWORD = "p\"a's\\s {{ wörd }} #"
-WAIT_S = 120
 TELEGRAM_RESPONSE = b'{"ok": true, "result": {"message_id": 1, "chat": {"id": -100}}}'
 
 
@@ -73,7 +73,8 @@ def settings(**given):
 
 
 @pytest.fixture
-def start(tmp_path):
+def start(tmp_path, monkeypatch):
+    monkeypatch.setattr(alertmanager, "TIMEOUT_S", TIMEOUT_S)
     with contextlib.ExitStack() as stack:
         smtp_port, port = free_port(), free_port()
         mailbox = stack.enter_context(Mailbox(HERE, smtp_port, "cloud@example.org", PASSWORD, tmp_path))
@@ -110,7 +111,9 @@ def start(tmp_path):
             )
             stack.enter_context(process)
             stack.callback(process.kill)
-            assert "Listening on" in wait_for((tmp_path / "log").read_text, lambda log: "Listening on" in log, WAIT_S)
+            assert "Listening on" in wait_for(
+                (tmp_path / "log").read_text, lambda log: "Listening on" in log, TIMEOUT_S
+            )
             api, log = Alertmanager(HERE, port), (tmp_path / "log").read_text
             return SimpleNamespace(
                 api=api, mailbox=mailbox, hooks=webhook.received, webhook=webhook, log=log, process=process
@@ -126,7 +129,7 @@ def fire(cloud, host, seconds=600, **labels):
 
 
 def subjects(cloud, count):
-    return [mail.subject for mail in wait_for(lambda: cloud.mailbox.mails, lambda got: len(got) >= count, WAIT_S)]
+    return [mail.subject for mail in wait_for(lambda: cloud.mailbox.mails, lambda got: len(got) >= count, TIMEOUT_S)]
 
 
 def silence(cloud, host, duration, create=True, check_mode=False):
@@ -163,7 +166,7 @@ def test_prometheus_drops_the_failure_alert_of_its_own_host(tmp_path):
             labels = (alert["labels"] for *_, sent in webhook.received for alert in sent)
             return [(one["alertname"], one["host"]) for one in labels]
 
-        assert set(wait_for(list_received, lambda got: got.count(alerts[-1]) > 1, WAIT_S)) == set(alerts[1:])
+        assert set(wait_for(list_received, lambda got: got.count(alerts[-1]) > 1, TIMEOUT_S)) == set(alerts[1:])
 
 
 def test_alertmanager_drops_the_failure_alert_of_its_own_host(start):
@@ -185,7 +188,7 @@ def test_firing_and_resolved_alert_each_send_one_plain_text_mail(start):
     assert (first.sender, first.recipients) == ("cloud@example.org", ["ops@example.org", "b@example.org"])
     assert (first.text.strip(), first.has_html) == ("VM <b>ä</b> {{ .x }}", False)
     assert last.text.split("\n")[:3] == ["Resolved: node1 has failed", "", "It was fenced."]
-    path, login, body = wait_for(lambda: cloud.hooks, bool, WAIT_S)[0]
+    path, login, body = wait_for(lambda: cloud.hooks, bool, TIMEOUT_S)[0]
     assert (path, base64.b64decode(login.split()[1]), body["status"]) == ("/hook", b"user:s@cret", "firing")
 
 
@@ -197,7 +200,7 @@ def test_silenced_and_ignored_alerts_and_the_heartbeat_send_no_mail(start):
     fire(cloud, "node1")
     fire(cloud, "node3", code="ha_paused")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
-    assert wait_for(lambda: cloud.hooks, bool, WAIT_S)[0][0] == "/beat"
+    assert wait_for(lambda: cloud.hooks, bool, TIMEOUT_S)[0][0] == "/beat"
     fire(cloud, "node2")
     assert subjects(cloud, 1) == ["[One] node2 has failed"]
     assert silence(cloud, "node1", 2, create=False)
@@ -208,7 +211,7 @@ def test_alert_about_a_rejected_login_is_not_mailed(start):
     cloud = start()
     labels = {"alertname": "NebulaAdvice", "severity": "advice", "code": "alerts_undelivered"}
     fire(cloud, "fe2", subject=config.LOGIN_SUBJECT, **labels)
-    assert wait_for(lambda: cloud.hooks, bool, WAIT_S)[0][2]["receiver"] == "no_mail"
+    assert wait_for(lambda: cloud.hooks, bool, TIMEOUT_S)[0][2]["receiver"] == "no_mail"
     fire(cloud, "fe3", **labels)
     assert subjects(cloud, 1) == ["[One] fe3 has failed"]
 
@@ -217,7 +220,7 @@ def test_shutdown_silence_does_not_mute_the_test_alert(start):
     cloud = start()
     assert silence(cloud, "", 600)
     fire(cloud, "node1")
-    alert_test.deliver(cloud.api, "One", ["email", "webhook"], WAIT_S)
+    alert_test.deliver(cloud.api, "One", ["email", "webhook"], TIMEOUT_S)
     assert [subject.startswith("[One] Test alert from ") for subject in subjects(cloud, 1)] == [True]
 
 
@@ -228,8 +231,8 @@ def test_shutdown_silence_does_not_mute_the_test_alert(start):
 def test_delivery_failure_reports_its_cause_without_secrets(start, tmp_path, wrong, kind, cause):
     cloud = start(**wrong)
     with pytest.raises(AlertmanagerError, match=f"Sending by {kind} failed"):
-        alert_test.deliver(cloud.api, "One", ["email", "webhook"], WAIT_S)
-    found = wait_for(lambda: find_last_failure((tmp_path / "log").read_text()), bool, WAIT_S)
+        alert_test.deliver(cloud.api, "One", ["email", "webhook"], TIMEOUT_S)
+    found = wait_for(lambda: find_last_failure((tmp_path / "log").read_text()), bool, TIMEOUT_S)
     assert cause in found
     assert [secret for secret in ("wrong-password", "token123", "cret") if secret in found] == []
 
@@ -270,18 +273,18 @@ def test_failed_integrations_are_read_from_the_log_until_a_reload(start):
     cloud = start(path="/broken/token123", password="wrong-password")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     fire(cloud, "node1")
-    found = wait_for(lambda: find_undelivered(cloud.log()), lambda got: len(got) > 1, WAIT_S)
+    found = wait_for(lambda: find_undelivered(cloud.log()), lambda got: len(got) > 1, TIMEOUT_S)
     assert (set(found), found["webhook"]) == ({"email", "webhook"}, "unexpected status code 400")
     assert "535" in found["email"]
     assert silence(cloud, "node1", 600)
     cloud.process.send_signal(signal.SIGHUP)
-    assert wait_for(lambda: find_undelivered(cloud.log()), lambda got: not got, WAIT_S) == {}
+    assert wait_for(lambda: find_undelivered(cloud.log()), lambda got: not got, TIMEOUT_S) == {}
 
 
 def test_heartbeat_failure_is_distinguished_from_webhook_failure(start):
     cloud = start(beat="/broken")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
-    assert list(wait_for(lambda: find_undelivered(cloud.log()), bool, WAIT_S)) == ["heartbeat"]
+    assert list(wait_for(lambda: find_undelivered(cloud.log()), bool, TIMEOUT_S)) == ["heartbeat"]
 
 
 def read_card(body):
@@ -321,7 +324,7 @@ def test_chat_gets_firing_and_resolved_alerts_escaped_and_truncated(start, integ
     annotations = {"summary": "node1 has failed", "description": f"{MARKUP} {'ü' * 5000}", "history": "It was fenced."}
     for count, seconds in enumerate((600, 0), 1):
         cloud.api.send_alert(labels, annotations, time.time() + seconds)
-        assert len(wait_for(lambda: cloud.hooks, lambda got, count=count: len(got) >= count, WAIT_S)) == count
+        assert len(wait_for(lambda: cloud.hooks, lambda got, count=count: len(got) >= count, TIMEOUT_S)) == count
     (title, text), (last_title, last_text) = (parse(body) for _path, _login, body in cloud.hooks)
     assert (title, last_title) == ("[One] node1 has failed", "[One] Resolved: node1 has failed")
     assert (text.rstrip("ü"), 3000 < len(text) < 3900) == (f"{escaped} ", True)
@@ -331,7 +334,7 @@ def test_chat_gets_firing_and_resolved_alerts_escaped_and_truncated(start, integ
         assert (requested, body["chat_id"], body.get("parse_mode", "")) == ("/bot1:token/sendMessage", "-100", "")
     else:
         assert requested == path
-    alert_test.deliver(cloud.api, "One", [integration], WAIT_S)
+    alert_test.deliver(cloud.api, "One", [integration], TIMEOUT_S)
 
 
 @pytest.mark.parametrize("integration", ["webhook", *CHATS])
@@ -340,7 +343,7 @@ def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, int
     cloud = start(path="/bot1:token/sendMessage?chat_id=-100", proxied=True, one_alert_format=integration)
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     fire(cloud, "node1")
-    logins = wait_for(lambda: cloud.webhook.proxy_logins, lambda got: len(got) > 1, WAIT_S)
+    logins = wait_for(lambda: cloud.webhook.proxy_logins, lambda got: len(got) > 1, TIMEOUT_S)
     assert {base64.b64decode(login.split()[1]) for login in logins} == {b"proxy:p@ss-of-proxy"}
     assert {urlsplit(url).path for url, _login, _body in cloud.hooks} == {"/beat", "/bot1:token/sendMessage"}
     with build_opener(ProxyHandler({})).open(f"http://{HERE}:{cloud.api.port}/api/v2/status") as response:

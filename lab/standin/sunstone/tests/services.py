@@ -9,26 +9,20 @@ import subprocess
 import threading
 import time
 from base64 import b64encode
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from xmlrpc.server import SimpleXMLRPCRequestHandler, SimpleXMLRPCServer
 
 from lab.standin.sunstone.web import Application, Log, Web
+from tests.pace import TIMEOUT_S, wait_until
 from tests.ports import free_port
 
 ROOT = Path(__file__).resolve().parents[4]
 MEMCACHED = ROOT / ".cache/memcached/usr/bin/memcached"
 RIGHT = "oneadmin:throwaway-oneadmin"
 USER = "<USER><ID>0</ID><NAME>oneadmin</NAME><TEMPLATE></TEMPLATE></USER>"
-
-
-def wait_until(what: str, true: Callable[[], object], seconds: float = 60.0) -> None:
-    end = time.monotonic() + seconds
-    while not true():
-        assert time.monotonic() < end, f"{what}: not after {seconds} s"
-        time.sleep(0.02)
 
 
 class Cache:
@@ -52,7 +46,10 @@ class Cache:
 
     def ask(self, line: str) -> list[str]:
         """Send a command. Return the response lines up to END, or the only line."""
-        with socket.create_connection(("127.0.0.1", self.port), 5) as connection, connection.makefile("rwb") as stream:
+        with (
+            socket.create_connection(("127.0.0.1", self.port), TIMEOUT_S) as connection,
+            connection.makefile("rwb") as stream,
+        ):
             stream.write(f"{line}\r\n".encode())
             stream.flush()
             lines = []
@@ -74,7 +71,7 @@ class Cache:
     def stop(self) -> None:
         if self._process is not None:
             self._process.kill()
-            self._process.wait(10)
+            self._process.wait()
             self._process = None
 
     def freeze(self) -> None:

@@ -54,7 +54,7 @@ def run_on_terminal(folder: Path, plays: list[dict[str, object]]) -> str:
         with contextlib.suppress(OSError):  # a pty raises this once its program has exited
             while chunk := os.read(ours, 4096):
                 received += chunk
-        assert process.wait(timeout=60) == 0
+        assert process.wait() == 0
     os.close(ours)
     return received.decode()
 

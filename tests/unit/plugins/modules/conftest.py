@@ -13,6 +13,8 @@ import pytest
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.testing import patch_module_args
 
+from tests.pace import TIMEOUT_S
+
 from .mariadb import PASSWORD, SCHEMA, Machine, Server
 
 Run = Callable[..., "dict[str, Any]"]
@@ -30,6 +32,9 @@ def run(
         # Capture warnings here: where Ansible sends them depends on which of its modules this process has imported.
         warnings: list[str] = []
         monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text, **_more: warnings.append(text))
+        if hasattr(module, "connection_spec"):
+            # The default is too short for a fake oned on a busy machine.
+            arguments.setdefault("timeout", TIMEOUT_S)
         given = {
             **arguments,
             "_ansible_check_mode": check,

@@ -23,7 +23,7 @@ def driver_conf(tmp_path, monkeypatch):
 
 def test_model_is_set_before_registration_and_changes_only_on_request(zone):  # noqa: F811
     def apply(*nodes, **options):
-        connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth), "timeout": 30}
+        connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth)}
         result = zone.run("cpu_model", nodes=list(nodes), **connection, **options)
         cluster = ElementTree.fromstring(zone.call("cluster.info", 0))
         return result["changed"], values(cluster, "TEMPLATE/CPU_MODEL/MODEL"), list(result["errors"])

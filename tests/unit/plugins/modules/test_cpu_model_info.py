@@ -60,7 +60,7 @@ def test_emulated_node_has_no_vendor_and_no_start_check(run):
 
 @pytest.mark.parametrize(
     ("script", "error"),
-    [("echo no socket >&2; exit 1", "no socket"), ("echo text", "invalid XML"), ("exec sleep 9", "did not respond")],
+    [("echo no socket >&2; exit 1", "no socket"), ("echo text", "invalid XML"), ("exec sleep 600", "did not respond")],
 )
 def test_libvirt_failure_is_returned(run, virsh, monkeypatch, script, error):
     virsh.write_text(f"#!/bin/sh\n{script}\n")

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.database.peer import PeerError, database_values, defaults_file
 
+from tests.pace import TIMEOUT_S
+
 from .conftest import Run
 from .mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
 
@@ -110,7 +112,7 @@ def test_copies_are_serialized_and_stale_dumps_removed(
             second.result(timeout=2)
         assert not machine.seen.exists(), "the peer was asked while another copy was under way"
         fcntl.flock(turn, fcntl.LOCK_UN)
-        assert second.result(timeout=60)["index"] == 42
+        assert second.result(timeout=TIMEOUT_S)["index"] == 42
     assert list(machine.scratch.iterdir()) == []
 
 

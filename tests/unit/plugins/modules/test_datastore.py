@@ -24,7 +24,7 @@ def auth(tmp_path: Path) -> str:
 
 
 def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
-    given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "timeout": 10, "wait": 60, "template": SHARED}
+    given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "wait": 60, "template": SHARED}
     return run("datastore", **{**given, **arguments})
 
 

@@ -101,7 +101,7 @@ def auth(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 def go(run: Run, cloud: Cloud, auth: str, **arguments: Any) -> dict[str, Any]:
-    given = {"host": "127.0.0.1", "port": cloud.port, "auth_file": auth, "timeout": 10, "name": "kvm1"}
+    given = {"host": "127.0.0.1", "port": cloud.port, "auth_file": auth, "name": "kvm1"}
     return run("evacuation", **{**given, **arguments})
 
 

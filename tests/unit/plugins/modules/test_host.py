@@ -23,7 +23,7 @@ def auth(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
-    given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "timeout": 10, "wait": 60, "name": "kvm1"}
+    given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "wait": 60, "name": "kvm1"}
     return run("host", **{**given, **arguments})
 
 

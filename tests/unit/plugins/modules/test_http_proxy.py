@@ -22,6 +22,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients imp
 from ansible_collections.nebula.ha.plugins.module_utils.variables import proxy_url
 from ansible_collections.nebula.ha.plugins.modules.http_proxy import APT_CONF, CURLRC, RESTIC_DRIVER
 
+from tests.pace import TIMEOUT_S, growing_timeouts
+
 from .upstream import Handler, served, upstream
 
 LOGIN = "ops:p@ss \"w'$d;#/%"
@@ -106,7 +108,9 @@ def read_tree(root):
 
 def execute(*command, **environment):
     environment = {"PATH": os.defpath, **environment}
-    return subprocess.run(command, env=environment, capture_output=True, text=True, check=True, timeout=60).stdout
+    return subprocess.run(
+        command, env=environment, capture_output=True, text=True, check=True, timeout=TIMEOUT_S
+    ).stdout
 
 
 @pytest.mark.parametrize("own_curlrc", ["", "limit-rate = 10M\n"])
@@ -211,8 +215,11 @@ def test_backup_service_reaches_s3_through_the_proxy(configure, root, proxy, mon
     monkeypatch.setattr(restic, "RUNNER", str(root / RUNNER[1:]))
     credentials = {"RESTIC_PASSWORD": "a", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}
     repository = restic.Repository("s3:http://s3.test/bucket", credentials, as_oneadmin=False)
-    with pytest.raises(BackupError):
-        run_command(repository.command("cat", "config", "--no-lock", "--no-cache"), timeout=5)
+    for seconds in growing_timeouts(1):
+        with pytest.raises(BackupError):
+            run_command(repository.command("cat", "config", "--no-lock", "--no-cache"), timeout=seconds)
+        if proxy.requests:
+            break
     assert proxy.requests[0].startswith("http://s3.test/bucket")
 
 

@@ -11,13 +11,14 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks, probes
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.view import Checks
 
+from tests.pace import TIMEOUT_S, growing_timeouts
 from tests.ports import free_port
 
 from .conftest import Run
 
 
 def test_host_without_roles_probes_only_its_addresses(run: Run) -> None:
-    result = run("machine_info")
+    result = run("machine_info", timeout=TIMEOUT_S)
     assert (result["changed"], list(result["looks"])) == (False, ["addresses"])
 
 
@@ -29,7 +30,7 @@ def test_each_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, ch
     result = run(
         "machine_info",
         check=check,
-        timeout=30,
+        timeout=TIMEOUT_S,
         names=["localhost", "name.invalid"],
         balancer={"socket": "/nowhere", "certificate": "/nowhere", "units": ["keepalived"]},
         cache=here,
@@ -57,15 +58,17 @@ def test_each_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, ch
 
 
 def test_web_host_skips_probes_without_a_port(run: Run) -> None:
-    result = run("machine_info", timeout=1, sunstone={"address": "127.0.0.1", "port": 1})
+    result = run("machine_info", timeout=TIMEOUT_S, sunstone={"address": "127.0.0.1", "port": 1})
     assert set(result["looks"]) == {"addresses", "web_interface", "web"}
 
 
 def test_probe_gets_the_settings_and_its_roles_options(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     question = probes.Probe("it", dict, of="cache")
     monkeypatch.setattr(checks, "CHECKS", [Checks({}, (), (question,))])
-    result = run("machine_info", timeout=9, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5})
-    assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 9, "failure": None}}
+    result = run(
+        "machine_info", timeout=99, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5}
+    )
+    assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 99, "failure": None}}
 
 
 def test_zero_timeout_is_rejected(run: Run) -> None:
@@ -74,8 +77,12 @@ def test_zero_timeout_is_rejected(run: Run) -> None:
 
 @pytest.mark.parametrize("name", ["login", "cache", "haproxy"])
 def test_probes_that_can_be_fatal_are_repeated_once_after_a_timeout(run: Run, tmp_path: Path, name: str) -> None:
-    """The server never responds to the first connection, and closes the second."""
-    auth, path = tmp_path / "one_auth", str(tmp_path / "socket")
+    assert any(is_repeated(run, tmp_path, name, seconds) for seconds in growing_timeouts(0.5))
+
+
+def is_repeated(run: Run, directory: Path, name: str, timeout: float) -> bool:
+    """Run a probe against a server that never responds to the first connection, and closes the second."""
+    auth, path = directory / "one_auth", str(directory / f"socket-{timeout}")
     auth.write_text("oneadmin:secret")
     here = {"address": "127.0.0.1", "port": free_port()}
     options = {
@@ -86,7 +93,6 @@ def test_probes_that_can_be_fatal_are_repeated_once_after_a_timeout(run: Run, tm
     with socket.socket(socket.AF_UNIX if name == "haproxy" else socket.AF_INET) as listener:
         listener.bind(path if name == "haproxy" else tuple(here.values()))
         listener.listen()
-        listener.settimeout(30)
 
         def serve() -> None:
             with listener.accept()[0], listener.accept()[0] as second:
@@ -94,9 +100,11 @@ def test_probes_that_can_be_fatal_are_repeated_once_after_a_timeout(run: Run, tm
 
         with ThreadPoolExecutor(1) as pool:
             served = pool.submit(serve)
-            failure = run("machine_info", timeout=2, **options)["looks"][name]["failure"]
-            assert not re.search("timed out|no response", failure)
-            served.result()
+            try:
+                failure = run("machine_info", timeout=timeout, **options)["looks"][name]["failure"]
+            finally:
+                listener.shutdown(socket.SHUT_RDWR)
+    return not served.exception() and not re.search("timed out|no response", failure)
 
 
 def test_a_confirmed_timeout_is_reported_and_other_errors_are_not_repeated() -> None:

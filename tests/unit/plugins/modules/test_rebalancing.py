@@ -13,7 +13,7 @@ PACKAGED = Path(__file__).parents[4] / "lab/standin/packages/payload"
 
 def test_cluster_follows_the_policy_unless_it_has_its_own(zone):  # noqa: F811
     def apply(policy, **options):
-        connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth), "timeout": 30}
+        connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth)}
         result = zone.run("rebalancing", policy=policy, hosts=["node1"], **connection, **options)
         cluster = ElementTree.fromstring(zone.call("cluster.info", 0))
         return result["changed"], values(cluster, "TEMPLATE/ONE_DRS/POLICY"), len(result["warnings"])

@@ -151,7 +151,7 @@ def auth(tmp_path: Path) -> str:
 
 
 def go(run: Run, zone: Zone, auth: str, **arguments: Any) -> dict[str, Any]:
-    return run("resources", host="127.0.0.1", port=zone.port, auth_file=auth, timeout=10, **arguments)
+    return run("resources", host="127.0.0.1", port=zone.port, auth_file=auth, **arguments)
 
 
 def test_missing_resources_are_created_once_in_dependency_order(run: Run, auth: str) -> None:

@@ -37,7 +37,7 @@ class Zone:
 
     def declare(self, kind, attributes, **options):
         options[kind] = {self.name: attributes}
-        return self.run("resources", host=self.host, port=self.port, auth_file=str(self.auth), timeout=30, **options)
+        return self.run("resources", host=self.host, port=self.port, auth_file=str(self.auth), **options)
 
     def converge(self, kind, attributes):
         for check, changed in ((True, True), (False, True), (False, False), (True, False)):

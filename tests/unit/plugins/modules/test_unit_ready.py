@@ -12,6 +12,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.system import journal
 from ansible_collections.nebula.ha.plugins.module_utils.system import systemd as units
 from ansible_collections.nebula.ha.plugins.modules import unit_ready
 
+from tests.pace import TIMEOUT_S
+
 ERROR = "oneflow-server.rb:70:in `require': cannot load such file -- sinatra (LoadError)"
 
 
@@ -31,6 +33,7 @@ def systemd(monkeypatch):
         monkeypatch.setattr(AnsibleModule, "run_command", answer)
         monkeypatch.setattr(unit_ready, "PAUSE", 0.01)
         monkeypatch.setattr(unit_ready, "GRACE_S", 0)
+        monkeypatch.setattr(unit_ready, "PROBE_TIMEOUT_S", TIMEOUT_S)
 
     return prepare
 

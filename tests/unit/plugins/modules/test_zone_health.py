@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import contextlib
-import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -11,19 +10,24 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
+from ansible_collections.nebula.ha.plugins.module_utils.zone import client
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import Verdict, judge
 from ansible_collections.nebula.ha.plugins.module_utils.zone.model import LogFacts, MachineFacts, ServerState
 from ansible_collections.nebula.ha.plugins.modules import zone_health
 from ansible_collections.nebula.ha.plugins.modules.zone_health import PERSIST_SECONDS, watch
 
-from tests.pace import quickest
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
-from ..module_utils.zone.servers import black_hole, counting_hole
+from ..module_utils.zone.clock import Clock, clock
+from ..module_utils.zone.servers import Fake
 from ..module_utils.zone.test_look import agent, status
 from ..module_utils.zone.zones import down, up, zone
 from .conftest import Run
 from .oned import SESSION, Oned
+
+__all__ = ["clock"]
+pytestmark = pytest.mark.usefixtures("clock")
 
 
 @pytest.fixture
@@ -57,20 +61,21 @@ class Three:
 
 
 @contextlib.contextmanager
-def between_looks(three: Three, *changes: Callable[[], None]) -> Iterator[None]:
-    """Apply one change after each poll. A poll is complete once each server has received three calls."""
-    before = [len(server.calls) for server in three.servers]
+def between_polls(*changes: Callable[[], None]) -> Iterator[None]:
+    """Apply one change after each poll of the zone."""
+    remaining, look = list(changes), client.look
 
-    def make() -> None:
-        for looks, change in enumerate(changes, 1):
-            while any(len(server.calls) < had + 3 * looks for server, had in zip(three.servers, before, strict=True)):
-                time.sleep(0.005)
-            change()
+    def poll_and_change(*arguments: Any, **options: Any) -> client.Poll:
+        poll = look(*arguments, **options)
+        if remaining:
+            remaining.pop(0)()
+        return poll
 
-    thread = threading.Thread(target=make, daemon=True)
-    thread.start()
-    yield
-    thread.join()
+    with pytest.MonkeyPatch.context() as patch:
+        for module in (client, zone_health):
+            patch.setattr(module, "look", poll_and_change)
+        yield
+    assert not remaining
 
 
 def go(run: Run, auth: str, port: int, module: str = "zone_health", **arguments: Any) -> dict[str, Any]:
@@ -108,7 +113,7 @@ def test_wait_fails_with_the_reasons_and_the_next_steps(run: Run, auth: str) -> 
         three.servers[0].state = 1
         start = time.monotonic()
         result = go(run, auth, three.servers[1].port, wait=0.8)
-        assert 0.7 < time.monotonic() - start < 30
+        assert 0.7 < time.monotonic() - start < TIMEOUT_S / 2
     assert result["failed"] and result["state"] == "no_service"
     assert "is not healthy after" in result["msg"] and "[no_leader]" in result["msg"] and "[candidate]" in result["msg"]
 
@@ -120,9 +125,9 @@ def test_wait_ends_when_the_zone_becomes_healthy(run: Run, auth: str) -> None:
         def elect() -> None:
             three.servers[0].state = 3
 
-        with between_looks(three, elect):
-            result = go(run, auth, three.servers[1].port, wait=60)
-    assert result["healthy"] and 0.4 < result["waited"] < 50
+        with between_polls(elect):
+            result = go(run, auth, three.servers[1].port, wait=TIMEOUT_S)
+    assert result["healthy"] and 0.4 < result["waited"] < TIMEOUT_S / 2
     assert len(result["history"]) == 2
     assert "is out of service" in result["history"][0] and "is healthy" in result["history"][1]
 
@@ -136,10 +141,11 @@ def test_until_leader_accepts_a_degraded_zone(run: Run, auth: str) -> None:
         assert result["failed"] and "[server_unreachable]" in result["msg"]
 
 
-def test_server_declared_missing_is_not_awaited(run: Run, auth: str) -> None:
-    three = Three()
-    # The third server's port is bound, but it does not respond.
-    with three.servers[0], three.servers[1]:
+def test_server_declared_missing_is_not_awaited(
+    run: Run, auth: str, clock: Clock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with Three() as three:
+        monkeypatch.setattr(three.servers[2], "_zone_raftstatus", clock.hang)
         port, gone = three.servers[0].port, three.servers[2].url
         assert "[server_unreachable] fe3" in go(run, auth, port, wait=0.5)["msg"]
         assert not go(run, auth, port, wait=0.5, missing=[gone])["failed"]
@@ -157,55 +163,41 @@ def test_stopping_a_server_is_allowed_while_quorum_remains(run: Run, auth: str) 
 
 def test_check_mode_polls_once_and_never_fails(run: Run, auth: str, tmp_path: Path) -> None:
     start = time.monotonic()
-    result = go(run, auth, free_port(), wait=60, check=True)
+    result = go(run, auth, free_port(), wait=TIMEOUT_S, check=True)
     assert not result["failed"] and result["state"] == "no_service"
-    result = go(run, str(tmp_path / "no"), free_port(), wait=60, check=True)
+    result = go(run, str(tmp_path / "no"), free_port(), wait=TIMEOUT_S, check=True)
     assert not result["failed"] and "does not exist" in str(result["warnings"])
-    assert time.monotonic() - start < 30
+    assert time.monotonic() - start < TIMEOUT_S / 2
     assert go(run, str(tmp_path / "no"), free_port())["failed"]
 
 
-def test_two_black_holes_cost_one_timeout(run: Run, auth: str) -> None:
-    with Three() as three, black_hole() as one, black_hole() as two:
-        entries = [*three.servers[0].servers, (3, "fe4", one), (4, "fe5", two)]
+def test_two_black_holes_cost_one_timeout(run: Run, auth: str, clock: Clock) -> None:
+    with Three() as three, Fake(clock.hang) as one, Fake(clock.hang) as two:
+        entries = [*three.servers[0].servers, (3, "fe4", one.url), (4, "fe5", two.url)]
         for server in three.servers:
             server.servers = entries
-
-        def looked() -> float:
-            start = time.monotonic()
-            result = go(run, auth, three.servers[0].port, timeout=1)
-            assert (result["state"], result["answering"]) == ("degraded", 3)
-            return time.monotonic() - start
-
-        assert 0.9 < quickest(looked, 2.5) < 2.5
+        result = go(run, auth, three.servers[0].port, timeout=5)
+    assert (result["state"], result["answering"], clock.now) == ("degraded", 3, 5.0)
 
 
 @pytest.mark.parametrize("agents", [False, True])
-def test_two_of_five_black_holed_cost_one_timeout_and_a_second(run: Run, auth: str, agents: bool) -> None:
-    assert 1.4 < quickest(lambda: looked_at_five(run, auth, agents), 2.5) < 2.5
-
-
-def looked_at_five(run: Run, auth: str, agents: bool) -> float:
-    """Return the seconds needed to evaluate five servers, two of them unresponsive."""
+def test_two_black_holes_in_the_inventory_cost_one_timeout(run: Run, auth: str, clock: Clock, agents: bool) -> None:
     with Three() as three, contextlib.ExitStack() as stack:
-        counted = [stack.enter_context(counting_hole(f"127.0.0.{n}")) for n in (4, 5)]
-        holes = [url for url, _asked in counted]
+        holes = [stack.enter_context(Fake(clock.hang, f"127.0.0.{n}")) for n in (4, 5)]
         port = free_port() if agents else 0
         if agents:
             stack.enter_context(agent("127.0.0.1", port, status()))
-            stack.enter_context(black_hole("127.0.0.5", port))
-        entries = [*three.servers[0].servers, (3, "fe4", holes[0]), (4, "fe5", holes[1])]
+            stack.enter_context(Fake(clock.hang, "127.0.0.5", port))
+        entries = [*three.servers[0].servers, (3, "fe4", holes[0].url), (4, "fe5", holes[1].url)]
         for server in three.servers:
             server.servers = entries
         named = [{"name": name, "endpoint": url} for _number, name, url in entries]
-        start = time.monotonic()
-        result = go(run, auth, three.servers[0].port, timeout=1.5, servers=named, agent_port=port)
-        took = time.monotonic() - start
+        result = go(run, auth, three.servers[0].port, timeout=5, servers=named, agent_port=port)
         # Responsive servers get two polls of three calls; unresponsive ones are polled only once.
         assert [len(server.calls) for server in three.servers] == [6, 6, 6]
-        assert [asked() for _url, asked in counted] == [1, 1]
+        assert [len(hole.bodies) for hole in holes] == [1, 1]
     assert (result["state"], result["answering"], result["codes"]) == ("degraded", 3, ["server_unreachable"])
-    return took
+    assert clock.now == 5.0
 
 
 def test_healthy_zone_is_polled_once(run: Run, auth: str) -> None:
@@ -218,7 +210,7 @@ def test_second_poll_distinguishes_transient_from_lasting_elections(run: Run, au
     with Three() as three:
         three.servers[2].state = 1
         assert go(run, auth, three.servers[0].port)["codes"] == ["candidate"]
-        with between_looks(three, lambda: setattr(three.servers[2], "state", 2)):
+        with between_polls(lambda: setattr(three.servers[2], "state", 2)):
             assert go(run, auth, three.servers[0].port)["healthy"]
 
 
@@ -232,7 +224,7 @@ def test_second_poll_detects_stalled_replication(run: Run, auth: str) -> None:
             for server in three.servers[:2]:
                 server.index = 61
 
-        with between_looks(three, write):
+        with between_polls(write):
             result = go(run, auth, three.servers[0].port)
     assert (result["codes"], result["problems"][0]["server"]) == (["out_of_window"], "fe3")
 
@@ -250,8 +242,8 @@ def test_wait_compares_each_poll_with_the_previous_one(run: Run, auth: str) -> N
 
         # The wait must not end while one server has just become a candidate, even if the rest is healthy.
         before = len(three.servers[0].calls)
-        with between_looks(three, elect, lambda: setattr(three.servers[2], "state", 2)):
-            result = go(run, auth, three.servers[0].port, wait=60)
+        with between_polls(elect, lambda: setattr(three.servers[2], "state", 2)):
+            result = go(run, auth, three.servers[0].port, wait=TIMEOUT_S)
     assert result["healthy"] and len(three.servers[0].calls) - before == 3 * 3
 
 
@@ -329,31 +321,29 @@ def test_wait_ends_early_on_a_problem_that_needs_repair(run: Run, auth: str, mon
     port = free_port()
     lost = MachineFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with Three() as three, agent("127.0.0.1", port, status(lost)):
-        result = go(run, auth, three.servers[0].port, agent_port=port, wait=60)
+        result = go(run, auth, three.servers[0].port, agent_port=port, wait=TIMEOUT_S)
         assert result["failed"]
         assert "[record_skipped]" in result["msg"]
-        assert result["waited"] < 30
-        assert not go(run, auth, three.servers[0].port, agent_port=port, wait=60, until="leader")["failed"]
+        assert result["waited"] < TIMEOUT_S / 2
+        assert not go(run, auth, three.servers[0].port, agent_port=port, wait=TIMEOUT_S, until="leader")["failed"]
 
 
 @pytest.mark.parametrize("caller", ["module", "prober"])
 def test_one_slow_response_from_every_server_is_not_an_outage(
-    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch, caller: str
+    run: Run, auth: str, clock: Clock, monkeypatch: pytest.MonkeyPatch, caller: str
 ) -> None:
-    respond, delayed, finished = Oned._zone_raftstatus, set(), threading.Event()
+    respond, delayed = Oned._zone_raftstatus, set()
 
     def respond_late_once(server: Oned) -> str:
         if server.server_id not in delayed:
             delayed.add(server.server_id)
-            finished.wait(30)
+            clock.delay(30)
         return respond(server)
 
     monkeypatch.setattr(Oned, "_zone_raftstatus", respond_late_once)
-    monkeypatch.setattr(prober, "ZONE_TIMEOUT_S", 2)
     with Three() as three:
         if caller == "module":
             result = go(run, auth, three.servers[0].port, servers=three.expected)
         else:
             result = prober.probe_zone(Config("fe1", {}, {"frontend": {"auth_file": auth}}, three.expected, 0))
-        finished.set()
     assert (result["state"], len(delayed)) == ("healthy", 3)

@@ -43,7 +43,6 @@ def go(run: Run, machine: Path, **arguments: Any) -> dict[str, Any]:
         "name": "fe1",
         "endpoint": "http://10.0.0.1:2633/RPC2",
         "host": "127.0.0.1",
-        "timeout": 1,
         "config": str(machine / "oned.conf"),
         "home": str(machine),
         "auth_file": str(machine / ".one" / "one_auth"),

@@ -20,7 +20,7 @@ def auth(tmp_path: Path) -> str:
 
 
 def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
-    return run("zone_name", host="127.0.0.1", port=port, auth_file=auth, timeout=10, **arguments)
+    return run("zone_name", host="127.0.0.1", port=port, auth_file=auth, **arguments)
 
 
 def test_zone_with_the_right_name_is_unchanged(run: Run, auth: str) -> None:

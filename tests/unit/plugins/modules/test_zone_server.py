@@ -26,7 +26,7 @@ def auth(tmp_path: Path) -> str:
 
 def go(run: Run, oned: Oned, auth: str, **arguments: Any) -> dict[str, Any]:
     """Run the module against this oned. Connections to the other servers are refused at once."""
-    given = {"host": "127.0.0.1", "port": oned.port, "auth_file": auth, "timeout": 10, "wait": 60, **arguments}
+    given = {"host": "127.0.0.1", "port": oned.port, "auth_file": auth, "wait": 60, **arguments}
     return run("zone_server", **given)
 
 

@@ -10,13 +10,14 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import Options, ProbeValues, run_probes
 
+from tests.pace import TIMEOUT_S
+
 HERE = "127.0.0.1"
-SECONDS = 60.0  # never reached normally; generous for a loaded host
 
 
 def ask(question: Callable[[Options], ProbeValues | None], **options: Any) -> ProbeValues:
     """Run a probe with these options and return its result."""
-    return run_probes({"it": (partial(question, {"timeout": SECONDS, **options}), SECONDS)})["it"]
+    return run_probes({"it": (partial(question, {"timeout": TIMEOUT_S, **options}), TIMEOUT_S)})["it"]
 
 
 def http(status: str, body: str) -> Callable[[socket.socket], None]:

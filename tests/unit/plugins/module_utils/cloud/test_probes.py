@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud import probes
 
-SECONDS = 60.0  # never reached normally; generous for a loaded host
+from tests.pace import TIMEOUT_S, growing_timeouts, wait_until
 
 
-def ask(question: Callable[[], probes.ProbeValues], seconds: float = SECONDS) -> probes.ProbeValues:
+def ask(question: Callable[[], probes.ProbeValues], seconds: float = TIMEOUT_S) -> probes.ProbeValues:
     return probes.run_probes({"it": (question, seconds)})["it"]
 
 
@@ -33,22 +33,29 @@ def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> 
         time.sleep(600)
         return {}
 
-    assert probes.run_probes({"a": (reads, SECONDS), "b": (writes, SECONDS), "c": (hangs, 0.5)}) == {
+    assert probes.run_probes({"a": (reads, TIMEOUT_S), "b": (writes, TIMEOUT_S), "c": (hangs, 0.5)}) == {
         "a": {"heard": "word", "failure": None},
         "b": {"said": 4, "failure": None},
         "c": {"failure": "no response within 0.5 s"},
     }
 
 
-def test_long_result_is_read_completely_after_its_deadline() -> None:
-    """The result was ready in time, but is read only after a slower probe with a longer timeout."""
+def test_long_result_is_read_completely_after_its_deadline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The result was ready, but is read only after a slower probe with a longer timeout."""
+    monkeypatch.setattr(probes, "CHUNK_TIMEOUT", TIMEOUT_S)
+    words, meeting = "word " * 100_000, tmp_path / "meeting"
+    os.mkfifo(meeting)
+
+    def long() -> dict[str, str]:
+        meeting.write_text(str(os.getpid()))
+        return {"said": words}
 
     def slow() -> dict[str, str]:
-        time.sleep(1.5)
+        status = Path(f"/proc/{meeting.read_text()}/status")
+        wait_until("the long result has filled its pipe", lambda: "(sleeping)" in status.read_text())
         return {}
 
-    words = "word " * 100_000
-    answers = probes.run_probes({"slow": (slow, SECONDS), "long": (lambda: {"said": words}, 1.0)})
+    answers = probes.run_probes({"slow": (slow, TIMEOUT_S), "long": (long, 0.0)})
     assert answers["long"] == {"said": words, "failure": None}
 
 
@@ -62,17 +69,14 @@ def command_line(pid: int) -> bytes:
 
 def test_child_process_is_killed_with_its_probe(tmp_path: Path) -> None:
     script = tmp_path / "hangs"
-    script.write_text(f"#!/bin/sh\necho $$ > {tmp_path}/pid\nexec sleep 600\n")
+    script.write_text(f"#!/bin/sh\ncd {tmp_path}\necho $$ > new\nmv new pid\nexec sleep 600\n")
     script.chmod(0o755)
-    seconds = 1.0
-    while not (tmp_path / "pid").exists():
+    for seconds in growing_timeouts(0.25):
         assert ask(lambda: probes.output(str(script)), seconds)["failure"] == f"no response within {seconds:g} s"
-        seconds *= 2
+        if (tmp_path / "pid").exists():
+            break
     pid = int((tmp_path / "pid").read_text())
-    deadline = time.monotonic() + 30
-    while command_line(pid):
-        assert time.monotonic() < deadline, "the program runs on"
-        time.sleep(0.05)
+    wait_until("the program has exited", lambda: not command_line(pid))
 
 
 def test_probe_inherits_no_file_descriptors(tmp_path: Path) -> None:
@@ -97,7 +101,7 @@ def test_command_failures_have_readable_messages(tmp_path: Path) -> None:
 
 
 def test_probe_that_returns_none_has_no_result() -> None:
-    assert probes.run_probes({"it": (lambda: None, SECONDS)}) == {}
+    assert probes.run_probes({"it": (lambda: None, TIMEOUT_S)}) == {}
 
 
 def test_package_version_is_none_unless_installed() -> None:

@@ -125,24 +125,6 @@ def deaf(port: int = 0) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def counting_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[tuple[str, Callable[[], int]]]:
-    """Yield an endpoint that never responds, and a function that counts the connections to it."""
-    taken: list[socket.socket] = []
-    with socket.socket() as listener, contextlib.ExitStack() as stack:
-        listener.bind((host, port))
-        listener.listen(50)
-        listener.setblocking(False)
-
-        def asked() -> int:
-            with contextlib.suppress(BlockingIOError):
-                while True:
-                    taken.append(stack.enter_context(listener.accept()[0]))
-            return len(taken)
-
-        yield f"http://{host}:{listener.getsockname()[1]}/RPC2", asked
-
-
-@contextlib.contextmanager
 def resets() -> Iterator[tuple[str, list[int]]]:
     """Yield an endpoint that resets each connection after the request, and a list with one item per request."""
     seen: list[int] = []

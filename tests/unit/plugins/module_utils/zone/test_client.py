@@ -20,12 +20,15 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
     survey,
 )
 from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import judge
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Answer, FailureKind, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils.zone.model import FailureKind, ServerState
 
-from tests.pace import quickest
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
+from .clock import Clock, clock
 from .servers import Fake, black_hole, deaf, failure, resets, self_signed, success
+
+__all__ = ["clock"]
 
 SESSION = "oneadmin:secret-of-the-test"
 
@@ -68,7 +71,7 @@ def oned(
     return Fake(handler, host)
 
 
-def fail(url: str, timeout: float = 10.0, method: str = "one.zone.raftstatus") -> CallError:
+def fail(url: str, timeout: float = TIMEOUT_S, method: str = "one.zone.raftstatus") -> CallError:
     with pytest.raises(CallError) as caught:
         Client(url, SESSION, timeout).call(method)
     assert "secret-of-the-test" not in str(caught.value)
@@ -78,15 +81,15 @@ def fail(url: str, timeout: float = 10.0, method: str = "one.zone.raftstatus") -
 def test_connect_timeout_is_separate_from_response_timeout() -> None:
     start = time.monotonic()
     with deaf() as url, pytest.raises(CallError, match=r"no response within 0\.2 s"):
-        Client(url, SESSION, 60, connect=0.2).raft_status()
-    assert time.monotonic() - start < 30
+        Client(url, SESSION, TIMEOUT_S, connect=0.2).raft_status()
+    assert time.monotonic() - start < TIMEOUT_S / 2
     with oned(0, 3, [], slow=0.6) as server:
-        assert Client(server.url, SESSION, 60, connect=0.2).raft_status().state is ServerState.LEADER
+        assert Client(server.url, SESSION, TIMEOUT_S, connect=0.2).raft_status().state is ServerState.LEADER
 
 
 def test_call_sends_session_and_arguments_and_returns_result() -> None:
     with Fake(lambda _body: (200, success("<RAFT/>"))) as server:
-        assert Client(server.url, SESSION, 10).call("one.zone.info", 0, False) == "<RAFT/>"
+        assert Client(server.url, SESSION, TIMEOUT_S).call("one.zone.info", 0, False) == "<RAFT/>"
     (body,) = server.bodies
     for part in ("<methodName>one.zone.info</methodName>", SESSION, "<int>0</int>", "<boolean>0</boolean>"):
         assert part in body
@@ -118,7 +121,7 @@ def test_recorded_version_and_raft_status_are_parsed(fixtures: Path) -> None:
         return 200, (fixtures / "responses" / f"{name}.response.xml").read_text()
 
     with Fake(handler) as server:
-        client = Client(server.url, SESSION, 10)
+        client = Client(server.url, SESSION, TIMEOUT_S)
         assert client.version() == "6.10.5"
         assert client.raft_status().state is ServerState.LEADER
 
@@ -132,7 +135,7 @@ def test_timeout_leaves_outcome_unknown() -> None:
     with black_hole() as url:
         start = time.monotonic()
         error = fail(url, 0.3)
-        assert 0.25 < time.monotonic() - start < 10
+        assert 0.25 < time.monotonic() - start < TIMEOUT_S / 2
     assert (error.failure.kind, error.unknown) == (FailureKind.TIMEOUT, True)
 
 
@@ -168,7 +171,7 @@ def test_malformed_response_is_a_protocol_error(text: str) -> None:
 
 def test_wrong_document_type_is_a_protocol_error() -> None:
     with Fake(lambda _body: (200, success("<HOST/>"))) as server, pytest.raises(CallError) as caught:
-        Client(server.url, SESSION, 10).raft_status()
+        Client(server.url, SESSION, TIMEOUT_S).raft_status()
     assert caught.value.failure.kind is FailureKind.PROTOCOL
 
 
@@ -182,7 +185,7 @@ def test_tls_requires_a_trusted_certificate(tmp_path: Path, monkeypatch: pytest.
     with server:
         assert "certificate" in fail(url).failure.detail.lower()
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
-        assert Client(url, SESSION, 10).version() == "6.10.5"
+        assert Client(url, SESSION, TIMEOUT_S).version() == "6.10.5"
 
 
 def test_unknown_host_or_invalid_url_is_reported_as_unresolved() -> None:
@@ -196,7 +199,7 @@ def test_proxies_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setenv(name, f"http://127.0.0.1:{free_port()}")
     monkeypatch.delenv("no_proxy", raising=False)
     with Fake(lambda _body: (200, success("6.10.5"))) as server:
-        assert Client(server.url, SESSION, 10).version() == "6.10.5"
+        assert Client(server.url, SESSION, TIMEOUT_S).version() == "6.10.5"
 
 
 def test_endpoint_url() -> None:
@@ -220,7 +223,7 @@ def test_session_file_is_read_and_validated(tmp_path: Path) -> None:
 
 def test_poll_returns_raft_status_zone_and_version() -> None:
     with oned(0, 3, []) as server:
-        answer = ask(server.url, SESSION, 10)
+        answer = ask(server.url, SESSION, TIMEOUT_S)
     assert answer.raft is not None and answer.zone is not None
     assert (answer.raft.state, answer.version, answer.failure) == (ServerState.LEADER, "6.10.5", None)
 
@@ -234,7 +237,7 @@ def test_version_is_unknown_without_a_leader() -> None:
         return 200, failure("oned cluster in election mode", 8192)
 
     with Fake(handler) as server:
-        answer = ask(server.url, SESSION, 10)
+        answer = ask(server.url, SESSION, TIMEOUT_S)
     assert (answer.version, answer.failure) == (None, None)
 
 
@@ -242,51 +245,44 @@ def test_survey_discovers_all_servers_from_one_endpoint() -> None:
     urls: list[str] = []
     with oned(0, 3, urls) as one, oned(1, 2, urls) as two, oned(2, 2, urls) as three:
         urls += [one.url, two.url, three.url]
-        answers = survey([one.url], SESSION, 10)
+        answers = survey([one.url], SESSION, TIMEOUT_S)
         assert {answer.endpoint for answer in answers} == set(urls)
         assert judge(answers).healthy
         assert [len(server.bodies) for server in (one, two, three)] == [3, 3, 3]
 
 
-def test_two_unresponsive_servers_cost_one_timeout() -> None:
+def test_two_unresponsive_servers_cost_one_timeout(clock: Clock) -> None:
     urls: list[str] = []
     with (
         oned(0, 3, urls) as one,
         oned(1, 2, urls) as two,
         oned(2, 2, urls) as three,
-        black_hole() as four,
-        black_hole() as five,
+        Fake(clock.hang) as four,
+        Fake(clock.hang) as five,
     ):
-        urls += [one.url, two.url, three.url, four, five]
-        answers: list[Answer] = []
-
-        def surveyed() -> float:
-            start = time.monotonic()
-            answers[:] = survey([one.url], SESSION, 1.0)
-            return time.monotonic() - start
-
-        assert 0.9 < quickest(surveyed, 2.0) < 2.0
+        urls += [one.url, two.url, three.url, four.url, five.url]
+        answers = survey([one.url], SESSION, 5.0)
+    assert clock.now == 5.0
     verdict = judge(answers)
     assert (verdict.leader, verdict.answering) == ("fe1", 3)
     silent = [problem.server for problem in verdict.problems if problem.code == "server_unreachable"]
     assert silent == ["fe4", "fe5"]
 
 
-def test_slow_first_server_leaves_time_to_poll_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client_module, "LATE_GRACE", 30.0)
-
+def test_slow_first_server_leaves_time_to_poll_the_others(clock: Clock) -> None:
     def pause(method: str, seconds: float) -> Callable[[str], None]:
-        return lambda body: time.sleep(seconds if method in body else 0.0)
+        return lambda body: clock.delay(seconds if method in body else 0.0)
 
     urls: list[str] = []
     with (
         oned(0, 3, urls, before=pause("one.zone.info", 0.3)) as one,
-        oned(1, 2, urls, before=pause("one.zone.raftstatus", 1.0)) as two,
+        oned(1, 2, urls, before=pause("one.zone.raftstatus", 0.9)) as two,
         oned(2, 2, urls) as three,
     ):
         urls += [one.url, two.url, three.url]
         answers = survey([one.url], SESSION, 1.0)
     assert [answer.raft is not None for answer in answers] == [True] * 3
+    assert clock.now == pytest.approx(1.2)
 
 
 def test_zone_package_runs_without_ansible(tmp_path: Path) -> None:

@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import time
-from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -21,12 +19,15 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import (
     status_dict,
 )
 
-from tests.pace import quickest
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
-from .servers import Fake, black_hole, counting_hole
+from .clock import Clock, clock
+from .servers import Fake, black_hole
 from .test_client import SESSION, oned
 from .zones import down
+
+__all__ = ["clock"]
 
 
 def status(machine: MachineFacts | None = None, age: float = 0.1) -> str:
@@ -48,8 +49,8 @@ def test_agents_are_polled_together_with_oned() -> None:
     ):
         urls += [one.url, two.url, three.url]
         with agent("127.0.0.1", port, status()), agent("127.0.0.2", port, status(dead)):
-            found = look([one.url], SESSION, 10.0, agent_port=port)
-            unasked = look([one.url], SESSION, 10.0)
+            found = look([one.url], SESSION, TIMEOUT_S, agent_port=port)
+            unasked = look([one.url], SESSION, TIMEOUT_S)
     assert found.machines == {one.url: MachineFacts(), two.url: dead}
     assert [answer.failure for answer in found.answers] == [None] * 3
     assert unasked.machines == {}
@@ -68,91 +69,72 @@ def test_agents_are_polled_together_with_oned() -> None:
 )
 def test_invalid_or_stale_agent_status_is_ignored(text: str, code: int) -> None:
     with agent("127.0.0.1", 0, text, code) as server:
-        assert ask_agent("127.0.0.1", server.port, 10.0) is None
+        assert ask_agent("127.0.0.1", server.port, TIMEOUT_S) is None
     with agent("127.0.0.1", 0, status(age=client.AGENT_MAX_AGE - 1)) as server:
-        assert ask_agent("127.0.0.1", server.port, 10.0) is not None
+        assert ask_agent("127.0.0.1", server.port, TIMEOUT_S) is not None
 
 
 def test_unreachable_agent_returns_no_status() -> None:
-    assert ask_agent("127.0.0.1", free_port(), 10.0) is None
-    assert ask_agent("", free_port(), 10.0) is None
-    assert ask_agent("no-such-host.invalid", 1, 10.0) is None
+    assert ask_agent("127.0.0.1", free_port(), TIMEOUT_S) is None
+    assert ask_agent("", free_port(), TIMEOUT_S) is None
+    assert ask_agent("no-such-host.invalid", 1, TIMEOUT_S) is None
     with black_hole() as url:
         start = time.monotonic()
         assert ask_agent("127.0.0.1", int(url.split(":")[2].split("/")[0]), 0.3) is None
-        assert 0.2 < time.monotonic() - start < 10
-
-
-@contextlib.contextmanager
-def hung(host: str, agent_port: int) -> Iterator[tuple[str, Callable[[], tuple[int, int]]]]:
-    """Simulate a host whose oned and agent accept connections but never respond, and count the connections."""
-    with counting_hole(host) as (url, oned_asked), counting_hole(host, agent_port) as (_url, agent_asked):
-        yield url, lambda: (oned_asked(), agent_asked())
+        assert 0.2 < time.monotonic() - start < TIMEOUT_S / 2
 
 
 @pytest.mark.parametrize("agents", [False, True])
-def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(agents: bool) -> None:
-    assert 0.9 < quickest(lambda: looked_twice(agents), 2.0) < 2.0
-
-
-def looked_twice(agents: bool) -> float:
-    """Return the seconds that two samples take with five servers, two of them unresponsive."""
+def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clock, agents: bool) -> None:
     port = free_port()
     urls: list[str] = []
     with (
         oned(0, 3, urls) as one,
         oned(1, 2, urls, host="127.0.0.2") as two,
         oned(2, 2, urls, host="127.0.0.3") as three,
-        hung("127.0.0.4", port) as (four, asked_four),
-        hung("127.0.0.5", port) as (five, asked_five),
+        Fake(clock.hang, "127.0.0.4") as four,
+        Fake(clock.hang, "127.0.0.5") as five,
+        Fake(clock.hang, "127.0.0.4", port) as fourth_agent,
+        Fake(clock.hang, "127.0.0.5", port) as fifth_agent,
         agent("127.0.0.1", port, status()),
     ):
-        urls += [one.url, two.url, three.url, four, five]
-        start = time.monotonic()
-        first = look([four, one.url], SESSION, 1.0, agent_port=port if agents else 0)
-        again = poll_again(first, SESSION, 1.0)
-        took = time.monotonic() - start
+        urls += [one.url, two.url, three.url, four.url, five.url]
+        first = look([four.url, one.url], SESSION, 5.0, agent_port=port if agents else 0)
+        again = poll_again(first, SESSION, 5.0)
+        assert clock.now == 5.0
         # Three requests per sample to each responsive server, and one in total to each unresponsive one.
         assert [len(server.bodies) for server in (one, two, three)] == [6, 6, 6]
-        assert asked_four() == asked_five() == (1, int(agents))
+        assert [len(server.bodies) for server in (four, five, fourth_agent, fifth_agent)] == [1, 1, agents, agents]
     assert [answer.endpoint for answer in again.answers] == [answer.endpoint for answer in first.answers]
     assert {answer.endpoint for answer in again.earlier} == {one.url, two.url, three.url}
     silent = {answer.endpoint for answer in again.answers if answer.failure}
-    assert silent == {four, five}
+    assert silent == {four.url, five.url}
     assert again.machines == first.machines == ({one.url: MachineFacts()} if agents else {})
-    return took
 
 
-def test_second_sample_waits_for_the_sample_gap(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client, "SAMPLE_GAP", 0.4)
+def test_second_sample_waits_for_the_sample_gap(clock: Clock) -> None:
     times: list[float] = []
 
     def raft(body: str) -> None:
         if "raftstatus" in body:
-            times.append(time.monotonic())
+            times.append(clock.now)
 
     urls: list[str] = []
     with oned(0, 3, urls, before=raft) as one:
         urls += [one.url]
-        poll_again(look([one.url], SESSION, 10.0), SESSION, 10.0)
-    assert len(times) == 2 and times[1] - times[0] > 0.35
+        poll_again(look([one.url], SESSION, TIMEOUT_S), SESSION, TIMEOUT_S)
+    assert times == [0.0, client.SAMPLE_GAP]
 
 
-def test_first_response_is_kept_if_second_sample_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client, "SAMPLE_GAP", 0.0)
+def test_first_response_is_kept_if_second_sample_times_out(clock: Clock) -> None:
     urls: list[str] = []
-    slow = [False]
-
-    def tired(_body: str) -> None:
-        time.sleep(9 * slow[0])
-
-    with oned(0, 3, urls) as one, oned(1, 2, urls, before=tired) as two:
+    delay = [0.0]
+    with oned(0, 3, urls) as one, oned(1, 2, urls, before=lambda _body: clock.delay(delay[0])) as two:
         urls += [one.url, two.url]
         first = look(urls, SESSION, 2.0)
-        slow[0] = True
-        start = time.monotonic()
+        delay[0] = 9.0
         again = poll_again(first, SESSION, 2.0)
-        assert time.monotonic() - first.started < 8 and time.monotonic() - start > 1.0
+        assert clock.now == pytest.approx(client.SAMPLE_GAP + 2.0)
         # Once the timeout has passed, no server is polled again.
         assert poll_again(replace(first, started=first.started - 10), SESSION, 2.0).earlier == ()
         assert len(one.bodies) == 6
@@ -166,17 +148,16 @@ def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.
     with oned(0, 3, urls) as one:
         with oned(1, 2, urls) as two:
             urls += [one.url, two.url]
-            first = look(urls, SESSION, 10.0)
-        again = poll_again(first, SESSION, 10.0)
+            first = look(urls, SESSION, TIMEOUT_S)
+        again = poll_again(first, SESSION, TIMEOUT_S)
     failure = again.answers[1].failure
     assert failure is not None and failure.kind is FailureKind.REFUSED
 
 
-def test_second_sample_is_skipped_if_no_server_responded() -> None:
+def test_second_sample_is_skipped_if_no_server_responded(clock: Clock) -> None:
     first = look([f"http://127.0.0.1:{free_port()}/RPC2"], SESSION, 1.0)
-    start = time.monotonic()
     assert poll_again(first, SESSION, 1.0) is first
-    assert time.monotonic() - start < client.SAMPLE_GAP
+    assert clock.now == 0.0
 
 
 def test_agent_poll_is_a_single_get_request() -> None:
@@ -187,6 +168,6 @@ def test_agent_poll_is_a_single_get_request() -> None:
         return 200, status()
 
     with Fake(handler) as server:
-        found = ask_agent("127.0.0.1", server.port, 10.0)
+        found = ask_agent("127.0.0.1", server.port, TIMEOUT_S)
     assert found is not None and found.name == "fe1"
     assert seen == ["GET /status"]

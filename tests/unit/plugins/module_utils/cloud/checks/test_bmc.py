@@ -4,9 +4,12 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import bmc
+
+from tests.pace import growing_timeouts
 
 from ..asking import ask
 from ..clouds import Scene, all_of, check, check_texts, fails, says
@@ -43,7 +46,7 @@ def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():
 
 def test_only_the_status_is_read_and_a_hanging_bmc_hides_no_other(tmp_path, monkeypatch):
     boards = {"missing": {"agent": "fence_ipmitool"}, "unnamed": {"ip": "192.0.2.101"}}
-    for name, end in {"hangs": "exec sleep 30", "on": "exit 0", "off": "exit 2"}.items():
+    for name, end in {"hangs": "exec sleep 600", "on": "exit 0", "off": "exit 2"}.items():
         (tmp_path / name).write_text(f'#!/bin/sh\n[ "$(cat)" = action=status ] || exit 1\n{end}\n')
         (tmp_path / name).chmod(0o755)
         boards[name] = {"agent": str(tmp_path / name), "action": "reboot"}
@@ -53,7 +56,11 @@ def test_only_the_status_is_read_and_a_hanging_bmc_hides_no_other(tmp_path, monk
     monkeypatch.setattr(bmc, "SERVICE_USER", "root")
     assert bmc.probe_bmcs({}) is None
     (tmp_path / "run").mkdir()
-    found = ask(bmc.probe_bmcs, timeout=1)["nodes"]
+    for seconds in growing_timeouts(0.2):
+        found = ask(bmc.probe_bmcs, timeout=seconds)["nodes"]
+        late = {name for name, result in found.items() if re.search("timed out|not queried", result.get("error", ""))}
+        if late <= {"hangs"} and "not queried" not in str(found):
+            break
     assert (found["on"], found["off"]) == ({"on": True}, {"on": False})
     for name, cause in {"hangs": "timed out", "missing": "cannot run fence_ipmitool", "unnamed": "agent"}.items():
         assert cause in found[name]["error"]
