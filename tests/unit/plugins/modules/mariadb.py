@@ -3,14 +3,18 @@
 
 from __future__ import annotations
 
+import atexit
+import functools
 import os
 import shutil
 import subprocess
+import tempfile
 import time
 from pathlib import Path
 
 import pytest
 
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
 PASSWORD = "long secret # of ; the test"
@@ -29,6 +33,22 @@ def reject_tls(directory: Path) -> None:
         (directory / name).chmod(0o755)
 
 
+def list_options(directory: Path) -> list[str]:
+    # Use a private tmpdir: a starting server deletes the temporary tables of other servers in the same directory.
+    places = [f"--datadir={directory / 'data'}", f"--tmpdir={directory}"]
+    return ["--no-defaults", *places, "--user=root", "--innodb-buffer-pool-size=8M", "--innodb-log-file-size=4M"]
+
+
+@functools.cache
+def install_template() -> Path:
+    """Initialize one data directory, which all servers of this process copy."""
+    directory = Path(tempfile.mkdtemp(prefix="nebula-mariadb-"))
+    atexit.register(shutil.rmtree, directory)
+    command = ["mariadb-install-db", *list_options(directory), "--auth-root-authentication-method=socket"]
+    subprocess.run(command, check=True, capture_output=True)
+    return directory / "data"
+
+
 class Server:
     """A private MariaDB server in a directory."""
 
@@ -37,22 +57,14 @@ class Server:
         self.socket = folder / "s.sock"
         self.port = free_port()
         folder.mkdir(mode=0o755)
-        data = folder / "data"
-        # Use a private tmpdir: a starting server deletes the temporary tables of other servers in the same directory.
-        common = ["--no-defaults", f"--datadir={data}", f"--tmpdir={folder}"]
-        subprocess.run(
-            ["mariadb-install-db", *common, "--user=root", "--auth-root-authentication-method=socket"],
-            check=True,
-            capture_output=True,
-        )
-        small = ["--innodb-buffer-pool-size=8M", "--innodb-log-file-size=4M", "--skip-log-bin"]
+        shutil.copytree(install_template(), folder / "data")
         self.process = subprocess.Popen(
-            ["mariadbd", *common, "--user=root", f"--socket={self.socket}", f"--port={self.port}", *small]
+            ["mariadbd", *list_options(folder), f"--socket={self.socket}", f"--port={self.port}", "--skip-log-bin"]
             + ["--bind-address=127.0.0.1", f"--pid-file={folder}/pid"],
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
-        deadline = time.monotonic() + 300
+        deadline = time.monotonic() + TIMEOUT_S
         while subprocess.run([*self.client, "--execute", "SELECT 1"], capture_output=True, check=False).returncode:
             assert time.monotonic() < deadline and self.process.poll() is None
             time.sleep(0.1)
@@ -69,7 +81,7 @@ class Server:
 
     def stop(self) -> None:
         self.process.terminate()
-        self.process.wait(300)
+        self.process.wait(TIMEOUT_S)
 
 
 SCHEMA = """
