@@ -19,10 +19,12 @@ import yaml
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
+from plugins.module_utils.ceph import layout as ceph
 from plugins.module_utils.cloud import checks
 from plugins.module_utils.cloud.diagram import render_diagram
 from plugins.module_utils.cloud.evaluation import evaluate_cloud
 from plugins.module_utils.cloud.model import PARTS, build_host, cloud_from
+from plugins.module_utils.monitoring import settings as monitoring
 from plugins.module_utils.network import ports
 from plugins.module_utils.opennebula.series import NEWEST, SERIES, of_every
 from plugins.module_utils.opennebula.workarounds import TABLE
@@ -226,13 +228,22 @@ def layout(inventory: Path) -> str:
 def sizes(text: str) -> str:
     """Update docs/install.md with the minimum memory and disk space that preflight requires."""
     named = {"system": "operating system", **PARTS, "nodes": "node, without VMs"}
-    rows = [f"| {named[part]} | {memory} | {DISK_MB[part]} |" for part, memory in MEMORY_MB.items()]
-    head = "In MiB. A host in several groups needs the sum. A host that is already deployed needs half the disk space."
-    return replaced(
-        text,
-        "## Minimum memory and disk",
-        "\n".join([head, "", "| Part | Memory | Free disk |", "|---|---|---|", *rows]),
-    )
+    on_ceph = {"system": ceph.SYSTEM_MB, **ceph.SERVICES_MB}
+    rows = [
+        *((named[part], memory, on_ceph.get(part, "-"), DISK_MB[part]) for part, memory in MEMORY_MB.items()),
+        ("monitoring, on a front-end", monitoring.MEMORY_MB, "-", monitoring.DISK_MB),
+        ("Ceph monitor, manager and metadata server", "-", ceph.MONITOR_MB, "-"),
+        ("each Ceph disk", "-", f"{ceph.OSD_HEADROOM} times `one_ceph_osd_memory_mb`", "-"),
+    ]
+    lines = [
+        "In MiB. A host needs the sum of its parts, and a [Ceph host](ceph.md#requirements) must meet both memory sums.",
+        "A host that is already deployed needs half the disk space.",
+        "",
+        "| Part | Memory | Memory on a Ceph host | Free disk |",
+        "|---|---|---|---|",
+        *(f"| {' | '.join(map(str, row))} |" for row in rows),
+    ]
+    return replaced(text, "## Minimum memory and disk", "\n".join(lines))
 
 
 def roles() -> list[Path]:

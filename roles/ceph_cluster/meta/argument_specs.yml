@@ -21,7 +21,7 @@ argument_specs:
         type: dict
         default: {}
       ceph_cluster_fast_failover:
-        description: Detect a failed host in about 6 s. If false, Ceph's default timers apply, and writes stall for about 30 s.
+        description: Detect a failed host in about 8 s. If false, Ceph's default timers apply, and writes stall for about 30 s.
         type: bool
         default: true
       ceph_cluster_hide_bcrypt:
