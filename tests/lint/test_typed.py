@@ -80,6 +80,8 @@ def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> Non
             "HOME": str(empty.parent),
             "PATH": f"{empty.parent / 'bin'}:{os.defpath}",
             "LANG": "C.UTF-8",
+            # Without it, `make run-tools` would put the locked ansible-core back into the shared .venv.
+            "ANSIBLE_CORE": os.environ.get("ANSIBLE_CORE", ""),
         },
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

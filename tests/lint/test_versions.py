@@ -39,6 +39,12 @@ def test_ansible_core_versions_match() -> None:
     assert f"ansible-core>={VERSIONS['ansible_core_tested']}," in text("requirements.in")
 
 
+def test_workflow_tests_the_oldest_supported_ansible_core() -> None:
+    matrix = load(".github/workflows/test.yml")["jobs"]["test"]["strategy"]["matrix"]["include"]
+    oldest = {"ansible_core": VERSIONS["ansible_core"].removeprefix(">="), "python": VERSIONS["python_controller"]}
+    assert oldest in matrix
+
+
 def test_runtime_and_dev_lock_files_agree() -> None:
     pin = re.compile(r"^([a-z0-9-]+)==(\S+)", re.MULTILINE)
     run, every = dict(pin.findall(text("requirements.txt"))), dict(pin.findall(text("requirements-dev.txt")))

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The choice of ansible-core in tools/bootstrap, with an interpreter that only logs pip's arguments."""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+LOCKED = "--no-deps --require-hashes --requirement requirements.txt"
+PYTHON = """#!/bin/sh
+[ "$2" = pip ] || exit 0
+shift 4
+echo "$*" >> pip.log
+[ "$*" != ansible-core==0 ]
+"""
+
+
+@pytest.fixture
+def bootstrap(tmp_path):
+    """Return a function that runs the script in a copy, and returns its exit status and pip's calls."""
+    for name in ("tools", ".venv/bin", ".cache/collections"):
+        (tmp_path / name).mkdir(parents=True)
+    for name in ("tools/bootstrap", "tools/fetch_collections.py", "requirements.txt", "versions.yml"):
+        shutil.copy(ROOT / name, tmp_path / name)
+    programs = tmp_path / ".venv/bin"
+    for name in ("python", "pip", "ssh"):
+        (programs / name).write_text(PYTHON)
+        (programs / name).chmod(0o755)
+
+    def run(version=""):
+        log = tmp_path / "pip.log"
+        log.write_text("")
+        environment = {"PATH": f"{programs}:{os.defpath}", "PYTHON": "python", "ANSIBLE_CORE": version}
+        done = subprocess.run([tmp_path / "tools/bootstrap", "run"], env=environment, check=False)
+        return done.returncode, log.read_text().splitlines()
+
+    return run
+
+
+def test_selected_ansible_core_is_installed_once_and_then_reverted(bootstrap):
+    assert bootstrap() == (0, [LOCKED])
+    assert bootstrap("2.22.*") == (0, [LOCKED, "ansible-core==2.22.*"])
+    assert bootstrap("2.22.*") == (0, [])
+    assert bootstrap() == (0, [LOCKED])
+    assert bootstrap() == (0, [])
+
+
+def test_failed_installation_is_not_recorded_as_done(bootstrap):
+    bootstrap()
+    assert bootstrap("0") == (1, [LOCKED, "ansible-core==0"])
+    assert bootstrap() == (0, [LOCKED])
