@@ -236,7 +236,7 @@ def sizes(text: str) -> str:
         ("each Ceph disk", "-", f"{ceph.OSD_HEADROOM} times `one_ceph_osd_memory_mb`", "-"),
     ]
     lines = [
-        "In MiB. A host needs the sum of its parts, and a [Ceph host](ceph.md#requirements) must meet both memory sums.",
+        "In MiB. A host needs the sum of its parts. A [Ceph host](ceph.md#requirements) must meet both memory sums.",
         "A host that is already deployed needs half the disk space.",
         "",
         "| Part | Memory | Memory on a Ceph host | Free disk |",
