@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[3]
 # The host's name, the module and its arguments.
 Call = tuple[str, str, "dict[str, Any]"]
+# Building a module's payload costs more than the task itself, so all plays of a test run share the payloads.
+PAYLOADS = tempfile.TemporaryDirectory(prefix="nebula-payloads-")
 GIVEN = {
     "ansible_connection": "pretend",
     "ansible_python_interpreter": "/usr/bin/python3",
@@ -63,6 +66,7 @@ def played(
             **os.environ,
             "ANSIBLE_CONNECTION_PLUGINS": str(Path(__file__).with_name("connection")),
             "PRETEND_ANSWERS": str(folder / "answers"),
+            "PRETEND_PAYLOADS": PAYLOADS.name,
             "PRETEND_LOG": str(folder / "calls"),
         },
         capture_output=True,

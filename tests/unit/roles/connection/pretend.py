@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import json
 import os
 import re
 from pathlib import Path
 from typing import Any
 
+from ansible import constants
 from ansible.plugins.connection import ConnectionBase
 
 DOCUMENTATION = """
@@ -26,6 +28,12 @@ class Connection(ConnectionBase):  # type: ignore[misc]
     transport = "pretend"
     has_pipelining = True
     always_pipeline_modules = True
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        """Point Ansible's cache of module payloads, which lasts for one run, at the directory that all runs share."""
+        super().__init__(*arguments, **options)
+        with contextlib.suppress(FileExistsError):
+            Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(os.environ["PRETEND_PAYLOADS"])
 
     def _connect(self) -> Connection:
         return self
