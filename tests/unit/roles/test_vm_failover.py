@@ -106,6 +106,7 @@ def test_one_call_installs_the_services_and_keeps_bmc_passwords_secret(tmp_path)
     active, ignoring = (given for _host, _module, given in sorted(calls, key=lambda call: call[0]))
     config = active["secret_files"]["/etc/nebula-ha/vm-failover.json"]
     assert (json.loads(config["content"])["boards"], config["mode"]) == ({"fe1": board}, "0640")
+    assert config["content"].endswith("\n}\n")
     assert "made-up-word" not in str(active["files"])
     assert active["units"]["nebula-vm-agent.service"]["restart"] == [*active["secret_files"], *active["files"]]
     assert ignoring["files"] == ignoring["secret_files"] == ignoring["units"] == {}
