@@ -8,7 +8,10 @@ PLAY = """
   gather_facts: false
   tasks:
     - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
+    - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
+      vars: {preflight_of: storage}
     - ansible.builtin.ping: {data: "{{ ansible_facts['packages_outdated'] | join }}"}
+      tags: [configure]
 """
 
 
@@ -31,7 +34,7 @@ def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
         "fe2": facts("7.4.0-1"),
         "all": {"repository_offer": [{"offer": {"address": "https://192.0.2.9", "versions": ["7.4.1-1"]}}]},
     }
-    calls = played(tmp_path, PLAY, hosts, answers, one_version="7.4.1")
+    calls = played(tmp_path, PLAY, hosts, answers, "--tags=configure", one_version="7.4.1")
     assert {name: [module for host, module, _ in calls if host == name] for name in hosts} == {
         "fe1": ["preflight_facts", "host_network", "ping"],
         "fe2": ["preflight_facts", "repository_offer", "ping"],
@@ -40,3 +43,18 @@ def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
         "fe1": "",
         "fe2": "opennebula",
     }
+
+
+def test_only_a_host_with_unresponsive_storage_checks_it_again(tmp_path):
+    play = """
+- hosts: frontends
+  gather_facts: false
+  tasks:
+    - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
+      vars:
+        preflight_of: storage
+        __preflight_facts: {facts: {share: {mounted: true, writable: "{{ writable }}"}}}
+"""
+    answers = {"all": {"preflight_facts": [{"facts": {"share": {"mounted": True, "writable": True}}}]}}
+    calls = played(tmp_path, play, {"fe1": {"writable": True}, "fe2": {"writable": None}}, answers)
+    assert [(host, module) for host, module, _ in calls] == [("fe2", "preflight_facts")]
