@@ -196,6 +196,29 @@ def test_looped_include_without_loop_var_is_detected() -> None:
     assert unnamed_loops([{"name": "All", "block": [task, {**task, "loop_control": {"loop_var": "__x"}}]}]) == ["It"]
 
 
+def find_included_files(tasks: Any, path: Path) -> list[list[Path]]:
+    """Return the possible locations of each task file that the tasks of the file `path` name literally."""
+    found: list[list[Path]] = []
+    for task in tasks if isinstance(tasks, list) else ():
+        for key, value in task.items():
+            if key in ("block", "rescue", "always"):
+                found += find_included_files(value, path)
+            elif key.endswith(("include_role", "import_role")):
+                role = ROOT / "roles" / value["name"].removeprefix("nebula.ha.")
+                found.append([role / "tasks" / value.get("tasks_from", "main.yml")])
+            elif key.endswith(("include_tasks", "import_tasks")):
+                name = value if isinstance(value, str) else value["file"]
+                found.append([parent / name for parent in path.parents if "tasks" in parent.parts])
+    return [locations for locations in found if "{{" not in str(locations)]
+
+
+@pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
+def test_included_task_files_exist(role: Path) -> None:
+    """Ansible finds a missing dynamic include only when a run reaches it."""
+    included = [found for path in role.glob("tasks/**/*.yml") for found in find_included_files(load(path), path)]
+    assert [locations[0] for locations in included if not any(map(Path.is_file, locations))] == []
+
+
 @pytest.mark.parametrize("role", [role for role in ROLES if role.name != "one"], ids=lambda role: role.name)
 def test_variables_are_prefixed_with_their_role(role: Path) -> None:
     own = load(role / "defaults" / "main.yml")
