@@ -15,7 +15,7 @@ author:
 description:
   - Writes Ruby files into each copy of the drivers, then adds or removes the lines that load them. This module is
     internal to the role P(nebula.ha.backup#role).
-  - An edited driver keeps its owner, group and mode.
+  - An edited driver keeps its owner, group and mode. It may be a symbolic link only to a file in the same copy.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
 options:
@@ -121,6 +121,21 @@ def edit_line(text: str, edit: Mapping[str, Any]) -> str:
     return f"{head}{separator}{edit['line']}\n{''.join(lines[end:])}"
 
 
+def resolve_driver(module: Any, root: str, name: str) -> str:
+    """Return the path of a driver, which may be a link to that of another storage type.
+
+    oneadmin owns the copy, so root must not follow such a link out of it. safe_paths checks links to directories.
+    """
+    path = os.path.join(root, name)
+    if not os.path.islink(path):
+        return path
+    target = os.path.realpath(path)
+    relative = os.path.relpath(target, os.path.realpath(root))
+    if relative.split(os.sep)[0] == os.pardir:
+        module.fail_json(msg=f"{path} is a symbolic link to {target}, outside {root}: replace the link by the driver.")
+    return os.path.join(root, relative)
+
+
 def edit_driver(module: Any, path: str, edits: Sequence[Mapping[str, Any]], changes: Changes) -> None:
     """Apply all edits to one file, and write it once."""
     found = read_file(path)
@@ -147,8 +162,7 @@ def correct_copy(module: Any, root: str, edits: Sequence[Mapping[str, Any]], cha
     by_file: Dict[str, List[Mapping[str, Any]]] = {}
     for edit in edits:
         for name in edit["files"]:
-            # A driver may be a link to that of another storage type.
-            by_file.setdefault(os.path.realpath(os.path.join(root, name)), []).append(edit)
+            by_file.setdefault(resolve_driver(module, root, name), []).append(edit)
     for path, own in by_file.items():
         with reporting_errors(module, path):
             edit_driver(module, path, own, changes)

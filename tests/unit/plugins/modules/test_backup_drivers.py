@@ -98,3 +98,26 @@ def test_linked_driver_stays_a_link(correct, tmp_path):
     correct({**LOAD, "files": ["link", DRIVER]})
     assert (tmp_path / "link").is_symlink()
     assert (tmp_path / DRIVER).read_bytes().count(b"load\n") == 1
+
+
+@pytest.fixture
+def private(tmp_path_factory):
+    path = tmp_path_factory.mktemp("private") / "shadow"
+    path.write_text("hunter2\n")
+    return path
+
+
+def test_link_out_of_the_drivers_is_refused(correct, tmp_path, private):
+    (tmp_path / "link").symlink_to(private)
+    result = correct({**LOAD, "files": ["link"]})
+    assert result["failed"] and result["msg"].startswith(f"{tmp_path}/link is a symbolic link to {private}")
+    assert private.read_text() == "hunter2\n"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
+@pytest.mark.parametrize(("owner", "followed"), [(0, True), (65534, False)])
+def test_link_to_a_directory_of_root_is_followed_only_if_it_is_roots(correct, tmp_path, private, owner, followed):
+    (tmp_path / "tm/shared").symlink_to(private.parent)
+    os.lchown(tmp_path / "tm/shared", owner, owner)
+    result = correct({**LOAD, "files": ["tm/shared/shadow"]})
+    assert (not result["failed"], "load" in private.read_text()) == (followed, followed)
