@@ -15,7 +15,7 @@ author:
 description:
   - Writes files, installs packages and starts units as needed. Files are written first, so that a service started by
     its package is already configured. Files and directories whose owner or group does not exist yet follow
-    O(packages) and O(users).
+    O(packages) and O(users), as do O(links) and O(absent).
   - A service that runs with outdated files is not restarted. It is listed in RV(restart) or RV(reload), so that a role
     can restart one host at a time. This is determined from file and unit timestamps, so the next run completes an
     interrupted one.
@@ -271,8 +271,11 @@ def main() -> None:
     files, validate, units = declared.files, module.params["validate"], module.params["units"]
     missing_packages = find_missing_packages(module, module.params["packages"])
     if missing_packages:
-        postponed = [*validate, *([] if module.check_mode else declared.find_unowned())]
-        changes = apply_declaration(module, declared.without(postponed))
+        early = declared.without(validate)
+        if not module.check_mode:
+            # Links and removals leave no timestamp, so they belong in the call that inspects the units.
+            early = early.without(declared.find_unowned())._replace(links={}, absent=[])
+        changes = apply_declaration(module, early)
         result = {"written": changes.written, "diff": changes.diff}
         module.exit_json(
             changed=True, missing=missing_packages, removed=[], started=[], restart=[], reload=[], **result

@@ -292,3 +292,16 @@ def test_validator_output_is_hidden_for_a_secret(run, tmp_path):
     path = tmp_path / "key"
     result = run("service", secret_files={str(path): "hunter2"}, validate={str(path): "sh -c 'cat %s; false'"})
     assert result["failed"] and "hunter2" not in str(result) and not path.exists()
+
+
+@pytest.mark.parametrize("option", ["links", "absent"])
+def test_link_or_removal_needs_a_restart_also_after_an_installation(run, machine, tmp_path, option):
+    conf = tmp_path / "conf"
+    conf.write_text("old\n")
+    os.utime(conf, (1, 1))
+    machine.runs("one")
+    wanted = {option: [str(conf)] if option == "absent" else {str(conf): "one"}}
+    wanted["units"] = {"one": {"restart": [str(conf)]}}
+    assert run("service", check=True, packages=["haproxy"], **wanted)["written"] == [str(conf)]
+    assert run("service", packages=["haproxy"], **wanted)["missing"] == ["haproxy"]
+    assert run("service", **wanted)["restart"] == ["one"]
