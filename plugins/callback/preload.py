@@ -1,18 +1,20 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Load filter plugins once, before Ansible forks its workers."""
+"""Load plugins once, before Ansible forks its workers."""
 
 from __future__ import annotations
 
 DOCUMENTATION = """
 name: preload
 type: aggregate
-short_description: Speed up runs by loading filter plugins only once
+short_description: Speed up runs by loading plugins only once
 version_added: 0.2.0
 description:
-  - Ansible forks a worker for every task on every host. Without this callback, each worker loads a collection's
-    filter plugins again.
+  - Ansible forks a worker for every task on every host. Without this callback, each worker loads the filters,
+    tests and lookups again.
+  - It also makes Python collect garbage less often, because a collection in a worker copies the memory that the worker
+    shares with the main process.
   - The callback prints nothing and does not change what is sent to the hosts.
 requirements:
   - Enabled by C(callbacks_enabled) of C(ansible.cfg).
@@ -39,14 +41,27 @@ author:
 """
 
 import contextlib
+import gc
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
-from ansible.plugins.loader import filter_loader
+from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, test_loader
+
+# The plugins that most tasks of the roles need. One built-in filter or test loads all others.
+PLUGINS = (
+    (filter_loader, "ansible.builtin.bool"),
+    (test_loader, "ansible.builtin.changed"),
+    (lookup_loader, "ansible.builtin.template"),
+    (lookup_loader, "nebula.ha.program"),
+    (lookup_loader, "nebula.ha.template"),
+    (action_loader, "ansible.legacy.normal"),
+)
+# New objects between two garbage collections. Python 3.11 collects after 700.
+GC_THRESHOLD = 100_000
 
 
 class CallbackModule(CallbackBase):
-    """Preload filter plugins in the main process."""
+    """Preload plugins in the main process."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -54,8 +69,11 @@ class CallbackModule(CallbackBase):
     CALLBACK_NEEDS_ENABLED = True
 
     def set_options(self, task_keys: Any = None, var_options: Any = None, direct: Any = None) -> None:
-        """Load the filters as soon as the options are known."""
+        """Load the plugins as soon as the options are known."""
         super().set_options(task_keys=task_keys, var_options=var_options, direct=direct)
+        gc.set_threshold(GC_THRESHOLD)
+        for loader, name in PLUGINS:
+            loader.get(name, class_only=True)
         for name in self.get_option("filters"):
             # The filter's collection may not be installed.
             with contextlib.suppress(KeyError):

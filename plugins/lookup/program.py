@@ -54,11 +54,12 @@ _raw:
   elements: dict
 """
 
-import ast
 import hashlib
 import json
+import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -66,8 +67,8 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 PLUGINS = Path(__file__).parents[1]
-# The lookup runs for every host. Parsing only these statements is many times faster than parsing whole modules.
-RELATIVE_IMPORT = re.compile(r"^ *(from \.[\w.]* import (?:\([^)]*\)|.*))", re.MULTILINE)
+# The lookup runs for every host, and this pattern is many times faster than Python's parser.
+RELATIVE_IMPORT = re.compile(r"from (\.+)([\w.]*) import (\([^)]*\)|.*)")
 SHEBANG = "#!/usr/bin/python3 -I\n"
 LAUNCHER = """\
 # Written by nebula.ha
@@ -81,28 +82,38 @@ raise SystemExit(main(sys.argv[1:]))
 """
 
 
-def find_imports(path: Path, source: str) -> Iterator[Path]:
-    """Yield the files that a module imports with relative imports."""
-    for node in ast.parse("\n".join(RELATIVE_IMPORT.findall(source))).body:
-        if isinstance(node, ast.ImportFrom):
-            base = path.parents[node.level - 1].joinpath(*(node.module or "").split("."))
-            # An imported name may be a submodule.
-            for target in (base, *(base / alias.name for alias in node.names)):
-                yield from filter(Path.is_file, (target.with_suffix(".py"), target / "__init__.py"))
+def find_imports(name: str, source: str, list_directory: Callable[[str], list[str]]) -> Iterator[str]:
+    """Yield the files that a module imports with relative imports. All paths are relative to plugins/."""
+    for dots, module, imported in RELATIVE_IMPORT.findall(source):
+        base = [*name.split("/")[: -len(dots)], *filter(None, module.split("."))]
+        # An imported name may be a submodule.
+        members = re.findall(r"(\w+)(?: as \w+)?", re.sub("#.*", "", imported))
+        for *parents, last in (base, *([*base, member] for member in members)):
+            for directory, file in ((parents, f"{last}.py"), ([*parents, last], "__init__.py")):
+                if file in list_directory("/".join(directory)):
+                    yield "/".join([*directory, file])
 
 
 def collect_modules(entries: Iterable[Path]) -> dict[str, str]:
     """Return the source of the entry modules, their imports and their packages, by path below plugins/."""
-    sources: dict[Path, str] = {}
-    pending = list(entries)
+
+    @cache
+    def list_directory(name: str) -> list[str]:
+        path = f"{PLUGINS}/{name}"
+        return os.listdir(path) if os.path.isdir(path) else []
+
+    sources: dict[str, str] = {}
+    pending = [str(entry.relative_to(PLUGINS)) for entry in entries]
     while pending:
-        path = pending.pop()
-        if path not in sources:
+        name = pending.pop()
+        if name not in sources:
+            *parents, file = name.split("/")
             # Ansible's own plugin directories have no __init__.py.
-            sources[path] = path.read_text(encoding="utf-8") if path.exists() else ""
-            pending += find_imports(path, sources[path])
-            pending += (PLUGINS / parent / "__init__.py" for parent in path.relative_to(PLUGINS).parents)
-    return dict(sorted((str(path.relative_to(PLUGINS)), source) for path, source in sources.items()))
+            exists = file in list_directory("/".join(parents))
+            sources[name] = (PLUGINS / name).read_text(encoding="utf-8") if exists else ""
+            pending += find_imports(name, sources[name], list_directory)
+            pending += ("/".join([*parents[:depth], "__init__.py"]) for depth in range(len(parents) + 1))
+    return dict(sorted(sources.items()))
 
 
 def program_files(
@@ -125,10 +136,18 @@ def program_files(
     return files
 
 
+@cache
+def _cached_files(
+    program: str, directory: str, launchers: tuple[tuple[str, str], ...], executable: bool
+) -> dict[str, str]:
+    """Collect a program once per task, because Ansible evaluates a variable again at every use."""
+    return program_files(program, directory, dict(launchers), executable)
+
+
 class LookupModule(LookupBase):
     """Return the files of each named program."""
 
     def run(self, terms: list[str], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, str]]:
         self.set_options(var_options=variables, direct=kwargs)
-        directory, launchers = str(self.get_option("directory")), self.get_option("launchers")
-        return [program_files(term, directory, launchers, self.get_option("executable")) for term in terms]
+        directory, launchers = str(self.get_option("directory")), tuple(self.get_option("launchers").items())
+        return [dict(_cached_files(term, directory, launchers, self.get_option("executable"))) for term in terms]

@@ -47,7 +47,10 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible.template import trust_as_template
+from ansible.template import Templar, trust_as_template
+
+# Idle templars by template directory. A new templar searches the collection again for each filter that it meets.
+_TEMPLARS: dict[str, Templar] = {}
 
 
 class LookupModule(LookupBase):
@@ -67,7 +70,11 @@ class LookupModule(LookupBase):
             # Unlike unpacking, copy() leaves the values unevaluated.
             variables = variables.copy()
             variables.update(extra)
-        templar = self._templar.copy_with_new_env(available_variables=variables, searchpath=[str(Path(path).parent)])
+        directory = str(Path(path).parent)
+        # Taken out while in use, because a variable of this template may render another.
+        templar = _TEMPLARS.pop(directory, None) or self._templar.copy_with_new_env(searchpath=[directory])
+        templar.available_variables = variables
         source = trust_as_template(self._loader.get_text_file_contents(path))
         text: str = templar.template(source, escape_backslashes=False)
+        _TEMPLARS[directory] = templar
         return text

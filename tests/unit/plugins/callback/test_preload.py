@@ -83,3 +83,12 @@ def test_the_compiled_option_is_accepted_and_modules_are_sent_as_source(tmp_path
         (plugins / path).write_text(text)
     assert 'first from word.py"' in played(tmp_path, ASKING, "compiled = yes")
     assert not (tmp_path / "home/nebula.ha").exists()
+
+
+def test_workers_inherit_the_lookups_and_the_collection_threshold(tmp_path):
+    folder = tmp_path / "ansible_collections/scratch/it/plugins/filter"
+    folder.mkdir(parents=True)
+    loaded = "'ansible_collections.nebula.ha.plugins.lookup.program' in sys.modules"
+    probe = FILTER.replace("value: value", f"value: value if {loaded} and gc.get_threshold()[0] > 10000 else 0")
+    (folder / "same.py").write_text("import gc, sys\n" + probe)
+    assert "failed=0" in played(tmp_path, PLAY, "")

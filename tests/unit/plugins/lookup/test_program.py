@@ -40,10 +40,17 @@ def test_a_program_is_complete_without_the_collection(name: str, tmp_path: Path)
 
 
 def test_the_pattern_finds_every_relative_import() -> None:
-    for path in [*PLUGINS.glob("daemons/**/*.py"), *PLUGINS.glob("module_utils/zone/*.py")]:
+    for path in [*PLUGINS.glob("daemons/**/*.py"), *PLUGINS.glob("module_utils/**/*.py")]:
         source = path.read_text()
         imports = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.ImportFrom) and node.level]
         assert len(RELATIVE_IMPORT.findall(source)) == len(imports), path
+
+
+def test_submodules_are_found_in_every_form_of_import():
+    source = "from . import (\n    a as b,  # c\n    d,\n)\ndef f():\n    from ..e.f import g\n"
+    files = {"top/own": ["a.py", "b.py", "c.py"], "top/own/d": ["__init__.py"], "top/e": ["f.py"]}
+    found = program.find_imports("top/own/cli.py", source, lambda directory: files.get(directory, []))
+    assert list(found) == ["top/own/a.py", "top/own/d/__init__.py", "top/e/f.py"]
 
 
 def test_a_program_gets_only_what_it_imports() -> None:

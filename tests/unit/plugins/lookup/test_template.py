@@ -31,3 +31,16 @@ def test_both_lookups_agree(tmp_path):
     assert rendered["nebula.ha"] == rendered["ansible.builtin"]
     assert rendered["nebula.ha"][0].startswith("  fe1 FE1 1\n")
     assert (rendered["nebula.ha"][-1], rendered["leaked"]) == ("{{ 6 * 7 }}\n", False)
+
+
+def test_nested_and_later_templates_get_their_own_variables(tmp_path):
+    (tmp_path / "templates").mkdir()
+    (tmp_path / "templates/inner.j2").write_text("{{ extra | default('none') }}")
+    nested = "lookup('nebula.ha.template', 'inner.j2', template_vars={'extra': 'inner'})"
+    (tmp_path / "templates/outer.j2").write_text(f"{{{{ {nested} }}}} {{{{ lazy.value }}}}")
+    plain = "lookup('nebula.ha.template', 'inner.j2')"
+    outer = "lookup('nebula.ha.template', 'outer.j2', template_vars={'extra': 'outer'})"
+    tasks = [{"ping": {"data": f"{{{{ [{plain}, {outer}, {plain}] }}}}"}}]
+    play = [{"hosts": "frontends", "gather_facts": False, "vars": {"lazy": {"value": "{{ extra }}"}}, "tasks": tasks}]
+    calls = played(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {}})
+    assert calls[-1][2]["data"] == ["none", "inner outer", "none"]
