@@ -17,7 +17,7 @@ options:
         C(mode), an octal number in quotes. Missing parent directories are created.
       - By default, a file belongs to root and has mode V(0644), or V(0755) if it starts with C(#!).
       - A file is replaced atomically. It keeps its modification time if only its owner, group or mode changes.
-      - The contents appear in diffs and in the host's journal. Use O(secret_files) for secrets.
+      - The contents appear in diffs. Use O(secret_files) for secrets.
     type: dict
     default: {}
   secret_files:

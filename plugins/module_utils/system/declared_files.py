@@ -18,7 +18,8 @@ from .text_file import Changes, TextFile, choose_mode, make_diff, reporting_erro
 
 SECRET_MODE = 0o600
 ARGUMENT_SPEC: Dict[str, Dict[str, Any]] = {
-    "files": {"type": "dict", "default": {}},
+    # Not secret, but a program's source would add hundreds of kilobytes to the host's journal in every run.
+    "files": {"type": "dict", "default": {}, "no_log": True},
     "secret_files": {"type": "dict", "default": {}, "no_log": True},
     "directories": {"type": "dict", "default": {}},
     "links": {"type": "dict", "default": {}},
@@ -92,19 +93,19 @@ def parse_file(value: Any, secret: bool) -> Entry:
 
 
 def read_declaration(module: Any) -> Declaration:
-    """Parse the module's options, and remove `secret_files` from the invocation that it returns.
+    """Parse the module's options, and remove the files' contents from the invocation that it returns.
 
-    no_log has kept that option out of the host's journal. It would also mask each of the option's values wherever it
-    occurs in the result, such as an owner's name in a path, so the result omits the secrets instead.
+    no_log has kept them out of the host's journal. It would also mask each value of those options wherever it occurs
+    in the result, such as an owner's name in a path, so the result omits the secrets instead.
     """
-    secrets = module.params.pop("secret_files") or {}
+    files, secrets = module.params.pop("files") or {}, module.params.pop("secret_files") or {}
     module.no_log_values.clear()
     declared = Declaration({}, {}, module.params["links"] or {}, module.params["absent"] or [])
     path = ""
     try:
         for path, value in sorted((module.params["directories"] or {}).items()):
             declared.directories[path.rstrip("/")] = parse_entry(value or {}, DIRECTORY_MODE)
-        for path, value in (module.params["files"] or {}).items():
+        for path, value in files.items():
             declared.files[path] = parse_file(value, secret=False)
         for path, value in secrets.items():
             declared.files[path] = parse_file(value, secret=True)

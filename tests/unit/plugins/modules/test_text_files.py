@@ -177,3 +177,11 @@ def test_directory_in_place_of_a_file_is_reported_and_leaves_no_temporary_file(r
     result = run("text_files", secret_files={f"{tmp_path}/conf": "x"})
     assert result["msg"] == f"Cannot update {tmp_path}/conf: Is a directory."
     assert list(tmp_path.iterdir()) == [tmp_path / "conf"]
+
+
+def test_contents_are_not_repeated_in_the_invocation_or_the_journal(run, tmp_path, monkeypatch):
+    logged = []
+    monkeypatch.setattr(AnsibleModule, "log", lambda _self, *args, **kwargs: logged.append((args, kwargs)))
+    result = run("text_files", files={str(tmp_path / "program"): "long source"})
+    assert result["diff"][0]["after"] == "long source"
+    assert logged and "long source" not in f"{result['invocation']} {logged}"
