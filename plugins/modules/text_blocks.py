@@ -56,11 +56,12 @@ blocks:
 """
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import read_linked_file
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     make_diff,
-    read_or_empty,
     replace_block,
     replace_text,
+    reporting_errors,
 )
 
 
@@ -76,7 +77,8 @@ def main() -> None:
         supports_check_mode=True,
     )
     path = module.params["path"]
-    before = after = read_or_empty(path)
+    with reporting_errors(module, path):
+        before = after = read_linked_file(path).decode("utf-8", "surrogateescape")
     written = []
     for name, block in module.params["blocks"].items():
         comments = [f"# {mark} {name}, written by {module.params['author']}" for mark in ("BEGIN", "END")]

@@ -120,6 +120,20 @@ def read_file(path: str) -> Optional[Tuple[bytes, os.stat_result]]:
     return None
 
 
+def read_linked_file(path: str) -> bytes:
+    """Return a file's contents, or nothing if it is missing. A symbolic link is followed as by open_directory()."""
+    with suppress(FileNotFoundError), open_directory(os.path.dirname(path)) as directory:
+        name = os.path.basename(path)
+        entry = os.lstat(name, dir_fd=directory)
+        is_link = stat.S_ISLNK(entry.st_mode)
+        flags = os.O_RDONLY | os.O_NONBLOCK | (0 if is_link else os.O_NOFOLLOW)
+        with open(os.open(name, flags, dir_fd=directory), "rb") as handle:
+            if is_link and entry.st_uid not in (0, os.geteuid(), os.fstat(handle.fileno()).st_uid):
+                raise OSError(errno.EPERM, f"{name} is a symbolic link of user {entry.st_uid} to another user's file")
+            return handle.read()
+    return b""
+
+
 def replace_file(path: str, data: bytes, access: Access, modified_ns: Optional[int] = None) -> None:
     """Replace a file atomically. Nobody else can open the new one before it has its final owner and mode."""
     with _replacement(path) as (directory, name):

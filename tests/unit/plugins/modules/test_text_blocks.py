@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import os
 import stat
 from pathlib import Path
 
@@ -65,3 +66,17 @@ def test_unpaired_marker_is_not_a_block(run: Run, tmp_path: Path, half: str) -> 
         made = run("text_blocks", path=str(path), author=AUTHOR, mode="0600", blocks={"a": "one"})
         assert made["changed"] is changed
         assert "somebody's\n" + marked("a", "one") in path.read_text()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
+def test_users_link_is_followed_only_to_that_users_file(run, tmp_path):
+    target, path = tmp_path / "target", tmp_path / "keys"
+    target.write_text("hunter2\n")
+    path.symlink_to(target)
+    os.lchown(path, 65534, 65534)
+    arguments = {"path": str(path), "author": AUTHOR, "owner": "nobody", "blocks": {"a": "key"}}
+    result = run("text_blocks", **arguments)
+    assert result["failed"] and "hunter2" not in str(result) and path.is_symlink()
+    os.chown(target, 65534, 65534)
+    run("text_blocks", **arguments)
+    assert path.read_text() == "hunter2\n" + marked("a", "key")
