@@ -75,5 +75,6 @@
     cacheable: true
   delegate_to: "{{ item }}"
   delegate_facts: true
-  loop: "{{ __preflight_machines.outdated | select('in', ansible_play_hosts) if preflight_ask_repository else [] }}"
+  # recover and restore may skip this role, and Ansible evaluates loop and delegate_to before the condition.
+  loop: "{{ __preflight_machines.outdated | default({}) | select('in', ansible_play_hosts) if preflight_ask_repository else [] }}"
   run_once: true

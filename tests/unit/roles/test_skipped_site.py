@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: Apache-2.0
+"""recover and restore import site with a condition. Ansible still evaluates each task's loop and delegate_to."""
+
+from .pretended import played
+
+PLAY = """
+- import_playbook: nebula.ha.site
+  when: not ansible_check_mode
+"""
+GROUPS = ("nodes", "balancers", "sunstones", "caches", "ceph_hosts")
+
+
+def test_skipped_site_succeeds_without_calling_a_module(tmp_path):
+    inventory = tmp_path / "more.ini"
+    inventory.write_text("".join(f"[{group}]\nfe1\n" for group in GROUPS))
+    assert played(tmp_path, PLAY, {"fe1": {}}, {"all": {}}, "--check", "-i", str(inventory)) == []
