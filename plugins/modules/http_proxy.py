@@ -53,7 +53,6 @@ written:
 
 import os
 import pwd
-import tempfile
 from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
@@ -66,11 +65,13 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files impor
     MARKERS,
     RESTIC_DRIVER,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
-    make_directory,
-    read_or_empty,
-    replace_block,
+from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import (
+    Access,
+    read_linked_file,
+    remove_file,
+    replace_file,
 )
+from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import replace_block, reporting_errors
 
 
 class MaskingModule(UrlMasking, AnsibleModule):
@@ -92,7 +93,8 @@ class File:
         if not os.path.exists(path):
             return cls()
         status = os.stat(path)
-        return cls(read_or_empty(path), status.st_mode & 0o777, status.st_uid, status.st_gid)
+        text = read_linked_file(path).decode("utf-8", "surrogateescape")
+        return cls(text, status.st_mode & 0o777, status.st_uid, status.st_gid)
 
     def with_block(self, block: str) -> File:
         """Return the same file with our block replaced."""
@@ -101,16 +103,10 @@ class File:
     def write(self, path: str) -> None:
         """Replace or remove the file. Its contents are never readable with another mode."""
         if not self.text:
-            os.unlink(path)
+            remove_file(path)
             return
-        make_directory(os.path.dirname(path))
-        # apt silently ignores a leftover whose name ends in a tilde.
-        descriptor, temporary = tempfile.mkstemp(suffix="~", dir=os.path.dirname(path))
-        with os.fdopen(descriptor, "w", encoding="utf-8", errors="surrogateescape", newline="") as handle:
-            handle.write(self.text)
-            os.fchown(descriptor, self.owner, self.group)
-            os.fchmod(descriptor, self.mode)
-        os.replace(temporary, path)
+        # apt silently ignores a leftover temporary file, because its name starts with a dot.
+        replace_file(path, self.text.encode("utf-8", "surrogateescape"), Access(self.owner, self.group, self.mode))
 
 
 def plan_files(proxy: Proxy, sources: list[str], user: pwd.struct_passwd | None, root: str) -> dict[str, File]:
@@ -150,12 +146,13 @@ def main() -> None:
     except KeyError:
         user = None
     written = []
-    for path, wanted in plan_files(clients.proxy_from(params), params["sources"], user, params["root"]).items():
-        found = File.read(path)
-        if (wanted.text or found.text) and wanted != found:
-            written.append(path)
-            if not module.check_mode:
-                wanted.write(path)
+    with reporting_errors(module, "the proxy settings"):
+        for path, wanted in plan_files(clients.proxy_from(params), params["sources"], user, params["root"]).items():
+            found = File.read(path)
+            if (wanted.text or found.text) and wanted != found:
+                written.append(path)
+                if not module.check_mode:
+                    wanted.write(path)
     diff = [{"prepared": f"Proxy settings change in {path}\n"} for path in written]
     module.exit_json(changed=bool(written), written=written, diff=diff)
 

@@ -4,6 +4,7 @@
 import base64
 import getpass
 import os
+import pwd
 import ssl
 import subprocess
 import threading
@@ -128,6 +129,16 @@ def test_settings_are_written_once_and_removed(configure, root, proxy, own_curlr
     assert [path.stat().st_mode & 0o007 for path, text in read_tree(root).items() if "p%40ss" in text] == [0, 0, 0]
     assert configure()["changed"]
     assert read_tree(root) == before
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_user_cannot_obtain_a_file_of_root_by_linking_curlrc_to_it(configure, root):
+    (root / "private").write_text("only for root\n")
+    (root / CURLRC).symlink_to(root / "private")
+    os.lchown(root / CURLRC, pwd.getpwnam("nobody").pw_uid, -1)
+    result = configure(proxy="http://proxy.test:3128", user="nobody")
+    assert ".curlrc is a symbolic link" in result["msg"]
+    assert (root / CURLRC).is_symlink()
 
 
 def test_only_apt_is_configured_before_the_user_exists(configure, root, proxy):
