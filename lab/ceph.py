@@ -78,7 +78,7 @@ def provide(lab: Lab, inventory: Path) -> str:
     """Create the host, start Ceph, and return a short summary. The Ceph key is saved beside the lab's SSH key."""
     servers = lab.of(CEPH)
     if len(servers) != 1:
-        raise LabError(f"{CEPH} has {len(servers)} hosts: the lab makes a Ceph of one.")
+        raise LabError(f"{CEPH} has {len(servers)} hosts: the lab supports exactly one.")
     (server,) = servers
     machines.create(lab, inventory, servers)
     names = {"name": server.name, "address": server.address, "pool": POOL, "user": USER}
@@ -89,7 +89,7 @@ def provide(lab: Lab, inventory: Path) -> str:
     wait_for(
         lambda: succeeds(access.ssh(lab, server, "sudo", "timeout", "5", "rbd", "ls", POOL)),
         SECONDS,
-        f"the Ceph of {server.name} to serve its pool",
+        f"Ceph on {server.name} to serve its pool",
         "see `ceph status` there",
     )
     return f"{server.address}, pool {POOL}"

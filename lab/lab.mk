@@ -14,7 +14,7 @@ lab-status: run-tools ## show the status of the lab's hosts
 
 .PHONY: lab-shell
 lab-shell: run-tools ## open a shell on a lab host: HOST=one1
-	@$(LAB) shell $(or $(HOST),$(error say which host: make lab-shell HOST=one1)) --inventory $(LAB_INVENTORY)
+	@$(LAB) shell $(or $(HOST),$(error HOST is required: make lab-shell HOST=one1)) --inventory $(LAB_INVENTORY)
 
 .PHONY: lab-destroy
 lab-destroy: run-tools ## remove the lab's hosts and all their resources from this computer

@@ -36,11 +36,11 @@ def provide(lab: Lab, inventory: Path) -> str:
     """Create and start the share servers, wait until all serve the volume, and return a short summary."""
     servers = lab.of(SHARE)
     if len(servers) not in REPLICAS:
-        raise LabError(f"{SHARE} has {len(servers)} hosts: give it one or three, each of which keeps a copy.")
+        raise LabError(f"{SHARE} has {len(servers)} hosts: use one or three, each of which stores a replica.")
     machines.create(lab, inventory, servers)
     if not served(lab, servers):
         make(lab, servers)
-    return f"{servers[0].address}:/{VOLUME}, a copy on each of {', '.join(server.name for server in servers)}"
+    return f"{servers[0].address}:/{VOLUME}, with replicas on {', '.join(server.name for server in servers)}"
 
 
 def make(lab: Lab, servers: Sequence[Host]) -> None:
@@ -50,7 +50,7 @@ def make(lab: Lab, servers: Sequence[Host]) -> None:
         wait_for(
             lambda server=server: succeeds(gluster(lab, server, "pool", "list")),  # type: ignore[misc]
             SECONDS,
-            f"glusterd of {server.name} to answer",
+            f"glusterd on {server.name} to respond",
             "see `journalctl --unit glusterd` there",
         )
     join(lab, first, servers[1:])
@@ -97,7 +97,7 @@ def join(lab: Lab, first: Host, others: Sequence[Host]) -> None:
         wait_for(
             lambda server=server: len(peers(asked(lab, server, "peer", "status", "--xml"))) == len(others),  # type: ignore[misc]
             SECONDS,
-            f"{server.name} to see all other servers of the share",
+            f"{server.name} to connect to all other GlusterFS servers",
             "see `gluster peer status` there",
         )
 

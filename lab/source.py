@@ -55,10 +55,10 @@ def wanted_choice(wanted: str, upstream: str) -> Choice:
     folder = Path(wanted).expanduser()
     if not folder.is_absolute():
         raise LabError(
-            f"ONE_SOURCE is {wanted!r}: say upstream, standin, the URL of an apt repository or an absolute folder."
+            f"ONE_SOURCE is {wanted!r}: use upstream, standin, the URL of an apt repository or an absolute path."
         )
     if not list(folder.glob("*.deb")):
-        raise LabError(f"ONE_SOURCE is {wanted}, where there is no .deb file: give the folder that holds the packages.")
+        raise LabError(f"ONE_SOURCE is {wanted}, which has no .deb file: set it to the directory with the packages.")
     return Choice("folder", str(folder), ON_HOST)
 
 
@@ -67,7 +67,7 @@ def choose(wanted: str, stored: Choice | None, upstream: str, reachable: Callabl
     if stored is not None:
         if wanted and (asked := wanted_choice(wanted, upstream)) != stored:
             raise LabError(
-                f"This lab stands with {stored.sentence()}, and ONE_SOURCE now asks for {asked.sentence()}: "
+                f"This lab uses {stored.sentence()}, but ONE_SOURCE now selects {asked.sentence()}: "
                 "unset ONE_SOURCE, or destroy the lab first."
             )
         return stored

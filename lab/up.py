@@ -48,7 +48,7 @@ def perform(phases: Sequence[Phase], clock: Callable[[], float] = time.monotonic
             for number, phase in enumerate(phases, 1):
                 print(heading(number, len(phases), phase.name), end=" ", flush=True)
                 if not phase.awaited and not early[phase.name].done():
-                    print("goes on meanwhile", flush=True)
+                    print("continues in the background", flush=True)
                     continue
                 try:
                     seconds, result = timed(phase) if phase.waits else early[phase.name].result()
@@ -76,24 +76,24 @@ def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.
     if done.returncode != 0:
         if quiet:
             print(f"\n{done.stdout}{done.stderr}", file=sys.stderr)
-        raise LabError(f"playbooks/{name}.yml ended with {done.returncode}: what it says above names the cause.")
+        raise LabError(f"playbooks/{name}.yml failed with exit status {done.returncode}: see its output above.")
 
 
 def packages(lab: Lab, choice: source.Choice) -> str:
     source.publish(lab, choice)
     found = list(lab.repository.glob("*.deb"))
-    return f"{len(found)} packages in {lab.repository}" if found else f"the hosts fetch them from {choice.origin}"
+    return f"{len(found)} packages in {lab.repository}" if found else f"the hosts download them from {choice.origin}"
 
 
 def hosts(lab: Lab, inventory: Path) -> str:
     missing = [host for host in lab.hosts if state.record(host) is None]
     machines.create(lab, inventory)
-    return f"{len(missing)} made, {len(lab.hosts)} answer ssh"
+    return f"{len(missing)} created, {len(lab.hosts)} reachable by SSH"
 
 
 def secrets(inventory: Path) -> str:
     if all((inventory / path).exists() for path in snapshots.SECRETS):
-        return f"kept as they are in {inventory / snapshots.SECRETS[0]}"
+        return f"unchanged in {inventory / snapshots.SECRETS[0]}"
     playbook(inventory, "secrets", quiet=True)
     return f"written to {inventory / snapshots.SECRETS[0]}"
 
@@ -114,40 +114,42 @@ def kinds(lab: Lab) -> dict[str, list[Host]]:
 def first_screen(lab: Lab, choice: source.Choice) -> str:
     rows = [(kind, ", ".join(f"{host.name} {host.address}" for host in hosts)) for kind, hosts in kinds(lab).items()]
     if lab.floating is not None:
-        rows.append(("floating address", str(lab.floating)))
+        rows.append(("virtual IP", str(lab.floating)))
     width = max(len(kind) for kind, _ in rows)
     return (
         f"The lab {lab.name} in {lab.subnet}\n"
         + "".join(f"  {kind.ljust(width)}  {text}\n" for kind, text in rows)
-        + f"Which OpenNebula: {choice.sentence()}\n"
-        f"A first run takes about {MINUTES} minutes on 2 cores, longer on a slow line{_delay()}.\n"
-        "A later one does what is missing.\n"
+        + f"Package source: {choice.sentence()}\n"
+        f"A first run takes about {MINUTES} minutes on 2 cores, longer on a slow connection{_delay()}.\n"
+        "Later runs skip what is already done.\n"
     )
 
 
 def _delay() -> str:
     """Estimate the run time under the current load. Half of a run is waiting, which load does not slow down."""
     factor = (1 + busyness()) / 2
-    return f", and about {MINUTES * factor:.0f} while this machine is as busy as it is" if factor > 1.2 else ""
+    return f", and about {MINUTES * factor:.0f} at the current load" if factor > 1.2 else ""
 
 
 def last_screen(lab: Lab, choice: source.Choice, seconds: float) -> str:
     return (
-        f"\nWhich OpenNebula: {choice.sentence()}\n"
-        f"This took {int(seconds // 60)} min {int(seconds % 60)} s. The login stands above; what you can type next:\n"
+        f"\nPackage source: {choice.sentence()}\n"
+        f"This took {int(seconds // 60)} min {int(seconds % 60)} s. The login is shown above. Next commands:\n"
         "  make lab-status\n"
-        "      show how the hosts are\n"
+        "      show the status of the hosts\n"
         f"  make lab-shell HOST={lab.hosts[0].name}\n"
-        "      open a shell there; sudo -u oneadmin onezone show 0 asks the zone\n"
+        "      open a shell on that host; sudo -u oneadmin onezone show 0 shows the zone\n"
         "  make lab\n"
-        "      do what is missing\n"
+        "      apply changes, or continue an interrupted run\n"
         "  make lab-destroy\n"
         "      remove everything\n"
     )
 
 
 def main(arguments: list[str]) -> None:
-    parser = argparse.ArgumentParser(prog="python -m lab.up", description="A healthy cloud on this machine.")
+    parser = argparse.ArgumentParser(
+        prog="python -m lab.up", description="Deploy a cloud on this computer and check it."
+    )
     parser.add_argument("--inventory", type=Path, required=True)
     inventory = parser.parse_args(arguments).inventory
     begun = time.monotonic()
@@ -162,12 +164,12 @@ def main(arguments: list[str]) -> None:
     print(first_screen(lab, choice), flush=True)
     perform(
         [
-            Phase("The packages", lambda: packages(lab, choice)),
-            Phase("The secrets", lambda: secrets(inventory)),
-            *([Phase("The share", lambda: share.provide(lab, inventory), awaited=stood)] if lab.of(SHARE) else []),
+            Phase("Packages", lambda: packages(lab, choice)),
+            Phase("Secrets", lambda: secrets(inventory)),
+            *([Phase("Storage", lambda: share.provide(lab, inventory), awaited=stood)] if lab.of(SHARE) else []),
             *([Phase("Ceph", lambda: ceph.provide(lab, inventory))] if lab.of(CEPH) else []),
-            Phase("The machines", lambda: hosts(lab, inventory), waits=stood),
-            Phase("The cloud", lambda: cloud(inventory), waits=True),
+            Phase("Hosts", lambda: hosts(lab, inventory), waits=stood),
+            Phase("Cloud", lambda: cloud(inventory), waits=True),
         ]
     )
     print(last_screen(lab, choice, time.monotonic() - begun), end="", flush=True)
@@ -180,4 +182,4 @@ if __name__ == "__main__":
         print(wrong, file=sys.stderr)
         sys.exit(1)
     except KeyboardInterrupt:
-        sys.exit("Interrupted: run it again to do what is missing, or make lab-destroy to remove what is there.")
+        sys.exit("Interrupted: run make lab to continue, or make lab-destroy to remove the lab.")

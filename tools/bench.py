@@ -61,7 +61,7 @@ def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
     )
     seconds = time.monotonic() - start
     if done.returncode:
-        sys.exit(f"{' '.join(command)} failed after {seconds:.0f} s, so there is no figure:\n{done.stdout}")
+        sys.exit(f"{' '.join(command)} failed after {seconds:.0f} s, so nothing was measured:\n{done.stdout}")
     return seconds
 
 
@@ -99,13 +99,13 @@ def told(records: Iterable[Mapping[str, Any]]) -> Iterator[str]:
         "FAULT",
         "TRIALS",
         "OUTAGE S",
-        "OF THE TIMER",
-        "NO READ FOR S",
+        "OUTAGE / TIMER",
+        "READ GAP S",
         "COLLIDED",
         "SKIPPED",
         "LOST",
         "FAILED",
-        "WITH PATIENCE",
+        "FAILED, LONG TIMEOUT",
     ]
     rows = [heads]
     for (profile, fault), trials in groups.items():
@@ -149,7 +149,7 @@ def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool,
     steps = [sys.executable, "tools/test.py", STEPS[name]]
     held = subprocess.run(steps, cwd=ROOT, env={**os.environ, **more}, check=False).returncode == 0
     if not lines.exists():
-        sys.exit(f"There was no trial: tests/output/{STEPS[name]}.log says why.")
+        sys.exit(f"No trial was recorded: see tests/output/{STEPS[name]}.log.")
     return held, [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
 
 
@@ -159,11 +159,11 @@ def planned() -> bool:
     changes: dict[str, list[Mapping[str, Any]]] = {}
     for record in records:
         changes.setdefault(record["change"], []).append(record)
-    rows = [["CHANGE", "TRIALS", "LONGEST PAUSE S", "FAILED", "WITH PATIENCE", "OF WRITES"]]
+    rows = [["CHANGE", "TRIALS", "LONGEST PAUSE S", "FAILED", "FAILED, LONG TIMEOUT", "WRITES"]]
     for change, found in changes.items():
         writes = sum(one["acknowledged"] for one in found)
         rows.append([change, str(len(found)), spread([one["pause"] for one in found]), *lost(found), str(writes)])
-    print("\nPlanned restarts: smallest/median/largest\n" + "\n".join(aligned(rows)), flush=True)
+    print("\nPlanned restarts: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
     return held
 
 
@@ -173,13 +173,13 @@ def guests(scenario: str) -> bool:
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
     only = {"PYTEST_ADDOPTS": "-k 'survives_its_node or crashed_vm_is_restarted'"} if scenario == "guests" else {}
     held, records = trials(scenario, {"GUESTS_TRIALS": wanted, **only}, anew=False)
-    rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "ANSWERS AGAIN AFTER S", "RECORDS", "WRONG"]]
+    rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "VM RESPONDS AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
         counts = (str(sum(record["records"] for record in found)), str(sum(len(record["wrong"]) for record in found)))
         times = (spread([record[key] for record in found]) for key in ("qemu_seconds", "seconds"))
         rows.append([fault, str(len(found)), *times, *counts])
-    print("\nThe VM or its node fails: smallest/median/largest\n" + "\n".join(aligned(rows)), flush=True)
+    print("\nThe VM or its node fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
     if held:
         (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
     return held
@@ -209,7 +209,7 @@ def drill() -> bool:
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
     held, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200"})
     (OUTPUT / "bench-drill.json").write_text(json.dumps(records, indent=2) + "\n", encoding="utf-8")
-    print("\nThe leader is lost: smallest/median/largest\n" + "\n".join(told(records)), flush=True)
+    print("\nThe leader fails: min/median/max\n" + "\n".join(told(records)), flush=True)
     return held
 
 
@@ -217,7 +217,7 @@ def everything(rounds: int) -> None:
     """Measure and print all figures except those of the drill, one per line."""
     first, again = zip(*(lab_round() for _ in range(rounds)), strict=True)
     print(line("make lab, clean clone", list(first)), flush=True)
-    print(line("make lab, everything there", list(again)), flush=True)
+    print(line("make lab, second run", list(again)), flush=True)
     wide = {**os.environ, "COLUMNS": "200"}  # molecule wraps lines at the terminal width
     steps = [sys.executable, "tools/test.py", *SCENARIOS]
     print(f"{'the scenarios ' + ', '.join(SCENARIOS):<42} {timed(steps, ROOT, wide):6.0f} s")
@@ -225,7 +225,7 @@ def everything(rounds: int) -> None:
         log = OUTPUT / f"{name}.log"
         figures = FIGURE.findall(COLOR.sub("", log.read_text(encoding="utf-8")))
         if not figures:
-            sys.exit(f"{log} holds no figure: see there why the scenario printed none.")
+            sys.exit(f"{log} contains no measurement: see it for the cause.")
         print("\n".join(figures))
 
 
@@ -240,7 +240,7 @@ def suite() -> bool:
             done = subprocess.run(["make", "test"], cwd=clone, stdout=subprocess.PIPE, text=True, check=False)
             took.append(time.monotonic() - start)
             print(f"make test at {commit}: {took[-1]:.0f} s, {done.stdout.splitlines()[-1]}", flush=True)
-    print(f"It takes {took[1] / took[0]:.0%} of what it took.")
+    print(f"HEAD takes {took[1] / took[0]:.0%} of the baseline's time.")
     return done.returncode == 0
 
 

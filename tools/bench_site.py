@@ -3,7 +3,7 @@
     make bench ROUNDS=site                     both layouts
     make bench ROUNDS='site hyperconverged'    three hosts with Ceph, monitoring and backups
     make bench ROUNDS='site scale'             the layout of make lab, with 20 nodes
-    make bench ROUNDS='site scale keep'        leaves the lab standing, to time this checkout again
+    make bench ROUNDS='site scale keep'        keeps the lab, to time this checkout again
 
 For each layout, the baseline deploys the cloud and is timed; then this checkout takes the cloud over and is timed.
 Each timed run starts with an open SSH connection to every host, and keeps it. After a failure or an interruption the
@@ -162,7 +162,7 @@ def main(arguments: Sequence[str]) -> int:
     if unknown := set(layouts) - set(LAYOUTS):
         sys.exit(f"There is no layout {', '.join(sorted(unknown))}: choose from {', '.join(LAYOUTS)}.")
     if keep and len(layouts) > 1:
-        sys.exit(f"A standing lab would slow down the next one: select one of {', '.join(LAYOUTS)} with keep.")
+        sys.exit(f"A running lab would slow down the next one: select one of {', '.join(LAYOUTS)} with keep.")
     for layout in layouts:
         try:
             bench = Bench(layout, read_lab(LAYOUTS[layout]))

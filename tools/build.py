@@ -30,7 +30,7 @@ def run(command: list[str], folder: Path, environment: dict[str, str] | None = N
         check=False,
     )
     if done.returncode:
-        sys.exit(f"{' '.join(command)} ended with {done.returncode}:\n{done.stdout}")
+        sys.exit(f"{' '.join(command)} failed with exit status {done.returncode}:\n{done.stdout}")
     return done.stdout
 
 
@@ -57,7 +57,7 @@ def check_contents(tarball: Path) -> int:
         names = [member.name for member in archive if member.isfile() or member.issym()]
     unwanted = [name for name in names if name.startswith(PRIVATE) or name.endswith(("vault.yml", ".pyc"))]
     if unwanted:
-        sys.exit(f"The built collection holds what build_ignore in galaxy.yml should keep out: {', '.join(unwanted)}.")
+        sys.exit(f"The built collection has files that build_ignore in galaxy.yml must exclude: {', '.join(unwanted)}.")
     return len(names)
 
 
@@ -88,7 +88,7 @@ def main() -> int:
         for playbook in PLAYBOOKS:
             run(["ansible-playbook", "--inventory", "ob1,", "--syntax-check", playbook], empty, environment)
         (ROOT / tarball.name).write_bytes(tarball.read_bytes())
-        print(f"{tarball.name}: {files} files, installed; {', '.join(PLAYBOOKS)} parse from it")
+        print(f"{tarball.name}: {files} files, installed; {', '.join(PLAYBOOKS)} pass the syntax check")
     return 0
 
 

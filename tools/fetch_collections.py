@@ -43,7 +43,7 @@ def unpack(wheel: Path, names: list[str], target: Path) -> None:
         archive.extractall(target, members)
     for name, folder in zip(names, wanted, strict=True):
         if not (target / folder / "MANIFEST.json").exists():
-            sys.exit(f"{wheel.name} does not carry the collection {name}: correct the list in versions.yml.")
+            sys.exit(f"{wheel.name} does not contain the collection {name}: correct the list in versions.yml.")
 
 
 def main(target: Path) -> None:

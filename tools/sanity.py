@@ -21,7 +21,7 @@ from tools.build import ROOT, build, dependencies
 # ansible-test would download pip from a site that not every host can reach.
 ENSUREPIP = "import ensurepip\nensurepip.bootstrap(upgrade=True)\n"
 OMITTED = {
-    "pslint": "there is no PowerShell in the collection, and it wants PowerShell",
+    "pslint": "requires PowerShell, which the collection does not use",
 }
 
 
@@ -33,7 +33,7 @@ def pip_script() -> str:
     source = Path(found.origin).parent / "_internal" / "python_requirements.py"
     version = re.search(r"\bpip='([\d.]+)'", source.read_text(encoding="utf-8"))
     if version is None:
-        sys.exit(f"{source} no longer says which pip it wants: adapt pip_script in tools/sanity.py.")
+        sys.exit(f"{source} no longer names a pip version: adapt pip_script in tools/sanity.py.")
     return f"get_pip_{version[1].replace('.', '_')}.py"
 
 

@@ -151,7 +151,7 @@ def report(results: dict[str, Outcome], seconds: float) -> None:
     for name, result in results.items():
         if not result.skipped:
             print(f"{name:<32} {result.seconds:6.0f} s  {'failed' if result.failed else 'ok'}")
-    print(f"{seconds:.0f} s in all; output in tests/output/")
+    print(f"{seconds:.0f} s in total; output in tests/output/")
     for name, result in results.items():
         if result.failed:
             print("\n  ".join([f"failed: {name}", *result.faults]))

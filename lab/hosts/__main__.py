@@ -16,36 +16,36 @@ from lab.hosts.plan import CEPH, SHARE, Host, Lab, LabError
 
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="python -m lab.hosts", description="Machines of a lab, made from an Ansible inventory."
+        prog="python -m lab.hosts", description="Manage the hosts of a lab that an Ansible inventory describes."
     )
     verbs = parser.add_subparsers(dest="verb", required=True)
     common = argparse.ArgumentParser(add_help=False)
-    common.add_argument("--inventory", type=Path, required=True, help="folder with hosts.yml and group_vars")
-    create = verbs.add_parser("create", parents=[common], help="make what is missing, start all, wait for ssh")
-    create.add_argument("--from-snapshot", metavar="NAME", help="boot the hosts as `snapshot NAME` left them")
+    common.add_argument("--inventory", type=Path, required=True, help="directory with hosts.yml and group_vars")
+    create = verbs.add_parser("create", parents=[common], help="create missing hosts, start all, and wait for SSH")
+    create.add_argument("--from-snapshot", metavar="NAME", help="boot the hosts from the snapshot NAME")
     snapshot = verbs.add_parser(
-        "snapshot", parents=[common], help="stop the hosts, freeze them as NAME, start them again"
+        "snapshot", parents=[common], help="stop the hosts, save the snapshot NAME, and start them again"
     )
     snapshot.add_argument("--stay-down", action="store_true", help="leave the hosts stopped")
     forget = verbs.add_parser("forget", parents=[common], help="remove the snapshot NAME")
     for one in (snapshot, forget):
         one.add_argument("name", metavar="NAME")
-    listing = verbs.add_parser("snapshots", parents=[common], help="names of the snapshots that fit this inventory")
+    listing = verbs.add_parser("snapshots", parents=[common], help="list the snapshots that match this inventory")
     listing.add_argument("--current", action="store_true", help="only those taken with this checkout's product code")
-    destroy = verbs.add_parser("destroy", parents=[common], help="remove all that create made")
+    destroy = verbs.add_parser("destroy", parents=[common], help="remove the lab's hosts, network and state")
     destroy.add_argument(
-        "--abandoned", action="store_true", help="also a lab of another checkout when none of its machines runs"
+        "--abandoned", action="store_true", help="also destroy another checkout's lab if none of its hosts is running"
     )
-    verbs.add_parser("status", parents=[common], help="how every host is")
+    verbs.add_parser("status", parents=[common], help="show the status of each host")
     for verb, text in (
-        ("shell", "a shell on the host, or the command after --"),
-        ("kill", "end the machine as a power cut does"),
-        ("start", "boot a machine that is off"),
-        ("stop", "shut the machine down in order"),
-        ("freeze", "stop the machine's time"),
-        ("thaw", "let it go on"),
-        ("cut", "pull its network cable"),
-        ("heal", "plug it in"),
+        ("shell", "open a shell on the host, or run the command after --"),
+        ("kill", "simulate a power loss of the host"),
+        ("start", "boot a stopped host"),
+        ("stop", "shut the host down gracefully"),
+        ("freeze", "pause all processes of the host"),
+        ("thaw", "resume a frozen host"),
+        ("cut", "take the host's network links down"),
+        ("heal", "bring the host's network links up"),
     ):
         one = verbs.add_parser(verb, parents=[common], help=text)
         one.add_argument("host", metavar="HOST")
@@ -59,7 +59,7 @@ def made(lab: Lab, name: str) -> Host:
     """Return a host, which must exist: traffic to an address outside the lab would leave the lab server."""
     host = lab.host(name)
     if state.record(host) is None:
-        raise LabError(f"{name} is not made yet: run create.")
+        raise LabError(f"{name} has not been created: run create.")
     return host
 
 
@@ -70,7 +70,7 @@ def fault(lab: Lab, verb: str, host: Host) -> None:
     elif verb == "start":
         machines.power_on(lab, host)
     elif not ways.running(host):
-        raise LabError(f"{host.name} does not run: start it first.")
+        raise LabError(f"{host.name} is not running: start it first.")
     elif verb == "stop":
         ways.halt(host)
         ways.clear(host)
@@ -140,4 +140,4 @@ if __name__ == "__main__":
         print(wrong, file=sys.stderr)
         sys.exit(1)
     except KeyboardInterrupt:
-        sys.exit("Interrupted: run it again to do what is missing, or destroy to remove what is there.")
+        sys.exit("Interrupted: repeat the command to continue, or run destroy to remove the lab.")

@@ -95,7 +95,7 @@ def wait_until_answering(lab: Lab, host: Host, seconds: float = 60) -> None:
     wait_for(
         lambda: answers(lab, host),
         seconds * host.slowness,
-        f"{host.name} to answer ssh at {host.address}",
+        f"{host.name} to accept SSH connections at {host.address}",
         f"read {host.folder}/console.log",
         every=0.2 * host.slowness,
     )

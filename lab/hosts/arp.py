@@ -48,7 +48,7 @@ def holders(lab: Lab, address: ipaddress.IPv4Address, seconds: float) -> dict[st
 
 
 def name_at(hosts: tuple[Host, ...], port: str) -> str:
-    return next((host.name for host in hosts if host.link == port), f"nobody of the lab, at {port}")
+    return next((host.name for host in hosts if host.link == port), f"unknown host on {port}")
 
 
 def request(asker: bytes, sender: ipaddress.IPv4Address, wanted: ipaddress.IPv4Address) -> bytes:

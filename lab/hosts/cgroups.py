@@ -55,7 +55,7 @@ def remove(folder: Path) -> None:
         return
     for path, _, _ in os.walk(folder, topdown=False):
         group = Path(path)
-        wait_for(lambda group=group: _gone(group), 30, f"the last process of the control group {group} to end")  # type: ignore[misc]
+        wait_for(lambda group=group: _gone(group), 30, f"the last process of the control group {group} to exit")  # type: ignore[misc]
 
 
 def _made(group: Path) -> bool:
@@ -135,7 +135,7 @@ class Groups(ABC):
         for pid in self.pids(host):
             _signal(pid, signal.SIGKILL)
         self.freeze(host, thaw=True)  # in cgroup v1, a frozen process dies only when thawed
-        wait_for(lambda: not self.running(host), 60, f"{host.name} to die after it was killed", every=0.02)
+        wait_for(lambda: not self.running(host), 60, f"{host.name} to stop after SIGKILL", every=0.02)
 
     def halt(self, host: Host, seconds: float = 90) -> None:
         """Shut the host down gracefully, like its power button."""
@@ -189,7 +189,7 @@ class OwnGroups(Groups):
         self.hierarchies = mounted(Path("/proc/self/mountinfo").read_text())
         if not self.hierarchies:
             raise LabError(
-                "This machine has no control groups mounted under /sys/fs/cgroup: the lab's hosts need them."
+                "The lab server has no control groups mounted under /sys/fs/cgroup: the lab's hosts need them."
             )
 
     def _all(self, host: Host) -> list[Path]:
@@ -203,7 +203,7 @@ class OwnGroups(Groups):
     def launch(self, host: Host, command: list[str]) -> None:
         groups = self._all(host)
         for group in groups:
-            wait_for(lambda group=group: _made(group), 5, f"the control group {group} to be made", every=0)  # type: ignore[misc]
+            wait_for(lambda group=group: _made(group), 5, f"the control group {group} to be created", every=0)  # type: ignore[misc]
         if "cpu" in self.hierarchies:
             (self.hierarchies["cpu"] / "nebula-lab" / "cpu.shares").write_text(f"{CPU_SHARES}\n")
         # The shell joins every cgroup before it runs nspawn, so no process of the host is ever outside them.

@@ -47,7 +47,7 @@ OTHER = Need(50, 0.3)
 
 def check_root() -> None:
     if os.geteuid() != 0:
-        raise LabError("The lab makes machines, links and mounts, which only root may: run it as root.")
+        raise LabError("The lab creates containers, network links and mounts: run it as root.")
 
 
 def need(host: Host) -> Need:
@@ -78,19 +78,19 @@ def filesystems() -> set[str]:
 def check_machine(lab: Lab) -> None:
     check_root()
     if not sys.platform.startswith("linux"):
-        raise LabError("The lab needs Linux: its machines share this machine's kernel.")
+        raise LabError("The lab needs Linux: its containers share the lab server's kernel.")
     tools = TOOLS | (OWN_KERNEL_TOOLS if any(host.own_kernel for host in lab.hosts) else {})
     for tool, package in tools.items():
         if shutil.which(tool) is None:
             raise LabError(f"The command {tool} is missing: run lab/bootstrap, or apt-get install {package}.")
     if "overlay" not in filesystems() and not _loadable("overlay"):
         raise LabError(
-            "This machine's kernel has no overlayfs, which the hosts' disks are made of: use one whose kernel has it."
+            "The kernel has no overlayfs, which the hosts' root file systems need: use a kernel that supports it."
         )
     for device, module in DEVICES.items():
         if not Path(device).exists() and not (_loadable(module) and Path(device).exists()):
             raise LabError(
-                f"This machine has no {device}, which its hosts need: use one whose kernel has the module {module}."
+                f"The lab server has no {device}, which the hosts need: use a kernel with the module {module}."
             )
     missing = [host for host in lab.hosts if state.record(host) is None]
     if missing:
@@ -107,11 +107,11 @@ def check_machine(lab: Lab) -> None:
         free_mib = memory_available(Path("/proc/meminfo").read_text())
         needed_mib = sum(one.mib for one in needs)
         if free_mib < needed_mib:
-            raise LabError(f"The lab needs {needed_mib} MiB of memory and {free_mib} MiB are free: end something.")
+            raise LabError(f"The lab needs {needed_mib} MiB of memory and {free_mib} MiB are free: free some memory.")
     standing = state.made(lab.name)
     if standing is not None and standing.subnet != lab.subnet:
         raise LabError(
-            f"The lab {lab.name} stands in {standing.subnet}, the inventory says {lab.subnet}: destroy it first."
+            f"The lab {lab.name} uses {standing.subnet}, but the inventory sets {lab.subnet}: destroy it first."
         )
     network.check_kernel(lab)
     network.check_subnet(lab, state.others(lab.name))

@@ -5,7 +5,7 @@ nearly half of a module's time, and site.yml runs hundreds. image.py installs th
 Python process loads it at startup, so it must have no expensive imports.
 """
 
-import _imp  # importlib's own: its hash of a source, and its way to name the file that a compiled one came from
+import _imp  # private to importlib: hashes a source, and sets the file name of a code object
 import marshal
 import os
 import zipimport

@@ -123,7 +123,7 @@ def machine_apt(suite: str) -> Apt:
     sources = parse_targets(run(["apt-get", "indextargets", "--format", wanted, "Created-By: Packages"]), suite)
     if not sources:
         raise LabError(
-            f"apt here has no source for Debian {suite}, which the lab's hosts are made of: add one and update."
+            f"apt has no source for Debian {suite}, which the lab's hosts need: add one and run apt-get update."
         )
     options = parse_options(run(["apt-config", "dump", "Acquire"]))
     return Apt(suite=suite, sources=sources, options=options, names=names_of(sources, options))

@@ -26,7 +26,7 @@ def _plugins() -> None:
 def read_lab(inventory: Path, *additions: Path) -> Lab:
     """Read the lab from an inventory and from further inventory files that add hosts to it."""
     if not inventory.exists():
-        raise LabError(f"There is no inventory {inventory}: give --inventory a folder with hosts.yml.")
+        raise LabError(f"There is no inventory {inventory}: set --inventory to a directory with hosts.yml.")
     _plugins()
     loader = DataLoader()
     password = (inventory if inventory.is_dir() else inventory.parent) / ".vault-password"

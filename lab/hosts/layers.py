@@ -15,11 +15,11 @@ def overlay_options(layers: Sequence[Path], upper: Path, work: Path) -> str:
     """Build the overlayfs mount options. `layers` runs from newest to base, the order that overlayfs expects."""
     for path in (*layers, upper, work):
         if set(str(path)) & set(",:\\"):
-            raise LabError(f"overlayfs cannot take the folder {path}: its name holds a comma, a colon or a backslash.")
+            raise LabError(f"overlayfs cannot use {path}: the path contains a comma, a colon or a backslash.")
     options = f"lowerdir={':'.join(map(str, layers))},upperdir={upper},workdir={work}"
     if len(options) >= os.sysconf("SC_PAGE_SIZE"):
         raise LabError(
-            f"{len(layers)} layers of snapshots are more than one mount can name: make the snapshot from a fresh lab."
+            f"{len(layers)} snapshot layers exceed the size limit of mount options: take the snapshot from a new lab."
         )
     return options
 
@@ -27,7 +27,7 @@ def overlay_options(layers: Sequence[Path], upper: Path, work: Path) -> str:
 def mount(host: Host, layers: Sequence[Path]) -> None:
     for layer in layers:
         if not layer.is_dir():
-            raise LabError(f"{host.name} stands on {layer}, which is gone: destroy the lab and create it anew.")
+            raise LabError(f"{host.name} needs the layer {layer}, which is missing: destroy and recreate the lab.")
     stack(f"lab-{host.machine}", host.folder, layers)
 
 

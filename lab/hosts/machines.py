@@ -27,7 +27,7 @@ def hosts_text(host: Host, mirrors: dict[str, str]) -> str:
     names = f"{host.name}.{installer.DOMAIN} {host.name}" if host.own_kernel else host.name
     lines = ["127.0.0.1 localhost", f"127.0.1.1 {names}", "::1 localhost ip6-localhost ip6-loopback"]
     if mirrors:
-        lines.append("# Package mirrors as the machine below sees them; this host has no resolver.")
+        lines.append("# Package mirrors as the lab server resolves them; this host has no resolver.")
     return "".join(
         f"{line}\n" for line in [*lines, *(f"{address} {name}" for name, address in sorted(mirrors.items()))]
     )
@@ -82,7 +82,7 @@ def furnish(lab: Lab, host: Host, mirrors: dict[str, str]) -> None:
 def start(lab: Lab, host: Host, ways: Groups) -> None:
     known = state.record(host)
     if known is None:
-        raise LabError(f"{host.name} is not made yet: run create.")
+        raise LabError(f"{host.name} has not been created: run create.")
     if ways.running(host):
         return
     ways.clear(host)
@@ -188,7 +188,7 @@ def shut_down(lab: Lab, ways: Groups) -> None:
 def power_cut(host: Host) -> None:
     ways = groups()
     if not ways.running(host):
-        raise LabError(f"{host.name} does not run: there is nothing to kill.")
+        raise LabError(f"{host.name} is not running: there is nothing to kill.")
     ways.kill(host)
     ways.clear(host)
     network.unplug(host)

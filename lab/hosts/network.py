@@ -30,9 +30,7 @@ def taken_by_machine(routes: list[dict[str, Any]], addresses: list[dict[str, Any
         network = ipaddress.IPv4Network(str(route["dst"]))
         if route.get("type") == "unreachable" and network == lab.subnet:
             continue
-        found.append(
-            Taken(network, f"a route of this machine over {route.get('dev', route.get('type', 'an unknown way'))}")
-        )
+        found.append(Taken(network, f"a local route via {route.get('dev', route.get('type', 'an unknown device'))}"))
     for link in addresses:
         if link["ifname"] == lab.bridge:
             continue
@@ -74,9 +72,7 @@ def check_kernel(lab: Lab) -> None:
     try:
         run(["nft", "--check", "-f", "-"], stdin=rules(lab))
     except LabError as wrong:
-        raise LabError(
-            f"This machine's kernel refuses address translation, the hosts' way to packages: {wrong}"
-        ) from wrong
+        raise LabError(f"The kernel rejects the NAT rule that the hosts need to reach packages: {wrong}") from wrong
 
 
 def up(lab: Lab) -> None:
@@ -84,10 +80,10 @@ def up(lab: Lab) -> None:
     # Add the route before the bridge, so that no packet can ever leave the lab server.
     if not succeeds(["ip", "route", "replace", "unreachable", str(lab.subnet), "metric", LAST]):
         raise LabError(
-            f"This machine refuses an unreachable route for {lab.subnet}: the lab cannot keep its packets here."
+            f"Cannot add an unreachable route for {lab.subnet}, which keeps the lab's packets on the lab server."
         )
     if not has_link(lab.bridge):
-        # Without its own MAC address a bridge takes that of a port, and changes it when that host is switched off.
+        # Without its own MAC address a bridge takes that of a port, and changes it when that host is powered off.
         mac = bytes([0xFE, 0, *lab.gateway.packed]).hex(":")
         run(["ip", "link", "add", lab.bridge, "address", mac, "type", "bridge", "forward_delay", "0"])
     run(["ip", "address", "replace", f"{lab.gateway}/{lab.subnet.prefixlen}", "dev", lab.bridge])
@@ -133,6 +129,6 @@ def carrier(host: Host) -> bool:
 def switch(host: Host, way: str) -> None:
     """Set the host's links `down` or `up` on the bridge side, like pulling or plugging its cable."""
     if not has_link(host.link):
-        raise LabError(f"{host.name} has no link {host.link}: it does not run, start it first.")
+        raise LabError(f"{host.name} has no link {host.link}: it is not running, so start it first.")
     for link in host.links:
         run(["ip", "link", "set", link, way])

@@ -163,12 +163,12 @@ def make_lab(
 ) -> Lab:
     """Build a lab from inventory values, or raise a LabError for the first invalid one."""
     if not NAME.fullmatch(name):
-        raise LabError(f"lab_name is {name!r}: use small letters, digits and hyphens.")
+        raise LabError(f"lab_name is {name!r}: use lowercase letters, digits and hyphens.")
     try:
         network = ipaddress.IPv4Network(subnet)
     except ValueError as wrong:
         raise LabError(
-            f"lab_subnet is {subnet!r}, which is no IPv4 network ({wrong}): write it like 10.213.77.0/24."
+            f"lab_subnet is {subnet!r}, which is not an IPv4 network ({wrong}): write it like 10.213.77.0/24."
         ) from wrong
     if not network.is_private or network.prefixlen < 16 or network.prefixlen > 28:
         raise LabError(f"lab_subnet is {network}: choose a private network between /16 and /28.")
@@ -177,22 +177,22 @@ def make_lab(
     seen: dict[ipaddress.IPv4Address, str] = {
         network[0]: "the network",
         network[1]: "the bridge",
-        network[-1]: "broadcasts",
+        network[-1]: "the broadcast address",
     }
     if shared in seen:
-        raise LabError(f"one_floating_address is {shared}, already taken by {seen[shared]}: give it another.")
+        raise LabError(f"one_floating_address is {shared}, already taken by {seen[shared]}: choose another.")
     if shared is not None:
         seen[shared] = "one_floating_address"
     for host, text in addresses.items():
         if not NAME.fullmatch(host):
-            raise LabError(f"The host {host!r} cannot be a machine's name: use small letters, digits and hyphens.")
+            raise LabError(f"{host!r} is not a valid host name: use lowercase letters, digits and hyphens.")
         address = _address(text, f"ansible_host of {host}", network)
         if address in seen:
-            raise LabError(f"ansible_host of {host} is {address}, already taken by {seen[address]}: give it another.")
+            raise LabError(f"ansible_host of {host} is {address}, already taken by {seen[address]}: choose another.")
         seen[address] = host
         release = (debian or {}).get(host, DEBIAN)
         if release not in SUITES:
-            raise LabError(f"lab_debian of {host} is {release!r}: the lab makes Debian {' and '.join(SUITES)}.")
+            raise LabError(f"lab_debian of {host} is {release!r}: the lab supports Debian {' and '.join(SUITES)}.")
         member = frozenset((groups or {}).get(host, ()))
         own_kernel = _own_kernel(host, (kernels or {}).get(host, SHARED_KERNEL), member)
         plain = _is_plain(host, (networks or {}).get(host, BRIDGED))
@@ -238,7 +238,7 @@ def _address(text: str, what: str, network: ipaddress.IPv4Network) -> ipaddress.
     try:
         address = ipaddress.IPv4Address(text)
     except ValueError as wrong:
-        raise LabError(f"{what} is {text!r}, which is no IPv4 address: give it one inside {network}.") from wrong
+        raise LabError(f"{what} is {text!r}, which is not an IPv4 address: set it to one in {network}.") from wrong
     if address not in network:
-        raise LabError(f"{what} is {address}, outside lab_subnet {network}: give it an address inside.")
+        raise LabError(f"{what} is {address}, outside lab_subnet {network}: set it to an address in that subnet.")
     return address

@@ -31,7 +31,7 @@ def run(
     if done.returncode != 0:
         said = [line.strip() for line in (done.stderr or done.stdout).splitlines() if line.strip()]
         raise LabError(
-            f"`{' '.join(words[:6])}` failed with {done.returncode}: {said[-1] if said else 'it said nothing'}"
+            f"`{' '.join(words[:6])}` failed with exit status {done.returncode}: {said[-1] if said else 'no output'}"
         )
     return done.stdout
 
@@ -54,7 +54,7 @@ def wait_for(condition: Callable[[], bool], seconds: float, what: str, advice: s
         waited = time.monotonic() - begun
         patience = max(patience, seconds * busyness())
         if waited > patience:
-            raise LabError(f"Waited {waited:.0f} s in vain for {what}{advice and f': {advice}'}.")
+            raise LabError(f"Timed out after {waited:.0f} s waiting for {what}{advice and f': {advice}'}.")
         if waited > SILENT_S and not told:
             print(f"\nWaiting for {what}, up to {patience:.0f} s.", file=sys.stderr, flush=True)
             told = True

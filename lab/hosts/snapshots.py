@@ -33,7 +33,7 @@ def key(lab: Lab) -> str:
 
 def folder(lab: Lab, name: str) -> Path:
     if not NAME.fullmatch(name):
-        raise LabError(f"{name!r} cannot be a snapshot's name: use small letters, digits and hyphens.")
+        raise LabError(f"{name!r} is not a valid snapshot name: use lowercase letters, digits and hyphens.")
     return SNAPSHOTS / f"{name}-{key(lab)}"
 
 
@@ -87,14 +87,14 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
     place = folder(lab, name)
     ways = groups()
     if own := [host.name for host in lab.hosts if host.own_kernel]:
-        raise LabError(f"Snapshots hold containers only, and these hosts have their own kernel: {', '.join(own)}.")
+        raise LabError(f"Snapshots support only containers, but these hosts have their own kernel: {', '.join(own)}.")
     with locked(lab.lock):
         if complete(place):
-            raise LabError(f"There is a snapshot {name} of these hosts already: forget it first, or take another name.")
+            raise LabError(f"The snapshot {name} already exists: remove it with forget, or choose another name.")
         records = {host: state.record(host) for host in lab.hosts}
         for host, known in records.items():
             if known is None:
-                raise LabError(f"{host.name} is not made yet: run create before snapshot.")
+                raise LabError(f"{host.name} has not been created: run create before snapshot.")
             if ways.frozen(host):
                 raise LabError(f"{host.name} is frozen and cannot shut down: thaw it first.")
         stop_hosts(lab, ways)
@@ -104,7 +104,7 @@ def take(lab: Lab, inventory: Path, name: str) -> None:
             disks.detach(host)  # flushes the loop devices into their files
         if place.exists():  # left by an interrupted attempt; its layers must stay if they are in use
             if stuck := state.stacks_on(place):
-                raise LabError(f"The snapshot {name} is half made, and {', '.join(stuck)} stands on it: destroy that.")
+                raise LabError(f"The snapshot {name} is incomplete and used by {', '.join(stuck)}: remove that first.")
             shutil.rmtree(place)
         stacks: dict[str, tuple[Path, ...]] = {}
         for host, known in records.items():
@@ -140,14 +140,16 @@ def restore(lab: Lab, inventory: Path, name: str) -> None:
     place = folder(lab, name)
     if not complete(place):
         known = ", ".join(names(lab)) or "none"
-        raise LabError(f"There is no snapshot {name} of these hosts (there is: {known}): take it, or create without.")
+        raise LabError(f"There is no snapshot {name} of these hosts (available: {known}): take it, or omit the option.")
     with locked(lab.lock):
         stacks = stacks_of(place)
         standing = {host.name: made.layers for host in lab.hosts if (made := state.record(host)) is not None}
         if standing:
             if all(stacks[host] == layers_now[-len(stacks[host]) :] for host, layers_now in standing.items()):
                 return  # the lab is already based on this snapshot
-            raise LabError(f"The lab {lab.name} stands already, and not on the snapshot {name}: destroy it first.")
+            raise LabError(
+                f"The lab {lab.name} exists, but was not created from the snapshot {name}: destroy it first."
+            )
         outside = place / "lab"
         for path in SECRETS:
             same_secret(outside / path.name, inventory / path, name)
@@ -170,7 +172,7 @@ def rewind(lab: Lab, host: Host, name: str) -> None:
     """Power off one host of an existing lab, and reset it to the snapshot."""
     place = folder(lab, name)
     if not complete(place):
-        raise LabError(f"There is no snapshot {name} of these hosts (there is: {', '.join(names(lab)) or 'none'}).")
+        raise LabError(f"There is no snapshot {name} of these hosts (available: {', '.join(names(lab)) or 'none'}).")
     with locked(lab.lock):
         if groups().running(host):
             machines.power_cut(host)
@@ -186,7 +188,7 @@ def same(kept: Path, current: Path) -> bool:
 
 def same_secret(kept: Path, current: Path, name: str) -> None:
     if not same(kept, current):
-        raise LabError(f"{current} holds other secrets than the hosts of the snapshot {name}: move it away.")
+        raise LabError(f"{current} differs from the secrets of the snapshot {name}: move the file away.")
 
 
 def same_source(lab: Lab, outside: Path, name: str) -> None:
@@ -194,7 +196,7 @@ def same_source(lab: Lab, outside: Path, name: str) -> None:
     if kept.exists() and current.exists():
         if json.loads(kept.read_text()) != json.loads(current.read_text()):
             raise LabError(
-                f"The snapshot {name} was made with another OpenNebula than this lab has chosen: create without it."
+                f"The snapshot {name} has another OpenNebula source than this lab: run create without --from-snapshot."
             )
     elif kept.exists():
         shutil.copy2(kept, current)
@@ -205,6 +207,6 @@ def same_source(lab: Lab, outside: Path, name: str) -> None:
 def forget(lab: Lab, name: str) -> None:
     place = folder(lab, name)
     if state.stacks_on(place):
-        raise LabError(f"{', '.join(state.stacks_on(place))} stands on the snapshot {name}: destroy that first.")
+        raise LabError(f"{', '.join(state.stacks_on(place))} still uses the snapshot {name}: remove that first.")
     if place.exists():
         shutil.rmtree(place)

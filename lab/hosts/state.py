@@ -82,16 +82,14 @@ def record(host: Host) -> Record | None:
         return None
     known = _load(path)
     if known["address"] != str(host.address):
-        raise LabError(
-            f"{host.name} was made at {known['address']} and the inventory says {host.address}: destroy the lab first."
-        )
+        raise LabError(f"{host.name} was created at {known['address']}, not at {host.address}: destroy the lab first.")
     if _debian(known) != host.debian:
         raise LabError(
-            f"{host.name} was made as Debian {_debian(known)} and is to be {host.debian}: destroy the lab first, "
+            f"{host.name} was created with Debian {_debian(known)}, not {host.debian}: destroy the lab first, "
             "or change LAB_DEBIAN or lab_debian back."
         )
     if known.get("own_kernel", False) != host.own_kernel:
-        raise LabError(f"lab_kernel of {host.name} changed since the host was made: destroy the lab first.")
+        raise LabError(f"lab_kernel of {host.name} changed since the host was created: destroy the lab first.")
     return Record(host=host, layers=tuple(Path(layer) for layer in known["layers"]))
 
 

@@ -38,7 +38,7 @@ def checkout(number: int | None = None) -> Path:
     archive = subprocess.run(["git", "archive", commit], cwd=CHECKOUT, capture_output=True, check=False)
     if archive.returncode != 0:
         raise LabError(
-            f"This clone lacks commit {commit}, whose cloud is to be taken over: run `git fetch --unshallow` first."
+            f"This clone lacks commit {commit}, which the takeover starts from: run `git fetch --unshallow` first."
         )
     part = folder.with_suffix(".part")
     shutil.rmtree(part, ignore_errors=True)

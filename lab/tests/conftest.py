@@ -8,7 +8,7 @@ from lab.tests.verbs import Footprint, clear, footprint, output
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "lab: makes machines, so it needs root and what lab/bootstrap installs")
+    config.addinivalue_line("markers", "lab: creates hosts, so it needs root and the packages of lab/bootstrap")
 
 
 @pytest.fixture(scope="session")

@@ -131,7 +131,7 @@ def test_killed_host_stops_at_once_and_restarts_with_its_disk(hosts: Path) -> No
     assert not inside("one1")
     assert not answers(ONE)
     assert answers(TWO)
-    assert "does not run" in refused("freeze", hosts, "one1")
+    assert "is not running" in refused("freeze", hosts, "one1")
     done("start", hosts, "one1")
     assert on(hosts, "one1", "cat /var/tmp/mark; systemctl is-active busy || exit 0").split() == ["kept", "inactive"]
 
@@ -165,7 +165,7 @@ def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
     done("snapshot", hosts, "first")
     assert on(hosts, "one1", "cat /etc/mark") == "converged"
     assert "first" in done("snapshots", hosts).split()
-    assert "stands on the snapshot first" in refused("forget", hosts, "first")
+    assert "still uses the snapshot first" in refused("forget", hosts, "first")
     on(hosts, "one1", "echo spoilt | sudo tee /etc/mark")
     done("destroy", hosts)
     (hosts / ".vault-password").unlink()
@@ -181,7 +181,7 @@ def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
 
     done("destroy", hosts)
     (hosts / ".vault-password").write_text("another\n")
-    assert "other secrets" in refused("create", hosts, "--from-snapshot", "first")
+    assert "differs from the secrets" in refused("create", hosts, "--from-snapshot", "first")
     (hosts / ".vault-password").unlink()
     assert "There is no snapshot second" in refused("create", hosts, "--from-snapshot", "second")
     done("create", hosts, "--from-snapshot", "first")
@@ -211,7 +211,7 @@ def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
     done("freeze", hosts, "one1")
     done("cut", hosts, "one2")  # the host's end of the SSH master connection cannot close it now
     here = left(before, footprint())
-    assert here.keys() == before.keys(), f"the comparison is blind for {before.keys() - here.keys()}"
+    assert here.keys() == before.keys(), f"the comparison does not detect {before.keys() - here.keys()}"
     done("destroy", hosts)
     assert left(before, footprint()) == {}
     done("destroy", hosts)  # destroying a missing lab is not an error

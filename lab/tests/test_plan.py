@@ -31,14 +31,14 @@ def test_lab_has_ordered_hosts_and_derived_link_names(lab: Lab) -> None:
     ("name", "subnet", "addresses", "said"),
     [
         ("Lab", "10.213.92.0/24", TWO, "lab_name is 'Lab'"),
-        ("lab", "10.213.92.1/24", TWO, "lab_subnet is '10.213.92.1/24', which is no IPv4 network"),
+        ("lab", "10.213.92.1/24", TWO, "lab_subnet is '10.213.92.1/24', which is not an IPv4 network"),
         ("lab", "198.41.0.0/24", TWO, "choose a private network"),
         ("lab", "10.0.0.0/8", TWO, "between /16 and /28"),
         ("lab", "10.213.92.0/24", {"one1": "10.213.93.11"}, "ansible_host of one1 is 10.213.93.11, outside lab_subnet"),
-        ("lab", "10.213.92.0/24", {"one1": "one1.example"}, "which is no IPv4 address"),
+        ("lab", "10.213.92.0/24", {"one1": "one1.example"}, "which is not an IPv4 address"),
         ("lab", "10.213.92.0/24", {"one1": "10.213.92.11", "one2": "10.213.92.11"}, "already taken by one1"),
         ("lab", "10.213.92.0/24", {"one1": "10.213.92.1"}, "already taken by the bridge"),
-        ("lab", "10.213.92.0/24", {"one_1": "10.213.92.11"}, "'one_1' cannot be a machine's name"),
+        ("lab", "10.213.92.0/24", {"one_1": "10.213.92.11"}, "'one_1' is not a valid host name"),
         ("lab", "10.213.92.0/24", {}, "names no host"),
     ],
 )
@@ -61,7 +61,7 @@ def test_hosts_are_found_by_their_group() -> None:
         ("10.213.92.11", "ansible_host of one1 is 10.213.92.11, already taken by one_floating_address"),
         ("10.213.92.1", "one_floating_address is 10.213.92.1, already taken by the bridge"),
         ("10.213.93.10", "one_floating_address is 10.213.93.10, outside lab_subnet"),
-        ("cloud", "one_floating_address is 'cloud', which is no IPv4 address"),
+        ("cloud", "one_floating_address is 'cloud', which is not an IPv4 address"),
     ],
 )
 def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, said: str) -> None:
@@ -168,12 +168,12 @@ def test_lower_layers_come_newest_first() -> None:
 
 @pytest.mark.parametrize("name", ["/a:b", "/a,b", "/a\\b"])
 def test_path_with_overlayfs_separator_is_refused(name: str) -> None:
-    with pytest.raises(LabError, match="its name holds"):
+    with pytest.raises(LabError, match="the path contains"):
         layers.overlay_options([Path(name)], Path("/u"), Path("/w"))
 
 
 def test_too_many_layers_for_one_mount_are_refused() -> None:
-    with pytest.raises(LabError, match="more than one mount can name"):
+    with pytest.raises(LabError, match="exceed the size limit of mount options"):
         layers.overlay_options(
             [Path(f"/var/cache/nebula-lab/{number:090}") for number in range(60)], Path("/u"), Path("/w")
         )
@@ -196,9 +196,9 @@ def test_unused_subnet_has_no_conflict(lab: Lab) -> None:
 @pytest.mark.parametrize(
     ("route", "said"),
     [
-        ({"dst": "10.213.0.0/16", "dev": "wg0"}, "overlaps 10.213.0.0/16 (a route of this machine over wg0)"),
+        ({"dst": "10.213.0.0/16", "dev": "wg0"}, "overlaps 10.213.0.0/16 (a local route via wg0)"),
         ({"dst": "10.213.92.77", "dev": "tun0"}, "overlaps 10.213.92.77/32"),
-        ({"dst": "10.213.92.0/25", "type": "blackhole"}, "over blackhole"),
+        ({"dst": "10.213.92.0/25", "type": "blackhole"}, "via blackhole"),
     ],
 )
 def test_subnet_overlapping_a_local_route_is_refused(lab: Lab, route: dict[str, str], said: str) -> None:

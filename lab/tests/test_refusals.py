@@ -68,7 +68,7 @@ def test_kernel_without_overlayfs_is_refused(lab: Lab, monkeypatch: pytest.Monke
 def test_missing_device_is_named_with_its_kernel_module(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "DEVICES", {"/dev/none": "none"})
     monkeypatch.setattr(checks, "succeeds", lambda command: False)
-    assert "no /dev/none, which its hosts need: use one whose kernel has the module none" in refusal(lab)
+    assert "no /dev/none, which the hosts need: use a kernel with the module none" in refusal(lab)
 
 
 def test_insufficient_disk_space_is_refused(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -92,17 +92,17 @@ def test_available_memory_is_read_from_memavailable() -> None:
 
 def test_kernel_without_nat_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     def no_nat(lab: Lab) -> None:
-        raise LabError("This machine's kernel refuses address translation.")
+        raise LabError("The kernel rejects the NAT rule.")
 
     monkeypatch.setattr(network, "check_kernel", no_nat)
-    assert "address translation" in refusal(lab)
+    assert "NAT rule" in refusal(lab)
 
 
 def test_existing_lab_in_another_subnet_is_refused(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "state/lab"
     folder.mkdir(parents=True)
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.99.0/24", "checkout": str(state.CHECKOUT)}))
-    assert "stands in 10.213.99.0/24" in refusal(lab)
+    assert "uses 10.213.99.0/24" in refusal(lab)
 
 
 def test_lab_of_another_existing_checkout_is_refused(lab: Lab, tmp_path: Path) -> None:
@@ -188,7 +188,7 @@ def test_debian_release_is_set_per_host_or_by_environment(tmp_path: Path, monkey
     monkeypatch.setenv("LAB_DEBIAN", "13")
     assert found(inventory) == {"old1": "13", "new1": "13"}
     monkeypatch.setenv("LAB_DEBIAN", "trixie")
-    with pytest.raises(LabError, match="lab_debian of old1 is 'trixie': the lab makes Debian 12 and 13"):
+    with pytest.raises(LabError, match="lab_debian of old1 is 'trixie': the lab supports Debian 12 and 13"):
         read_lab(inventory)
 
 
@@ -201,7 +201,7 @@ def test_existing_host_keeps_its_debian_release(lab: Lab, tmp_path: Path, monkey
     state.save_host(new, ())
     assert made(read_lab(inventory), "one1") == new
     monkeypatch.setenv("LAB_DEBIAN", "12")
-    with pytest.raises(LabError, match="one1 was made as Debian 13 and is to be 12: destroy the lab first"):
+    with pytest.raises(LabError, match="one1 was created with Debian 13, not 12: destroy the lab first"):
         made(read_lab(inventory), "one1")
 
 
@@ -238,11 +238,11 @@ def test_hosts_keep_the_order_of_the_inventory_file(tmp_path: Path) -> None:
 def test_host_that_is_not_created_at_its_address_is_never_contacted(lab: Lab) -> None:
     """Packets for a host that does not exist, or was created at another address, would leave the lab server."""
     host = lab.host("one1")
-    with pytest.raises(LabError, match="one1 is not made yet: run create"):
+    with pytest.raises(LabError, match="one1 has not been created: run create"):
         made(lab, "one1")
     host.folder.mkdir(parents=True)
     state.write(host.folder / "host.json", {"address": str(host.address), "layers": []})
     assert made(lab, "one1") == host
     state.write(host.folder / "host.json", {"address": "10.213.93.11", "layers": []})
-    with pytest.raises(LabError, match=r"made at 10\.213\.93\.11"):
+    with pytest.raises(LabError, match=r"created at 10\.213\.93\.11"):
         made(lab, "one1")

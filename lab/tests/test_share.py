@@ -69,12 +69,12 @@ def test_only_options_that_differ_are_set() -> None:
 
 def test_two_replicas_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     def never(*_: object) -> None:
-        raise AssertionError("no machine may be made")
+        raise AssertionError("no host may be created")
 
     monkeypatch.setattr(machines, "create", never)
     two = {f"share{number}": f"{PREFIX}.5{number}" for number in (1, 2)}
     made = make_lab("labdev", f"{PREFIX}.0/24", two, groups={name: [SHARE] for name in two})
-    with pytest.raises(LabError, match="share_servers has 2 hosts: give it one or three"):
+    with pytest.raises(LabError, match="share_servers has 2 hosts: use one or three"):
         share.provide(made, Path())
 
 

@@ -26,7 +26,7 @@ def no() -> bool:
 
 
 def never() -> bool:
-    raise AssertionError("nothing is to be probed when the choice is made")
+    raise AssertionError("upstream must not be probed once the source is chosen")
 
 
 @pytest.fixture
@@ -57,13 +57,13 @@ def test_directory_source_is_mounted_in_the_hosts(folder: Path) -> None:
 
 
 def test_directory_without_packages_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(LabError, match=r"there is no \.deb file"):
+    with pytest.raises(LabError, match=r"has no \.deb file"):
         wanted_choice(str(tmp_path), UPSTREAM)
 
 
 @pytest.mark.parametrize("wanted", ["stand-in", "debs", "ftp://packages.example"])
 def test_unknown_source_is_refused(wanted: str) -> None:
-    with pytest.raises(LabError, match="say upstream, standin, the URL"):
+    with pytest.raises(LabError, match="use upstream, standin, the URL"):
         wanted_choice(wanted, UPSTREAM)
 
 

@@ -28,13 +28,13 @@ STANDIN = Choice("standin", "lab/standin", "/srv/one-repo")
 def test_phase_line_shows_number_name_and_duration(capsys: pytest.CaptureFixture[str]) -> None:
     ticks = itertools.count(0, 1.5)
     up.perform(
-        [up.Phase("The machines", lambda: "3 made"), up.Phase("The zone", lambda: None, waits=True)],
+        [up.Phase("Hosts", lambda: "3 created"), up.Phase("Zone", lambda: None, waits=True)],
         clock=lambda: next(ticks),
     )
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("[1/2] The machines ....")
-    assert lines[0].endswith("1.5 s  3 made")
-    assert lines[1].startswith("[2/2] The zone ....")
+    assert lines[0].startswith("[1/2] Hosts ....")
+    assert lines[0].endswith("1.5 s  3 created")
+    assert lines[1].startswith("[2/2] Zone ....")
 
 
 def test_failed_phase_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
@@ -42,10 +42,10 @@ def test_failed_phase_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
         raise LabError("No space.")
 
     def never() -> str:
-        raise AssertionError("it must not be reached")
+        raise AssertionError("this phase must not run")
 
     with pytest.raises(LabError, match="No space"):
-        up.perform([up.Phase("The machines", fail), up.Phase("The zone", never, waits=True)])
+        up.perform([up.Phase("Hosts", fail), up.Phase("Zone", never, waits=True)])
     out = capsys.readouterr().out
     assert "[1/2]" in out
     assert "failed" in out
@@ -59,7 +59,7 @@ def test_independent_phases_run_in_parallel(capsys: pytest.CaptureFixture[str]) 
         both.wait()
         return "met"
 
-    up.perform([up.Phase("The secrets", meet), up.Phase("The machines", meet)])
+    up.perform([up.Phase("Secrets", meet), up.Phase("Hosts", meet)])
     assert [line[:3] for line in capsys.readouterr().out.splitlines()] == ["[1/", "[2/"]
 
 
@@ -75,8 +75,8 @@ def test_background_phase_failure_is_raised_at_the_end(capsys: pytest.CaptureFix
         raise LabError("Nothing to mount.")
 
     with pytest.raises(LabError, match="No volume"):
-        up.perform([up.Phase("The share", share, awaited=False), up.Phase("The cloud", cloud, waits=True)])
-    assert "goes on meanwhile" in capsys.readouterr().out
+        up.perform([up.Phase("Storage", share, awaited=False), up.Phase("Cloud", cloud, waits=True)])
+    assert "continues in the background" in capsys.readouterr().out
 
 
 def test_first_and_last_screen_name_the_package_source() -> None:
@@ -85,12 +85,12 @@ def test_first_and_last_screen_name_the_package_source() -> None:
         assert "NOT OpenNebula" in screen
 
 
-def test_the_first_screen_groups_the_hosts() -> None:
+def test_first_screen_lists_the_hosts_by_group() -> None:
     assert up.first_screen(LAB, STANDIN).splitlines()[:4] == [
         "The lab lab in 10.213.92.0/24",
-        "  frontends         one1 10.213.92.11, one2 10.213.92.12",
-        "  balancers         lb1 10.213.92.21",
-        "  floating address  10.213.92.10",
+        "  frontends   one1 10.213.92.11, one2 10.213.92.12",
+        "  balancers   lb1 10.213.92.21",
+        "  virtual IP  10.213.92.10",
     ]
 
 
@@ -105,9 +105,9 @@ def test_time_estimate_matches_the_readme_and_grows_with_load(monkeypatch: pytes
     readme = (Path(__file__).resolve().parents[2] / "README.md").read_text(encoding="utf-8")
     assert f"in about {up.MINUTES} minutes" in " ".join(readme.split())
     monkeypatch.setattr(up, "busyness", lambda: 1.0)
-    assert f"about {up.MINUTES} minutes on 2 cores, longer on a slow line.\n" in up.first_screen(LAB, STANDIN)
+    assert f"about {up.MINUTES} minutes on 2 cores, longer on a slow connection.\n" in up.first_screen(LAB, STANDIN)
     monkeypatch.setattr(up, "busyness", lambda: 5.0)
-    assert f"about {up.MINUTES * 3} while this machine is as busy" in up.first_screen(LAB, STANDIN)
+    assert f"about {up.MINUTES * 3} at the current load" in up.first_screen(LAB, STANDIN)
 
 
 def test_wait_is_announced_and_extended_under_load(
@@ -118,8 +118,8 @@ def test_wait_is_announced_and_extended_under_load(
     monkeypatch.setattr(time, "sleep", lambda seconds: now.__setitem__(0, now[0] + seconds))
     monkeypatch.setattr(os, "cpu_count", lambda: 2)
     monkeypatch.setattr(os, "getloadavg", lambda: (10.0, 0.0, 0.0))
-    run.wait_for(lambda: now[0] > 40, 12, "one1 to answer", every=1)
-    assert capsys.readouterr().err == "\nWaiting for one1 to answer, up to 60 s.\n"
+    run.wait_for(lambda: now[0] > 40, 12, "one1 to respond", every=1)
+    assert capsys.readouterr().err == "\nWaiting for one1 to respond, up to 60 s.\n"
     monkeypatch.setattr(os, "getloadavg", lambda: (1.0, 0.0, 0.0))
-    with pytest.raises(LabError, match=r"Waited 13 s in vain for one1 to answer: read its log\."):
-        run.wait_for(lambda: False, 12, "one1 to answer", "read its log", every=1)
+    with pytest.raises(LabError, match=r"Timed out after 13 s waiting for one1 to respond: read its log\."):
+        run.wait_for(lambda: False, 12, "one1 to respond", "read its log", every=1)

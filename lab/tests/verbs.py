@@ -25,7 +25,7 @@ FOLDER = STATE / NAME
 
 MARKS = [
     pytest.mark.lab,
-    pytest.mark.skipif(os.geteuid() != 0, reason="machines are made by root only"),
+    pytest.mark.skipif(os.geteuid() != 0, reason="only root can create hosts"),
 ]
 
 

@@ -212,7 +212,7 @@ def test_only_requested_collections_are_unpacked(tmp_path: Path) -> None:
     fetch_collections.unpack(path, ["a.b"], tmp_path / "out")
     found = sorted(str(item.relative_to(tmp_path / "out")) for item in (tmp_path / "out").rglob("*.json"))
     assert found == ["ansible_collections/a/b/MANIFEST.json"]
-    with pytest.raises(SystemExit, match="does not carry the collection missing"):
+    with pytest.raises(SystemExit, match="does not contain the collection missing"):
         fetch_collections.unpack(path, ["missing.one"], tmp_path / "out")
 
 
@@ -251,7 +251,7 @@ def test_variable_table_is_rendered_from_the_spec(role: Path) -> None:
     ("readme", "kept"),
     [("# x\n", "# x\n"), ("# x\n\n## Variables\n\nold\n\n## Example\n\ntext\n", "\n## Example\n\ntext\n")],
 )
-def test_the_readme_keeps_everything_but_the_table(role: Path, readme: str, kept: str) -> None:
+def test_readme_generation_replaces_only_the_table(role: Path, readme: str, kept: str) -> None:
     once: Any = role_docs.rendered(readme, role)
     assert role_docs.table(role) in once
     assert kept in once
