@@ -19,7 +19,7 @@ def wait_until(what: str, condition: Callable[[], object], seconds: float = TIME
     """Poll until a condition holds."""
     deadline = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < deadline, f"{what}: not after {seconds:g} s"
+        assert time.monotonic() < deadline, f"{what}: timed out after {seconds:g} s"
         time.sleep(0.02)
 
 

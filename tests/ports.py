@@ -1,4 +1,4 @@
-"""Ports for the servers of tests: what is free stays free until its server listens, whatever runs beside."""
+"""Allocate ports for test servers without conflicts between concurrent test runs."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ import itertools
 import socket
 from collections.abc import Iterator
 
-# Below the range from which the kernel gives ports to clients.
+# These ports are below the kernel's ephemeral range.
 PORTS = range(20000, 32000)
 SHARE = 1000
 
 
 @functools.cache
 def own_ports() -> tuple[Iterator[int], socket.socket]:
-    """Ports that no other test run on this machine takes, and what says so for as long as this one lives."""
+    """Reserve a port range for this test run. Return its ports, and the socket that holds the reservation."""
     for first in PORTS[::SHARE]:
         claim = socket.socket(socket.AF_UNIX)
         try:
@@ -23,11 +23,11 @@ def own_ports() -> tuple[Iterator[int], socket.socket]:
             claim.close()
         else:
             return itertools.cycle(range(first, first + SHARE)), claim
-    raise AssertionError(f"{len(PORTS) // SHARE} test runs have all ports of {PORTS}")
+    raise AssertionError(f"{len(PORTS) // SHARE} other test runs have reserved all ports of {PORTS}")
 
 
 def free_port(address: str = "127.0.0.1") -> int:
-    """A port on which nobody listens, and nobody will but for whoever asked."""
+    """Return an unused port from this test run's range."""
     while True:
         port = next(own_ports()[0])
         with socket.socket() as probe:

@@ -1,11 +1,11 @@
 ---
-# Shared by every scenario. The machines are those of molecule/inventory, made and destroyed by lab/hosts as for
+# Shared by every scenario. lab/hosts creates and destroys the hosts of molecule/inventory, as it does for
 # `make lab`; a scenario's molecule.yml holds its test_sequence and the snapshot that it starts from.
 prerun: false
 driver:
   name: default
 platforms: []
-# The secrets come before all that reads the inventory.
+# Generate the secrets before any step reads the inventory.
 dependency:
   name: shell
   command: python -m lab.molecule.secrets
@@ -14,7 +14,7 @@ ansible:
     # The configuration that users get, not the one that molecule generates
     ANSIBLE_CONFIG: ${MOLECULE_PROJECT_DIRECTORY}/ansible.cfg
     ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_PROJECT_DIRECTORY}/molecule/inventory/.vault-password
-    # idempotence reads the recap that this one prints
+    # The idempotence step parses this callback's recap
     ANSIBLE_STDOUT_CALLBACK: ansible.builtin.default
   executor:
     args:
@@ -26,7 +26,7 @@ ansible:
 verifier:
   name: testinfra
   options:
-    # Without it testinfra reads the inventory that molecule generates, which knows no machine
+    # By default testinfra reads the inventory that molecule generates, which has no hosts
     ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/inventory
     v: true
     # The markers are defined in molecule/conftest.py, and tools/steps.py selects them.

@@ -1,5 +1,5 @@
 ---
-# The part of site.yml that adds a Ceph host. The rest is too slow on an emulated one.
+# The part of site.yml that adds a Ceph host. The rest is too slow on an emulated host.
 - name: Open the firewalls to the new host
   hosts: frontends
   become: true

@@ -1,5 +1,5 @@
 ---
-# A Ceph host with its own kernel, udev and virtio disks, which the inventory names as the kernel does.
+# A Ceph host with its own kernel, udev and virtio disks, which the inventory lists by kernel device name.
 ceph_hosts:
   hosts:
     store5:

@@ -23,6 +23,6 @@ ansible:
 verifier:
   options:
     ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
-# The secrets of this inventory
+# Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/compact-layout/inventory

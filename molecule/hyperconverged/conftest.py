@@ -1,4 +1,4 @@
-"""Fixtures of the cloud whose three hosts run everything. Other scenarios of this cloud link to this file."""
+"""Fixtures of the hyperconverged three-host cloud. Its other scenarios symlink to this file."""
 
 from __future__ import annotations
 

@@ -20,6 +20,6 @@ ansible:
 verifier:
   options:
     ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-3}/inventory
-# The secrets of this inventory, as the earlier release generates them
+# Generate the inventory's vault with the earlier release.
 dependency:
   command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-3}/inventory

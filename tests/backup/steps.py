@@ -54,7 +54,7 @@ def kill_when(moment: Callable[[], object], playbook: str, inventory: Path, *var
     command = ["ansible-playbook", f"--inventory={inventory}", playbook, *(f"--extra-vars={one}" for one in variables)]
     with subprocess.Popen(command, cwd=ROOT, start_new_session=True) as controller:
         reached = wait_for(lambda: controller.poll() is not None or moment(), bool, 600)
-        assert controller.returncode is None, f"{playbook} ended first"
+        assert controller.returncode is None, f"{playbook} finished before the kill point"
         os.killpg(controller.pid, signal.SIGKILL)
     assert reached
 

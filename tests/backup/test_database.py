@@ -135,7 +135,7 @@ def test_a_database_is_dumped_although_an_option_file_requires_tls(saved, tmp_pa
     assert b"CREATE TABLE `zone_pool`" in run(replace(saved.dump(), environment={"MARIADB_HOME": str(tmp_path)}))
 
 
-def test_a_scratch_database_does_not_fill_the_disk(saved):
+def test_scratch_database_is_refused_without_enough_disk_space(saved):
     with pytest.raises(BackupError, match="can spare"), saved.scratch_copy("copy", Command(["true"]), 10**9):
         pass
 
@@ -147,7 +147,7 @@ def test_a_failing_producer_fails_the_pipeline():
         run(Command(["yes"]), Command(["false"]), timeout=TIMEOUT_S)
 
 
-def test_vms_keep_their_current_records_and_what_they_use(saved, current):
+def test_restore_keeps_the_current_vm_records_and_the_resources_they_use(saved, current):
     nic = "<NIC><NETWORK_ID>{}</NETWORK_ID></NIC>".format
     add_vms(saved, vm(1, template=nic(3)), vm(2))
     add_vms(current, vm(1, "node2", 1, template=nic(3)), vm(2, state=(6, 0)), vm(3, uid=5, template=nic(7)))
@@ -173,9 +173,9 @@ def test_vm_states_come_from_the_nodes_without_a_current_database(saved):
     stored = [vm(1), vm(2), vm(7, "node1", 2, (3, 2), uid=77), vm(8)]
     outcomes = Merge(saved, None, observe(running, stored)).execute([*NODES, "node3"], "")
     assert states(saved) == {
-        1: (3, "node2"),  # moved
-        2: (8, "node1"),  # powered off
-        3: (6, "node1"),  # deleted
+        1: (3, "node2"),  # migrated since the backup
+        2: (8, "node1"),  # powered off since the backup
+        3: (6, "node1"),  # deleted since the backup
         4: (6, ""),  # deployed since, without a readable record: it must not be deployed again
         5: (3, "other9"),  # on a host that cannot be observed
         6: (2, ""),

@@ -80,7 +80,7 @@ def test_node_disabled_by_an_operator_stays_disabled(cloud):
     assert (cloud.state, cloud.attributes) == (node.HOST_DISABLED, {"RESERVED_CPU": "50"})
 
 
-def test_a_node_with_another_vm_is_not_fenced(cloud):
+def test_drill_does_not_fence_a_node_with_another_vm(cloud):
     node.reserve(None, "node1")
     cloud.guests += [vm(1, "node2"), vm(2, state=(8, 0))]
     node.place_guest(None, "node1")
@@ -89,7 +89,7 @@ def test_a_node_with_another_vm_is_not_fenced(cloud):
         node.place_guest(None, "node1")
 
 
-def test_a_node_is_not_fenced_under_an_unprotected_vm(cloud):
+def test_drill_does_not_fence_a_node_with_an_unprotected_vm(cloud):
     node.reserve(None, "node1")
     cloud.protection.update(state="unprotected", reason="has no BMC")
     with pytest.raises(BackupError, match="not protected: it has no BMC"):

@@ -21,7 +21,7 @@ def ruby(script):
 
 
 @pytest.mark.parametrize(("disks", "driver"), [("0", "ceph"), ("1", "shared"), ("0:1", "")])
-def test_the_driver_is_chosen_by_the_disks_and_gets_the_record(tmp_path, disks, driver):
+def test_backup_driver_is_chosen_by_disk_type_and_gets_the_vm_record(tmp_path, disks, driver):
     shutil.copytree(FILES, tmp_path / "lib")
     for name, first in (("ceph", ""), ("shared", "require_relative '../lib/nebula_ceph_backup'")):
         (tmp_path / name).mkdir()

@@ -1,4 +1,4 @@
-"""What is due, which VMs are included, and what expires."""
+"""Backup planning: which backups are due, which VMs they include, and which snapshots expire."""
 
 import time
 from dataclasses import replace
@@ -39,7 +39,7 @@ def test_due_backups_follow_from_state_and_schedule(state, asked, due):
     assert find_due(state, asked, ["02:00"], NOW) == due
 
 
-def test_the_last_start_may_be_yesterdays():
+def test_last_scheduled_start_may_be_on_the_previous_day():
     assert last_start(["02:00", "22:30"], START - 1) == START - 3.5 * HOUR
     assert last_start(["02:00", "22:30"], START) == START
 
@@ -100,7 +100,7 @@ def test_obstacles_to_a_vm_backup_are_detected(document, obstacle):
     assert bool(found) == bool(obstacle)
 
 
-def test_ceph_disks_never_reach_the_driver_for_files():
+def test_ceph_disks_are_never_backed_up_with_the_file_driver():
     assert "ceph_backup" in vm_plan.find_obstacle(Vm.parse(vm(1)), replace(SUPPORT, ceph_on_files=False))
 
 
@@ -113,7 +113,7 @@ def test_vm_attribute_selects_the_backup_mode(value, default, mode):
     assert "".join(vm_plan.settings_of(one, True)[0] for one in vm_plan.select_members([parsed], [], SUPPORT)) == mode
 
 
-def test_a_vm_in_an_operators_job_stays_there():
+def test_vm_stays_in_an_operators_backup_job():
     vms = [replace(Vm.parse(vm(job)), job=job) for job in (3, 4)]
     assert [one.job for one in vm_plan.select_members(vms, [3], SUPPORT)] == [3]
 

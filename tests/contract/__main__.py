@@ -43,10 +43,10 @@ def debs(lab: Lab, source: str) -> tuple[list[str], str, Timers]:
     for name in dict.fromkeys((*FRONT_END, *NODE, *http_situations.PACKAGES)):
         paths = sorted(Path(source).glob(f"{name}_*.deb"))
         if len(paths) != 1:
-            raise LabError(f"{source} holds {len(paths)} packages {name}, not one: give a folder with one release.")
+            raise LabError(f"{source} has {len(paths)} versions of {name}: use a directory with one release.")
         found += paths
     if any("standin" in path.name for path in found):
-        raise LabError(f"{source} holds the stand-in: leave --source out for it.")
+        raise LabError(f"{source} contains the test double: omit --source to test that.")
     main = next(path.name for path in found if path.name.startswith("opennebula_"))
     return hand_out(lab, found), f"{main} of {source}", REAL
 
@@ -114,12 +114,12 @@ def report_sent(sent: Mapping[str, Sequence[str]]) -> bool:
 def main(arguments: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.contract", description=__doc__)
     default = os.environ.get("ONE_SOURCE", "standin")
-    parser.add_argument("--source", default=default, help="standin, or a folder of OpenNebula's packages (ONE_SOURCE)")
+    parser.add_argument("--source", default=default, help="standin, or a directory of OpenNebula packages (ONE_SOURCE)")
     parser.add_argument("--inventory", type=Path, default=INVENTORY)
-    parser.add_argument("--only", type=int, metavar="N", help="stop after N situations; the result is red")
-    parser.add_argument("--web", action="store_true", help="the web services alone; the result is red")
-    parser.add_argument("--quick", action="store_true", help="without the half minutes until a cache is asked again")
-    parser.add_argument("--keep", action="store_true", help="take the machines as they are, and leave them")
+    parser.add_argument("--only", type=int, metavar="N", help="stop after N situations; counts as a failure")
+    parser.add_argument("--web", action="store_true", help="test only the web services; counts as a failure")
+    parser.add_argument("--quick", action="store_true", help="skip the 30 s waits until a failed cache is retried")
+    parser.add_argument("--keep", action="store_true", help="reuse existing hosts, and keep them afterwards")
     chosen = parser.parse_args(arguments)
     started = time.monotonic()
     recordings = load()

@@ -66,10 +66,10 @@ class Machine:
         try:
             done = subprocess.run(full, input=stdin, capture_output=True, timeout=timeout, check=False)
         except subprocess.TimeoutExpired as error:
-            raise DriverError(f"{self.host.name}: '{command[:120]}' was not done after {timeout:.0f} s") from error
+            raise DriverError(f"{self.host.name}: '{command[:120]}' timed out after {timeout:.0f} s") from error
         if done.returncode:
             said = (done.stderr or done.stdout).decode(errors="replace").strip()[-600:]
-            raise DriverError(f"{self.host.name}: '{command[:120]}' ended with {done.returncode}: {said}")
+            raise DriverError(f"{self.host.name}: '{command[:120]}' exited with {done.returncode}: {said}")
         return done.stdout
 
     def install(self, debs: Sequence[str]) -> None:

@@ -156,7 +156,7 @@ def _end(date: str, now: float) -> str:
 def compare(exchange: Exchange, have: Reply, names: Names, proxied: bool = False) -> list[str]:
     """Describe each difference between the recorded and the actual response."""
     want = exchange.answer
-    assert want is not None, f"{exchange.name} has no recorded answer"
+    assert want is not None, f"{exchange.name} has no recorded response"
     found = []
     if want.status != have.status:
         found.append(f"status {want.status} is {have.status}")

@@ -88,7 +88,7 @@ class Web:
         began = time.monotonic()
         while not true():
             if time.monotonic() - began > seconds:
-                raise SituationError(f"{what}: not after {seconds:.0f} s")
+                raise SituationError(f"{what}: timed out after {seconds:.0f} s")
             time.sleep(0.2)
         return time.monotonic() - began
 
@@ -271,13 +271,13 @@ def recovery(web: Web) -> None:
     web.await_("a login holds", lambda: web.holds(2))
     web.cache("stop")
     if web.holds(1) or web.holds(2):
-        raise SituationError("a login holds although memcached is stopped")
+        raise SituationError("a login works although memcached is stopped")
     web.cache("start")
     within("stopped, asked meanwhile", 2)
     web.await_("a login holds", lambda: web.holds(1))
     web.number(3).run("systemctl kill -s STOP memcached")
     if web.holds(1):
-        raise SituationError("a login holds although memcached is frozen")
+        raise SituationError("a login works although memcached is frozen")
     web.number(3).run("systemctl kill -s CONT memcached")
     within("frozen, thawed", 1)
 

@@ -89,7 +89,7 @@ class Runner:
             raise SituationError(f"{name} is compared twice")
         server = at or recording.server
         if not server or recording.answer is None:
-            raise SituationError(f"{name}: say which server to ask")
+            raise SituationError(f"{name}: specify the server to call")
         ids = bound or {}
         sent = self.arguments(recording, ids) if arguments is None else arguments
         wait = timeout or (HANGS if recording.answer.failed == "hung" else ANSWER_TIMEOUT)
@@ -100,7 +100,7 @@ class Runner:
     def judge(self, name: str, answer: Answer, bound: Mapping[str, str] | None = None, exact: bool = False) -> None:
         recording = self.recordings[name]
         if recording.answer is None:
-            raise SituationError(f"{name} has no recorded answer")
+            raise SituationError(f"{name} has no recorded response")
         found = compare(recording.method, recording.answer, answer, self.zone(bound or {}, exact))
         self.differences[name] = found
         self.say(f"  {'differs' if found else 'equal  '}  {name}")
@@ -130,7 +130,7 @@ class Runner:
         while not true():
             if time.monotonic() > end:
                 states = {f"ob{machine.number}": self.raft(machine.number) for machine in self.servers}
-                raise SituationError(f"{what}: not after {timeout:.0f} s; the servers say {states}")
+                raise SituationError(f"{what}: timed out after {timeout:.0f} s; the servers report {states}")
             time.sleep(0.1)
 
     def in_state(self, server: int, state: int) -> bool:
@@ -197,7 +197,7 @@ class Runner:
         leader = self.await_leader(servers)
         before = self.raft(leader)
         if before is None:
-            raise SituationError(f"ob{leader} does not say its term")
+            raise SituationError(f"ob{leader} does not report its term")
         follower = next(server for server in servers if server != leader)
         request = (("int", str(before.term + 1)), ("int", str(before.server_id)), ("i8", "1"), ("int", "1"))
         self.ask(follower, "zone.voterequest", *request)
@@ -565,7 +565,7 @@ def pending_record(z: Runner, server: int) -> bool:
 
 
 def lag(z: Runner) -> None:
-    """A follower is partitioned, requests votes in vain, and rejoins."""
+    """A follower is partitioned, requests votes without success, and rejoins."""
     z.new_term(1, [1, 2, 3])
     with away(z, 3):
         z.await_state(3, CANDIDATE)
@@ -588,7 +588,7 @@ def out_of_window(z: Runner) -> None:
     z.level([1, 2])
     last = z.raft(2)
     if last is None:
-        raise SituationError("ob2 does not say where its log ends")
+        raise SituationError("ob2 does not report its last log index")
     for server in (1, 2):
         # Simulate oned's own purge with a retention of two records.
         z.number(server).sql(f"DELETE FROM logdb WHERE log_index >= 0 AND log_index < {last.index - 1}", "opennebula")
@@ -663,7 +663,7 @@ def wire(z: Runner) -> None:
     z.level([1, 2, 3])
     now = z.raft(leader)
     if now is None:
-        raise SituationError("ob1 does not say its term")
+        raise SituationError("ob1 does not report its term")
     term, index = now.term, now.index
     recorded = {"21": str(term), "17": str(term), "20": str(term), "16": str(term)}
     low = {"21": str(term)}
@@ -715,7 +715,7 @@ def votes(z: Runner) -> None:
     z.await_leader([1, 2, 3])
     now, third = z.raft(1), z.raft(3)
     if now is None or third is None:
-        raise SituationError("the servers do not say their terms")
+        raise SituationError("the servers do not report their terms")
     term = now.term
     candidate = str(z_id(z, 2))
     sure = ("i8", "1000000000")
@@ -729,7 +729,7 @@ def votes(z: Runner) -> None:
     z.lead(1, [1, 2, 3])
     now = z.raft(1)
     if now is None:
-        raise SituationError("ob1 does not say its term")
+        raise SituationError("ob1 does not report its term")
     granted = (("i4", str(now.term + 1)), ("i4", candidate), sure, ("i4", str(now.term)))
     z.check("raft.voterequest.vote.ok", 3, arguments=granted, bound={"16": str(now.term)})
     z.await_leader([1, 2, 3])
@@ -765,7 +765,7 @@ def requests(z: Runner) -> None:
 def z_id(z: Runner, server: int) -> int:
     raft = z.raft(server)
     if raft is None:
-        raise SituationError(f"ob{server} does not say its id")
+        raise SituationError(f"ob{server} does not report its id")
     return raft.server_id
 
 

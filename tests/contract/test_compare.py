@@ -50,7 +50,7 @@ VALUES = sorted(name for name in COMPARED if answer_of(name)[1].values)
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_a_recording_equals_itself(name: str) -> None:
+def test_recording_compared_with_itself_has_no_difference(name: str) -> None:
     assert differences(name, answer_of(name)[1]) == []
 
 
@@ -157,7 +157,7 @@ def test_masked_value_must_match_its_pattern() -> None:
     assert differences(name, with_value(answer, 1, "string", other.replace("0" * 64, "")))
 
 
-def test_bound_numbers_are_replaced_and_compared() -> None:
+def test_recorded_numbers_are_translated_before_the_comparison() -> None:
     name = "err.group.allocate.duplicate"
     _, answer = answer_of(name)
     other = with_value(answer, 1, "string", answer.payload.replace("102", "100"))

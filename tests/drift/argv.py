@@ -16,7 +16,7 @@ class Watch:
     def __init__(self, secrets: Sequence[str], pause: float = 0.1) -> None:
         """Watch for these secrets. A short or empty one would match everywhere, and is rejected."""
         if not secrets or min(map(len, secrets)) < 8:
-            raise ValueError("a watch wants secrets of at least 8 characters")
+            raise ValueError("Watch needs secrets of at least 8 characters")
         self._secrets = [secret.encode() for secret in secrets]
         self._pause = pause
         self._end = threading.Event()

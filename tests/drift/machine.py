@@ -10,7 +10,7 @@ UNITS = ("opennebula", "mariadb", "chrony", "ssh")
 def fingerprint(host: Host) -> dict[str, str]:
     """Return one entry per file, package and unit, so that a difference names what changed."""
     files = host.check_output("find /etc /var/lib/one/.one -type f -exec sha256sum {} + | sort -k 2")
-    assert "/etc/passwd" in files, "the search for files finds nothing"
+    assert "/etc/passwd" in files, "find returned no files"
     modes = host.check_output("find /etc /var/lib/one/.one -printf '%p %y %m %U:%G %l\\n' | sort")
     packages = host.check_output("dpkg-query --show --showformat='${Package} ${Version} ${db:Status-Abbrev}\\n'")
     result = {f"content of {line.split(maxsplit=1)[1]}": line.split()[0] for line in files.splitlines()}

@@ -54,7 +54,7 @@ class Run:
     def must_succeed(self) -> Run:
         """Fail with the playbook's errors unless it ran on at least one host and succeeded."""
         assert self.returncode == 0 and self.stats and not self.failures, (
-            f"the playbook ended with {self.returncode}: {'; '.join(self.failures) or self.stderr[-2000:]}"
+            f"the playbook exited with {self.returncode}: {'; '.join(self.failures) or self.stderr[-2000:]}"
         )
         return self
 
@@ -124,5 +124,5 @@ def run(
 def only(changes: Sequence[Change], word: str) -> Change:
     """Return the only change whose task, action or diff contains this word."""
     found = [change for change in changes if any(word in text for text in (change.task, change.action, *change.diffs))]
-    assert len(found) == 1, f"wanted one change about {word}, got {[(change.host, change.task) for change in found]}"
+    assert len(found) == 1, f"expected one change about {word}, got {[(change.host, change.task) for change in found]}"
     return found[0]

@@ -56,5 +56,5 @@ def test_failed_task_is_reported_by_name(tmp_path: Path) -> None:
 def test_missing_playbook_is_a_failure(tmp_path: Path) -> None:
     """A run without a report must not count as a success."""
     (tmp_path / "hosts").write_text("localhost\n")
-    with pytest.raises(AssertionError, match="ended with"):
+    with pytest.raises(AssertionError, match="exited with"):
         run(str(tmp_path / "none.yml"), tmp_path / "hosts").must_succeed()

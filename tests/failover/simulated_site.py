@@ -194,7 +194,9 @@ class Cloud(Pools):
         return "<USER><NAME>ada</NAME><GID>1</GID></USER>"
 
     def _user_login(self, name: str, token: str, seconds: int, group: int) -> str:
-        assert group == (name == "ada") and (seconds or token), "without a token, all of the user's would be revoked"
+        assert group == (name == "ada") and (seconds or token), (
+            "without a token, all of the user's tokens would be revoked"
+        )
         (self.sessions.add if seconds else self.sessions.remove)(f"{name}:token")
         return "token"
 

@@ -123,7 +123,7 @@ def test_without_a_checksum_the_hook_keeps_the_newer_file(vm, store, hook, opera
     assert hook(store, operation) == expected
 
 
-def test_the_hook_restores_a_deleted_store(store, hook):
+def test_hook_restores_a_deleted_uefi_variable_store(store, hook):
     write(store, "copy", 200)
     firmware.FirmwareCopier().update()
     store.unlink()
@@ -131,7 +131,7 @@ def test_the_hook_restores_a_deleted_store(store, hook):
 
 
 @pytest.mark.parametrize("copied", [100, FUTURE], ids=["steady clock", "clock set back"])
-def test_the_hook_keeps_a_change_that_was_not_copied(store, hook, tmp_path, copied):
+def test_hook_keeps_uefi_variables_that_changed_after_the_last_copy(store, hook, tmp_path, copied):
     write(store, "copy", copied)
     firmware.FirmwareCopier().update()
     restored = tmp_path / "node2" / store.name
@@ -142,7 +142,7 @@ def test_the_hook_keeps_a_change_that_was_not_copied(store, hook, tmp_path, copi
 
 
 @pytest.mark.parametrize("left", [100, FUTURE], ids=["steady clock", "clock set back"])
-def test_the_hook_replaces_the_store_left_on_a_former_node(store, hook, tmp_path, monkeypatch, left):
+def test_hook_replaces_stale_uefi_variables_on_a_former_node(store, hook, tmp_path, monkeypatch, left):
     write(store, "left behind", left)
     firmware.FirmwareCopier().update()
     other = tmp_path / "node2" / store.name

@@ -94,7 +94,7 @@ def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, 
     assert (rack.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
-def test_addresses_that_another_host_has_or_can_take_are_spared(site, rack):
+def test_addresses_that_another_host_has_or_can_take_are_not_blocklisted(site, rack):
     rack.watchers = rack.locks = {}
     rack.links["node0"] += [
         link("eth1", "2001:db8::1/64"),
@@ -120,7 +120,7 @@ def test_the_source_address_towards_ceph_is_always_fixed(storage):
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 
 
-def test_an_interrupted_attempt_of_an_earlier_release_is_corrected(site, rack):
+def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, rack):
     site.cloud.marks, rack.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
     fail_node0(site)
     site.poll(2)
@@ -129,7 +129,7 @@ def test_an_interrupted_attempt_of_an_earlier_release_is_corrected(site, rack):
 
 @pytest.mark.parametrize("bmc", [False, True])
 @pytest.mark.parametrize(("kind", "client"), [("watchers", "10.1.0.2:0/9"), ("locks", "10.9.9.9:0/9")])
-def test_an_unexplained_writer_blocks_only_its_vm(site, rack, bmc, kind, client):
+def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, rack, bmc, kind, client):
     getattr(rack, kind)[DISK] = [client]
     site.cloud.guests[8] = (RUNNING, 0)
     fail_node0(site, bmc)
@@ -142,7 +142,7 @@ def test_an_unexplained_writer_blocks_only_its_vm(site, rack, bmc, kind, client)
     assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
 
 
-def test_an_unexplained_writer_also_blocks_the_restart_on_the_returned_node(site, rack):
+def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, rack):
     rack.watchers[DISK] = ["10.9.9.9:0/9"]
     fail_node0(site)
     site.poll(6)
@@ -166,7 +166,7 @@ def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, rack):
 
 
 @pytest.mark.parametrize(("bmc", "state"), [(False, (UNKNOWN, 0)), (True, (RUNNING, 1))])
-def test_unreadable_writers_block_unless_the_node_is_powered_off(site, rack, bmc, state):
+def test_failed_query_of_disk_writers_blocks_the_restart_unless_the_node_is_off(site, rack, bmc, state):
     rack.rbd_fails = True
     fail_node0(site, bmc)
     site.poll(6)
@@ -204,7 +204,7 @@ def test_any_blocklist_entry_matches_exactly_its_clients():
         assert wide.covering([neighbour]) == [f"{own}/24"]
 
 
-def test_monitors_are_read_in_any_notation():
+def test_monitor_addresses_are_parsed_in_any_notation():
     for address, host in [*random_addresses(), ("ceph-1.example.org", "ceph-1.example.org")]:
         for text in (address, host, f"{host}:3300, {host}:6789", f"[v2:{host}:3300/0,v1:{host}:6789/0]"):
             found = parse_monitors(f"[global]\n# mon_host = old\n\tmon host = {text} # new\n")

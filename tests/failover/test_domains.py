@@ -64,7 +64,7 @@ def write_runs(ends):
 
 @QUICK
 @given(earlier_runs, st.sampled_from(["", "-device virt", "\0" * 9]), st.sampled_from(sorted(ENDS)))
-def test_only_the_last_run_determines_the_outcome(earlier, remains, end):
+def test_only_the_last_run_in_the_libvirt_log_determines_the_outcome(earlier, remains, end):
     log = write_runs(earlier) + remains + start_lines()
     running = Record(Outcome.RUNNING, previous_end(log))
     log += end_lines(end)
@@ -75,7 +75,7 @@ def test_only_the_last_run_determines_the_outcome(earlier, remains, end):
 
 @QUICK
 @given(earlier_runs, st.integers(0, 80), st.sampled_from(["", "\0" * 9]))
-def test_a_power_loss_is_a_failure_however_much_of_the_start_was_written(earlier, written, padding):
+def test_power_loss_counts_as_a_vm_failure_wherever_the_log_is_cut_off(earlier, written, padding):
     log, start = write_runs(earlier), start_lines()
     running = Record(Outcome.RUNNING, previous_end(log + start))
     assert conclude(running, log + start[:written] + padding, LIBVIRT).outcome is Outcome.FAILED
@@ -137,7 +137,7 @@ def running(host):
 
 
 @pytest.mark.parametrize("stored", [None, "", "{", "[[1]]", '[[1, "odd", ""]]'])
-def test_the_first_start_reports_no_earlier_failure(host, stored):
+def test_first_agent_start_reports_no_earlier_vm_failure(host, stored):
     if stored is not None:
         (host.directory / "vms.json").write_text(stored)
     host.log(1, write_runs(["SIGKILL"]))
@@ -152,7 +152,7 @@ def test_the_first_start_reports_no_earlier_failure(host, stored):
 
 @pytest.mark.parametrize("agent_runs", [True, False])
 @pytest.mark.parametrize(("end", "outcome"), [("SIGKILL", "failed"), ("guest shutdown, confined QEMU", "stopped")])
-def test_an_outcome_survives_restarts_and_log_rotation(running, agent_runs, end, outcome):
+def test_vm_outcome_survives_agent_restarts_and_log_rotation(running, agent_runs, end, outcome):
     running.end(7, end)
     if not agent_runs:
         running.restart_agent()
@@ -229,7 +229,7 @@ def test_oldest_ended_vms_are_pruned_permanently(running, monkeypatch):
     assert running.outcomes() == {7: "running", 2: "failed", 1: "failed"}
 
 
-def test_an_unwritable_record_does_not_stop_the_reports(running, capsys):
+def test_unwritable_state_file_does_not_stop_the_agents_reports(running, capsys):
     (running.directory / "vms.json.new").mkdir()
     running.end(7, "SIGKILL")
     assert running.outcomes() == running.outcomes() == {7: "failed"}

@@ -120,7 +120,7 @@ def test_bmc_is_preferred_to_the_watchdog_and_blocklisting_needs_ceph_disks() ->
     assert steps(replace(state, guests=[vm(has_other_disks=False)])) == [(Action.BLOCKLIST, "node1")]
 
 
-def test_expired_lease_proves_nothing_about_a_node_that_responds() -> None:
+def test_responding_node_with_an_expired_lease_does_not_count_as_fenced() -> None:
     broken = cloud(vm(), node1=report(running=[1], disk_failed=90.0))
     assert "cannot be fenced automatically" in messages(leased(broken, revoked=True, expired=True))
 
@@ -176,7 +176,7 @@ def test_a_node_that_is_late_after_a_site_power_failure_gets_time_to_boot(uptime
 
 
 @pytest.mark.parametrize("others", [0, 2])
-def test_a_node_is_left_to_boot_while_no_other_node_takes_vms(others):
+def test_booting_node_is_not_fenced_while_no_other_node_accepts_vms(others):
     state = silence(cloud(vm(), node1=None))
     state = replace(state, nodes=[state.nodes[0], *(replace(one, serves=False) for one in state.nodes[1 : 1 + others])])
     assert "no other node can take its VMs: not fencing yet" in messages(state)

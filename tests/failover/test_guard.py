@@ -123,7 +123,7 @@ def isolate(node, guests, reaches=()):
 
 @pytest.mark.parametrize("reaches", [FRONTENDS | MONITORS, FRONTENDS, MONITORS])
 @pytest.mark.parametrize("trouble", [{}, {"wrong_key": True}, {"delay": 5}, {"delay": 300}])
-def test_a_healthy_node_is_never_frozen(node, guests, capsys, reaches, trouble):
+def test_vms_of_a_healthy_node_are_never_frozen(node, guests, capsys, reaches, trouble):
     vars(node).update(trouble, reaches=reaches)
     turns(node, begin(), 12)
     assert (running(guests, ALL), capsys.readouterr().err) == (ALL, "")
@@ -136,7 +136,7 @@ def test_a_node_that_an_earlier_release_blocklisted_by_mistake_is_not_frozen(nod
 
 
 @pytest.mark.parametrize(("reaches", "delay"), [((), 0), (["192.0.2.13"], 0), (MONITORS, 0), (MONITORS, 5)])
-def test_a_fenced_node_stays_frozen_until_it_leaves_the_blocklist(node, guests, reaches, delay):
+def test_vms_of_a_fenced_node_stay_frozen_until_it_leaves_the_blocklist(node, guests, reaches, delay):
     node.blocklisted, node.delay = True, delay
     isolate(node, guests, reaches)
     node.reaches, restarted = FRONTENDS | MONITORS, begin()

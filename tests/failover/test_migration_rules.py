@@ -66,7 +66,9 @@ def test_vm_of_a_reverted_migration_fails_over_only_if_the_target_lacks_it() -> 
         pytest.param(report(running=[1]), None, None, id="target unknown"),
     ],
 )
-def test_interrupted_migration_is_ended(source: Report | None, target: Report | None, action: Action | None) -> None:
+def test_interrupted_migration_is_finished_or_retried(
+    source: Report | None, target: Report | None, action: Action | None
+) -> None:
     state = cloud(IN_FLIGHT, node1=source, node2=target)
     assert steps(state) == []
     assert steps(replace(state, interrupted=frozenset({1}))) == ([(action, "vm1")] if action else [])

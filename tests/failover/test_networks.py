@@ -96,7 +96,7 @@ def rack(site, tmp_path, monkeypatch):
     return Rack(site, root)
 
 
-def test_interrupted_migration_moves_the_rules_once(rack):
+def test_interrupted_migration_moves_the_firewall_rules_once(rack):
     rack.interrupt_migration()
     rack.poll(40)
     assert (rack.site.cloud.guests[7], rack.calls) == ((RUNNING, 1), [CLEAN, POST])
@@ -106,7 +106,7 @@ def test_interrupted_migration_moves_the_rules_once(rack):
     assert document.findtext("TEMPLATE/NIC/VN_MAD") == "fw"
 
 
-def test_each_installed_driver_runs_once(rack):
+def test_each_installed_network_driver_runs_once(rack):
     rack.site.cloud.nics[7] = ["fw", "ovswitch", "fw", "../bin"]
     rack.interrupt_migration()
     rack.poll()
@@ -144,12 +144,12 @@ def test_interrupted_boot_gets_its_network_before_opennebula_notices_the_vm(rack
     rack.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
     rack.site.cloud.arrived.add(7)
     rack.poll(1)
-    assert rack.calls == [], "the driver may still be at work"
+    assert rack.calls == [], "the driver may still be running"
     rack.poll()
     assert rack.calls == ["node0 ovswitch/post one-7 node0"]
 
 
-def test_healthy_vm_is_left_alone(rack):
+def test_network_of_a_healthy_vm_is_not_touched(rack):
     rack.poll(40)
     assert (rack.calls, rack.site.cloud.changes) == ([], [])
 
@@ -172,7 +172,7 @@ def test_rules_that_are_being_replaced_or_cannot_be_read_are_not_repaired(rack):
     assert rack.calls == []
 
 
-def test_report_mode_names_the_vm_and_the_remedy_works(rack, capsys):
+def test_report_mode_names_the_vm_and_its_suggested_command_works(rack, capsys):
     rack.site.restart(policy=Policy(reports=True))
     rack.interrupt_migration()
     rack.poll()
@@ -191,7 +191,7 @@ def test_rules_stay_on_a_node_where_libvirt_has_the_vm(rack, capsys):
     assert "libvirt still has the VM" in capsys.readouterr().err
 
 
-def test_outdated_job_does_nothing(rack):
+def test_outdated_network_repair_job_does_nothing(rack):
     oned = Client(rack.site.cloud.url, rack.site.session, 5)
     rack.interrupt_migration()
     assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), rack.calls) == ({}, [])

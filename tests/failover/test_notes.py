@@ -40,7 +40,7 @@ def test_desired_state_note_applies_until_the_vm_has_run(note, history, due):
     assert should_run(guest, cloud(guest)) == due
 
 
-def test_a_vm_that_waits_for_its_backup_is_down():
+def test_vm_whose_restart_waits_for_its_backup_is_reported_as_down():
     assert "such as a backup" in why_down(cloud(replace(noted("running 0", BACKED_UP, COPY), vm_state=3, state=70)))
 
 
@@ -60,7 +60,7 @@ def fail_stop(site, operation="CANCEL"):
 
 
 @pytest.mark.parametrize(("operation", "new_leader"), [("CANCEL", True), ("SHUTDOWN", False), ("SAVE", False)])
-def test_a_vm_whose_stop_failed_on_a_dead_node_ends_up_off_on_another(site, monkeypatch, operation, new_leader):
+def test_vm_whose_stop_failed_on_a_dead_node_is_moved_and_stays_off(site, monkeypatch, operation, new_leader):
     power_off = site.cloud.power_off
 
     def hang(number, *entry):
@@ -102,6 +102,6 @@ def test_managers_failed_poweroff_is_not_a_user_stop(site, monkeypatch):
 
 
 @pytest.mark.parametrize(("stopped", "due"), [([], True), ([1], False)])
-def test_a_vm_whose_new_node_was_fenced_before_the_start_is_still_due(stopped, due):
+def test_vm_still_fails_over_if_its_new_node_is_fenced_before_the_start(stopped, due):
     guest = off(1, record(MIGRATE, cloud().account, node=2), record(MONITOR))
     assert should_run(guest, replace(cloud(guest, node1=report(stopped=stopped)), marks={"node1": "off"})) == due

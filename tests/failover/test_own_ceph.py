@@ -86,7 +86,7 @@ def test_a_node_that_is_off_is_blocklisted_until_it_is_powered_on(site, rack, ow
     assert (site.cloud.guests[7], rack.blocklist, "on" in site.bmc_log) == ((RUNNING, 1), set(), True)
 
 
-def test_an_address_that_a_healthy_host_has_taken_is_spared(site, rack):
+def test_address_that_a_healthy_host_has_taken_is_not_blocklisted(site, rack):
     site.restart(own_ceph=True)
     fail_node0(site, bmc=True)
     rack.links["node1"].append(link("eth2", "10.1.0.1/24"))

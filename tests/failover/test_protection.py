@@ -135,7 +135,7 @@ def test_a_large_cloud_is_evaluated_quickly():
     assert summarize_protection(found.vms) == "2000 of 2000 VMs are protected; any one node may fail."
 
 
-def test_status_calls_a_vm_down_only_if_two_reports_lack_it(monkeypatch, capsys):
+def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypatch, capsys):
     guests = vm(), vm(2, name="bad\x1b[2J"), vm(3, 1), vm(4, 1)
     state = cloud(*guests, unverified=frozenset({1, 2}), groups=[VmGroup(0, "g", (Role("r", {3, 4}, "ANTI_AFFINED"),))])
     state = replace(state, reports={**state.reports, "node0": Report(failed=frozenset({2}))})

@@ -113,6 +113,6 @@ def test_unknown_fields_are_ignored_and_missing_ones_have_defaults(report, value
 
 
 @pytest.mark.parametrize("body", [b"", b"\xff", b"[]", b'""', b"null", b'{"running":1}', b'{"watchdog_timeout":1e999}'])
-def test_a_malformed_report_is_not_taken_for_an_empty_node(body):
+def test_malformed_report_is_not_mistaken_for_a_node_without_vms(body):
     with pytest.raises(ProtocolError):
         protocol.decode(Report, body)

@@ -112,7 +112,7 @@ def test_vm_with_local_disks_is_given_up_on_its_node() -> None:
     assert "failed 3 times in a row" in why_down(cloud(off(1, CLAIMED, *crashes(3), datastore=100)))
 
 
-def test_stable_run_or_user_stop_resets_the_count() -> None:
+def test_stable_run_or_user_stop_resets_the_restart_count() -> None:
     for since in ([record(POWEROFF_HARD, MANAGER, ran=STABLE_S)], [record(POWEROFF_HARD, USER), *crashes(1, ago=0)]):
         assert steps(cloud(off(1, CLAIMED, *crashes(5), *since))) == [(Action.RESUME, "vm1")]
 
@@ -131,7 +131,7 @@ def test_failed_resumes_count_although_recorded_under_the_owner(crash: HistoryRe
     assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
 
 
-def test_failed_resume_of_a_waiting_vm_does_not_keep_the_mark() -> None:
+def test_failed_resume_of_a_waiting_vm_does_not_keep_the_fencing_marker() -> None:
     state = replace(CRASHED, guests=[off(1, record(MONITOR), RESUMED)], marks={"node1": ON}, waiting={"node1": (1,)})
     assert steps(state) == [(Action.DELETE_MARK, "node1"), (Action.RESUME, "vm1")]
 
@@ -166,7 +166,7 @@ def test_higher_priority_starts_first_but_cannot_block_forever() -> None:
     assert steps(replace(booting, unchanged={1: 120.0})) == [(Action.RESUME, "vm1")]
 
 
-def test_cold_start_briefly_waits_for_a_higher_priority_on_a_slower_node() -> None:
+def test_cold_start_briefly_waits_for_a_higher_priority_vm_on_a_slower_node() -> None:
     guests = off(1, CLAIMED), off(2, record(POWEROFF_HARD, MANAGER, 2), priority=5)
     assert steps(cloud(*guests, node1=report(10.0), node2=report(-10.0))) == []
     assert steps(cloud(*guests, node1=report(60.0), node2=report(-10.0))) == [(Action.RESUME, "vm1")]
@@ -194,7 +194,7 @@ def test_upgrade_starts_no_vm_that_was_off() -> None:
     assert why_down(state) == why_down(replace(state, account=ClusterState((), ()).account)) == ""
 
 
-def test_upgrade_restarts_the_vms_in_a_mark_of_the_previous_release() -> None:
+def test_upgrade_restarts_the_vms_in_a_fencing_marker_of_the_previous_release() -> None:
     guests = vm(1, state=UNKNOWN), off(2, record(MONITOR)), off(3, record(RESUME, ONEADMIN))
     state = cloud(*guests, off(4, record(POWEROFF_HARD, USER)), off(5, record(MONITOR)))
     found = decide(replace(state, marks={"node1": ON}, waiting={"node1": (1, 2, 3, 4)}), ACTS)
@@ -205,6 +205,6 @@ def test_upgrade_restarts_the_vms_in_a_mark_of_the_previous_release() -> None:
 
 
 def test_opted_out_vm_is_resumed_after_two_consecutive_cloud_shutdowns():
-    """Both ended with a hard poweroff, so the history looks like that of two crashes."""
+    """Both shutdowns ended with a hard poweroff, so the history looks like that of two crashes."""
     history = record(POWEROFF_HARD, MANAGER, ago=400), record(POWEROFF_HARD, MANAGER, ran=120, ago=100)
     assert steps(cloud(off(1, *history, user_template={FAILOVER_ATTRIBUTE: "NO"}))) == [(Action.RESUME, "vm1")]

@@ -71,7 +71,7 @@ def test_a_vm_that_a_user_restarts_during_the_check_is_not_claimed(site, monkeyp
 
 
 @pytest.mark.parametrize("report", [None, Report(settled=False), Report(stopped=frozenset({7}))])
-def test_a_claim_needs_a_new_report_of_the_crash(site, monkeypatch, report):
+def test_crashed_vm_is_claimed_only_after_a_fresh_agent_report(site, monkeypatch, report):
     monkeypatch.setattr(Agents, "query", lambda _self, _name: report)
     site.cloud.gone[7] = "failed"
     site.poll(4)
@@ -192,8 +192,8 @@ def test_idle_manager_makes_few_api_calls(site):
     assert calls.total() <= 16
 
 
-def test_a_rejected_start_is_published_until_the_vm_runs(site):
-    """As when the owner's quota is used up."""
+def test_rejected_vm_start_is_reported_until_the_vm_runs(site):
+    """oned rejects the start, as it does when the owner's quota is used up."""
     site.cloud.power_off(7)
     site.cloud.gone[7], site.cloud.rejecting = "failed", {7}
     site.poll(4)

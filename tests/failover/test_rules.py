@@ -60,7 +60,7 @@ def test_unresponsive_node_is_fenced() -> None:
         ({"bmcs": frozenset()}, "nebula-vm-failover is-off node1"),
     ],
 )
-def test_no_fencing_in_doubt(changes: Mapping[str, object], says: str) -> None:
+def test_node_is_not_fenced_if_its_failure_is_uncertain(changes: Mapping[str, object], says: str) -> None:
     assert says in messages(replace(DEAD, **changes)), changes  # type: ignore[arg-type]
     assert bool(messages(replace(DEAD, **changes))) == bool(says)  # type: ignore[arg-type]
 
@@ -76,7 +76,7 @@ def test_no_vm_moves_before_fencing() -> None:
     assert only(found).action is Action.FENCE
 
 
-def test_unmovable_vms_stay_with_a_reason() -> None:
+def test_vms_that_cannot_move_are_reported_with_the_reason() -> None:
     guests = [
         Guest(1, "shy", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "No"}),
         Guest(2, "local", 1, UNKNOWN, GIB, 100, datastore=100),
@@ -96,7 +96,7 @@ def test_unmovable_vms_stay_with_a_reason() -> None:
 
 
 def test_failed_start_is_retried_until_the_timeout() -> None:
-    """The storage may keep its disks locked for the dead node."""
+    """The storage may keep the VM's disks locked for the dead node."""
     failed = Guest(1, "web", 2, START_FAILED[0], GIB, 100, before=1, since=1000)
     state = replace(DEAD, guests=[failed], marks={"node1": OFF}, clock=1000.0 + START_TIMEOUT_S - 1)
     assert steps(state) == [(Action.START, "node1"), (Action.RETRY, "web")]
@@ -127,7 +127,7 @@ def test_node_without_bmc_is_blocklisted() -> None:
     assert (only(back).action, only(back).waiting, only(back).stay) == (Action.CLEAR, (), (2,))
 
 
-def test_ceph_steps_come_last() -> None:
+def test_ceph_steps_are_ordered_after_all_other_steps() -> None:
     """A hung node or a slow Ceph must not delay other steps."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True, marks={"node2": BLOCKLISTED})
     assert steps(state) == [(Action.BLOCKLIST, "node1"), (Action.CLEAR, "node2")]
@@ -150,7 +150,7 @@ def test_returned_node_is_fenced_again() -> None:
 
 
 def test_interrupted_blocklisting_is_finished_or_undone() -> None:
-    """The leader may have died in the middle."""
+    """The leader may have died while it added the blocklist entries."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True, marks={"node1": BLOCKLISTING})
     again, back = decide(state, ACTS), decide(replace(state, unresponsive={}), ACTS)
     assert (only(again).action, only(back).action) == (Action.BLOCKLIST, Action.UNBLOCK)
@@ -186,7 +186,7 @@ def test_vm_still_shown_as_running_forces_a_probe() -> None:
     assert steps(state) == [(Action.MOVE, "vm0"), (Action.FORCE_PROBE, "node1")]
 
 
-def test_stuck_vm_does_not_keep_its_node_off() -> None:
+def test_stuck_vm_does_not_keep_its_fenced_node_powered_off() -> None:
     hotplug = 17
     state = replace(FENCED, guests=[replace(LOST[0], state=hotplug)])
     assert "onevm show 0" in messages(state)
@@ -194,13 +194,13 @@ def test_stuck_vm_does_not_keep_its_node_off() -> None:
     assert steps(replace(state, guests=[replace(LOST[0], state=START_FAILED[0])])) == [(Action.START, "node1")]
 
 
-def test_unresponsive_or_blocklisted_node_is_no_target() -> None:
+def test_unresponsive_or_blocklisted_node_is_not_a_failover_target() -> None:
     for state in (
         replace(FENCED, unresponsive={"node1": 20.0, "node2": 1.0}),
         replace(FENCED, marks={"node1": OFF, "node2": BLOCKLISTED}),
     ):
         assert {step.target.name for step in decide(state, ACTS).steps if step.target} == {"node3"}
-    # The only other node is waited for, if it has only missed a ping.
+    # The VM waits for the only other node, if that node has merely missed a ping.
     assert steps(replace(FENCED, nodes=NODES[:2], unresponsive={"node1": 20.0, "node2": 1.0})) == []
 
 

@@ -76,7 +76,7 @@ def test_the_fenced_directory_lists_a_node_only_while_it_is_fenced(site, end):
 
 @pytest.mark.parametrize(("owner", "afterwards"), [(ADA, ADA), (0, 0), (99, 0)])
 def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
-    """This also holds when the start is retried. The lock of a deleted user passes to oneadmin."""
+    """The lock also survives a retried start. The lock of a deleted user passes to oneadmin."""
     site.cloud.locks, site.cloud.locked = {7: (2, owner)}, 1
     site.fail_node0()
     site.poll()
@@ -95,7 +95,7 @@ def test_a_new_leader_restores_a_released_lock(site):
     assert (site.cloud.locks, site.cloud.unlocked) == ({7: (1, ADA)}, {0: ""})
 
 
-def test_a_rejected_vm_delays_no_other(site, capsys):
+def test_rejected_command_for_one_vm_does_not_delay_other_vms(site, capsys):
     site.cloud.guests[8], site.cloud.rejecting = (RUNNING, 0), {7}
     site.fail_node0()
     site.poll()
@@ -123,7 +123,7 @@ def test_the_last_node_to_return_from_an_outage_gets_a_new_timeout(site, togethe
     assert (site.directory / "bmc").read_text() == "off\n"
 
 
-def test_a_follower_does_nothing(site):
+def test_ha_manager_on_a_follower_does_nothing(site):
     site.config.leads.unlink()
     site.fail_node0()
     site.poll()
@@ -178,7 +178,7 @@ def test_another_frontend_must_confirm_a_failure(site, monkeypatch, witness, con
     assert site.manager._confirmed("node0") is confirmed
 
 
-def test_a_frontend_that_may_not_ping_confirms_nothing(site, monkeypatch):
+def test_frontend_without_ping_permission_cannot_confirm_a_failure(site, monkeypatch):
     def refuse(_addresses):
         raise PermissionError("net.ipv4.ping_group_range")
 
@@ -188,11 +188,11 @@ def test_a_frontend_that_may_not_ping_confirms_nothing(site, monkeypatch):
     assert main(["reaches", "192.0.2.1"]) == 2
 
 
-def test_is_off_marks_a_node_unless_it_responds(site, monkeypatch, capsys):
+def test_is_off_command_marks_a_node_as_fenced_unless_it_responds(site, monkeypatch, capsys):
     (site.directory / "auth").write_text(SESSION)
     monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))
     monkeypatch.setenv("VM_FAILOVER_AUTH", str(site.directory / "auth"))
-    # main replaces the hook.
+    # main() replaces threading.excepthook, which monkeypatch then restores.
     monkeypatch.setattr("threading.excepthook", None)
     assert main(["is-off", "node1"]) == 1
     assert main(["is-off", "node9"]) == 1
@@ -258,7 +258,7 @@ def test_a_node_with_stale_vms_stays_blocklisted_and_is_reported(site, monkeypat
     site.reconnect()
     site.until(lambda: "node0 cannot be removed from Ceph's blocklist" in site.waits)
     assert site.cloud.marks == marks
-    # Health adds the period.
+    # The health report appends the full stop.
     assert site.waits.endswith("restart it\n")
 
 

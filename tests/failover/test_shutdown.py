@@ -108,7 +108,7 @@ def zone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Zone:
     return zone
 
 
-def test_vms_stop_by_priority_as_the_manager_and_a_repetition_sends_nothing(zone: Zone) -> None:
+def test_shutdown_stops_vms_by_priority_as_the_managers_user_and_is_idempotent(zone: Zone) -> None:
     zone.add(1, priority=5)
     zone.add(2, lock=Lock(1, ONEADMIN))
     zone.add(3)
@@ -137,7 +137,7 @@ def test_vms_that_their_users_stop_are_not_claimed(zone: Zone) -> None:
     assert zone.actions == [(2, "poweroff", ONEADMIN, 0), (1, "poweroff-hard", ONEADMIN, 10)]
 
 
-def test_operations_and_elections_are_awaited(zone: Zone, capsys: pytest.CaptureFixture[str]) -> None:
+def test_shutdown_waits_for_vm_operations_and_elections(zone: Zone, capsys: pytest.CaptureFixture[str]) -> None:
     zone.add(1, state=BACKUP)
     zone.add(2, state=BACKUP)
     zone.ends, zone.outage = {1: 5}, range(3, 9)
@@ -188,7 +188,7 @@ def test_pause_and_resume_report_what_changes(zone: Zone, capsys: pytest.Capture
         ("a", ["a", "y", "z"], True),
     ],
 )
-def test_a_shutdown_ends_when_a_quorum_has_booted(
+def test_shutdown_pause_ends_when_a_quorum_has_rebooted(
     monkeypatch: pytest.MonkeyPatch, own: str, others: list[str], ended: bool
 ) -> None:
     monkeypatch.setattr(pause, "read_own_boot", lambda: own)

@@ -43,7 +43,7 @@ def cut_until_revoked(world):
 
 
 @pytest.mark.parametrize("node_storage", [True, False])
-def test_cut_off_node_is_reset_before_it_counts_as_fenced(world, node_storage):
+def test_watchdog_resets_an_isolated_node_before_it_counts_as_fenced(world, node_storage):
     world.cut, world.node_storage, began = set(FRONTENDS), node_storage, world.now
     world.run(70)
     assert len(world.resets) == 1
@@ -77,7 +77,7 @@ def test_node_is_not_fenced_while_the_storage_cannot_revoke(world):
     assert world.leader.leases.errors == {NODE: "the shared storage does not respond"}
 
 
-def test_deposed_leader_renews_nothing(world):
+def test_deposed_leader_renews_no_lease(world):
     world.elect("fe2", deposed=True)
     world.cut = {"fe2", "fe3"}
     world.run(70)
@@ -167,7 +167,7 @@ def test_agent_that_is_killed_before_it_has_a_lease_stops_the_device(tmp_path, m
 
 
 @pytest.mark.parametrize("lost", ["managers", "storage"])
-def test_outage_and_agent_stop_reset_nothing(world, lost):
+def test_outage_and_agent_stop_do_not_trigger_the_watchdog(world, lost):
     setattr(world, lost, False)
     world.run(600)
     world.stop_agent()
@@ -195,7 +195,7 @@ def test_switching_the_watchdog_off_releases_a_revoked_lease(world):
     assert (world.record, world.device.deadline) == ("", None)
 
 
-def test_release_and_revocation_exclude_each_other(world):
+def test_lease_release_and_revocation_exclude_each_other(world):
     released = recorded(world)
     revoked = replace(released, name="other")
     revoked.create()
@@ -208,7 +208,7 @@ def test_release_and_revocation_exclude_each_other(world):
             operation()
 
 
-def test_storage_that_is_not_mounted_neither_creates_nor_revokes(tmp_path):
+def test_no_lease_is_created_or_revoked_on_unmounted_storage(tmp_path):
     lease = StorageLease(tmp_path, NODE, "name")
     for operation in (lease.create, lease.revoke):
         with pytest.raises(FileNotFoundError):

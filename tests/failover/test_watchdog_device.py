@@ -71,7 +71,7 @@ def test_unsuitable_devices_are_skipped_and_left_stopped(kernel):
     assert kernel.calls == [("/dev/watchdog1", b"V"), ("/dev/watchdog1", "close")]
 
 
-def test_running_timer_is_recognized(kernel):
+def test_already_running_watchdog_timer_is_detected(kernel):
     kernel.add("watchdog0", SOFTDOG, state="active")
     kernel.add("watchdog1", "iTCO_wdt")
     assert [Device.is_running(name) for name in ("watchdog0", "watchdog1", "")] == [True, False, False]

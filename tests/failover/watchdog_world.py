@@ -145,7 +145,7 @@ class Frontend:
             self.leases.request(NODE, False)
         elif lease and silence >= SILENCE_S and not world.paused:
             if lease.expired:
-                assert not world.has_vms, f"{self.name} takes the node for reset while it runs a VM"
+                assert not world.has_vms, f"{self.name} considers the node reset while it runs a VM"
                 world.fenced.append(world.now)
             elif not lease.revoked:
                 self.leases.request(NODE, True)

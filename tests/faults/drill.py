@@ -224,7 +224,9 @@ class Drill:
                 trial.client(folder / "patient", f"{prefix}patient-", waits, kinds=("write",))
             )
             if case.thorough:
-                assert ask.wait_for(lambda: self._ran(struck), bool, HOOK_WITHIN), "the hook does not even run before"
+                assert ask.wait_for(lambda: self._ran(struck), bool, HOOK_WITHIN), (
+                    "the hook did not run before the fault"
+                )
             strike = self.strike(case.fault, struck)
             storm: Counter[str] = Counter()
             if case.fault == ABORTS:
@@ -237,7 +239,7 @@ class Drill:
                 seen = ask.wait_for(lambda: verdict.elected(states.looks, term(before.servers)), bool, WHOLE_WITHIN)
                 assert seen, f"no survivor leads within {WHOLE_WITHIN:g} s"
                 self._wait_for_services(case, struck, seen, units)
-                # The requirement is a duration, not a condition.
+                # The fault must last for a minimum time, so this is a fixed wait.
                 time.sleep(max(0.0, fault.hit + STAYS_STRUCK - time.time()))
                 during, holding = site.servers(but=struck), site.holders()
             finally:
@@ -325,13 +327,13 @@ class Drill:
         machine.check_output("systemctl start %s", ONED)
         endpoint = self._site.endpoints[source]
         server = ask.wait_for(lambda: self._site.servers()[name], bool, FOLLOWS_WITHIN)
-        assert server, f"{name} does not answer after it was rebuilt"
+        assert server, f"{name} does not respond after it was rebuilt"
         ask.ask(endpoint, self._site.session, "one.zone.resetserver", 0, server.server_id)
         self._write(endpoint, "rebuilt")
 
     def _look_before(self, case: Case) -> Before:
         site = self._site
-        assert site.wrong(WHOLE_WITHIN) == [], "the zone was not whole before the fault"
+        assert site.wrong(WHOLE_WITHIN) == [], "the zone was not healthy before the fault"
         ages = ask.wait_for(self._ages, lambda found: min(found.values()) > WARMED_UP, 2 * WARMED_UP)
         assert min(ages.values()) > WARMED_UP, ages
         servers = site.servers()

@@ -75,7 +75,7 @@ def freeze_machine(host: Host) -> Strike:
 def main_process(machine: Machine, unit: str) -> int:
     """Return the main PID of a running unit."""
     pid = int(machine.check_output("systemctl show --property MainPID --value %s", unit))
-    assert pid > 1, f"{unit} does not run"
+    assert pid > 1, f"{unit} is not running"
     return pid
 
 

@@ -84,7 +84,7 @@ def first_process(host: Host) -> int:
             inner = next(line.split() for line in status.splitlines() if line.startswith("NSpid:"))
             if len(inner) > 2 and inner[-1] == "1":
                 return pid
-    raise AssertionError(f"{host.name} has no first process: it does not run")
+    raise AssertionError(f"{host.name} has no init process: it is not running")
 
 
 def inside(host: Host, *command: str) -> list[str]:

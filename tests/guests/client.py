@@ -86,13 +86,13 @@ def pause(answers: Sequence[Answer]) -> float:
 def wrong(answers: Sequence[Answer], disk: Sequence[Record]) -> list[str]:
     """Return the violations: acknowledged records missing from the disk, or signs of two concurrent instances."""
     told = [answer.record for answer in answers]
-    found = [f"record {one.number} was answered and is not on the disk" for one in told if one not in disk]
+    found = [f"record {one.number} was acknowledged but is not on the disk" for one in told if one not in disk]
     boots = [boot for boot, _group in itertools.groupby(one.boot for one in told)]
     if len(boots) > len(set(boots)):
-        found.append("two starts of it answered in turns")
+        found.append("two instances of the VM responded alternately")
     written = [boot for boot, _group in itertools.groupby(one.boot for one in disk)]
     if len(written) > len(set(written)):
-        found.append("two starts of it wrote in turns")
+        found.append("two instances of the VM wrote alternately")
     if [one.number for one in told] != sorted({one.number for one in told}):
-        found.append("a number came twice")
+        found.append("a record number was repeated")
     return found

@@ -135,7 +135,7 @@ class Site:
         """Run a script as root over a new ssh connection, and return its output. The script has to succeed."""
         command = access.ssh(self.lab, self.lab.host(host), "sudo", "sh", "-e")
         done = subprocess.run(command, input=script, capture_output=True, text=True, timeout=timeout, check=False)
-        assert done.returncode == 0, f"{host}: `{script}` ended with {done.returncode}: {done.stderr}"
+        assert done.returncode == 0, f"{host}: `{script}` exited with {done.returncode}: {done.stderr}"
         return done.stdout
 
     def create(self, name: str, wishes: str = "", node: str = "") -> None:
@@ -169,7 +169,7 @@ class Site:
     def start(self, name: str, wishes: str = "", node: str = "") -> Guest:
         """Create a VM from the template, and wait until it responds."""
         found = self.instantiate(name, wishes, node)
-        assert ask.wait_for(lambda: client.ask(found.address, "record"), bool, 60), f"{found} does not answer"
+        assert ask.wait_for(lambda: client.ask(found.address, "record"), bool, 60), f"{found} does not respond"
         return found
 
     def kept(self) -> Guest:

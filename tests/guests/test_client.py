@@ -15,18 +15,21 @@ def test_records_of_two_consecutive_boots_are_consistent() -> None:
 
 
 def test_acknowledged_record_missing_from_disk_is_reported() -> None:
-    assert wrong(answers(FIRST, SECOND), [FIRST]) == ["record 2 was answered and is not on the disk"]
+    assert wrong(answers(FIRST, SECOND), [FIRST]) == ["record 2 was acknowledged but is not on the disk"]
 
 
 def test_concurrent_instances_are_detected_in_responses_and_on_disk() -> None:
     mixed = [FIRST, Record(2, "b"), Record(3, "a")]
-    assert wrong(answers(*mixed), mixed) == ["two starts of it answered in turns", "two starts of it wrote in turns"]
+    assert wrong(answers(*mixed), mixed) == [
+        "two instances of the VM responded alternately",
+        "two instances of the VM wrote alternately",
+    ]
 
 
 def test_duplicate_record_number_is_detected() -> None:
     """A VM that boots from an outdated disk repeats numbers."""
     again = [FIRST, Record(1, "b")]
-    assert wrong(answers(*again), again) == ["a number came twice"]
+    assert wrong(answers(*again), again) == ["a record number was repeated"]
 
 
 def test_pause_is_the_longest_gap_between_responses() -> None:

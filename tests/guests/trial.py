@@ -166,7 +166,7 @@ def heal(site: Site) -> None:
 
 def served(client: Client) -> Client:
     """Return the client after it has received responses for a while."""
-    assert wait_for(lambda: client.answers, bool, 60), f"{client.address} does not answer"
+    assert wait_for(lambda: client.answers, bool, 60), f"{client.address} does not respond"
     time.sleep(STEADY_S)
     return client
 

@@ -37,7 +37,9 @@ class Moment:
         """Parse a formatted kill point."""
         found = LINE.fullmatch(words.strip())
         if not found:
-            raise ValueError(f"{words!r} is no moment: write it like 'frontend : Stop oned after 1 results + 0.50 s'")
+            raise ValueError(
+                f"{words!r} is not a kill point: write it like 'frontend : Stop oned after 1 results + 0.50 s'"
+            )
         results, delay = int(found["results"] or 0), float(found["delay"])
         return cls(found["task"], results, delay, found["off"] or "", found["program"] or "")
 
@@ -58,7 +60,7 @@ class Trial:
         """Parse a formatted trial."""
         of, _, moments = words.partition(": ")
         if of not in DELICATE:
-            raise ValueError(f"{words!r} is no trial: begin it with {' or '.join(DELICATE)}, a colon and a moment")
+            raise ValueError(f"{words!r} is not a trial: begin with {' or '.join(DELICATE)}, a colon and a kill point")
         return cls(of, tuple(map(Moment.read, moments.split(";"))))
 
 

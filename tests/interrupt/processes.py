@@ -61,7 +61,7 @@ def kill(mark: str) -> list[Process]:
         for pid in found:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        assert time.monotonic() < end, f"still there after {DIES_WITHIN:g} s of killing: {found}"
+        assert time.monotonic() < end, f"still running {DIES_WITHIN:g} s after SIGKILL: {found}"
     return list(killed.values())
 
 

@@ -76,5 +76,5 @@ def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options:
             os.killpg(process.pid, signal.SIGKILL)
         died = processes.kill(mark)
         process.wait()
-    assert not missed, f"the run did not come to {moment}: {output.read_text()[-2000:]}"
+    assert not missed, f"the run did not reach {moment}: {output.read_text()[-2000:]}"
     return Killed(moment, time.monotonic() - began, died)

@@ -112,5 +112,5 @@ def test_trial_round_trips_through_its_printed_form() -> None:
 
 @pytest.mark.parametrize("words", ["", "upgrade: one : first + 1 s", "join: one : first", "join: one : first, a off"])
 def test_malformed_trial_is_rejected_with_a_syntax_hint(words: str) -> None:
-    with pytest.raises(ValueError, match=r"begin it with|write it like"):
+    with pytest.raises(ValueError, match=r"begin with|write it like"):
         Trial.read(words)

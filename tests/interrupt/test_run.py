@@ -74,12 +74,12 @@ def test_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> Non
 def test_run_that_ends_before_its_kill_point_fails_the_test(play: Path, tmp_path: Path) -> None:
     """Nothing was interrupted. The error includes the run's output."""
     commands(tmp_path, "false")
-    with pytest.raises(AssertionError, match=r"did not come to Third \+ 0.00 s: (?s:.*)Second"):
+    with pytest.raises(AssertionError, match=r"did not reach Third \+ 0.00 s: (?s:.*)Second"):
         kill(str(play), tmp_path / "hosts.yml", Moment("Third"), tmp_path)
 
 
 def test_descendants_of_a_marked_process_belong_to_the_run() -> None:
-    """This holds even if they have cleared their environment."""
+    """Descendants count even if they have cleared their environment, and with it the marker."""
     tree = {1: 0, 2: 1, 3: 2, 4: 3, 5: 1, 6: 5}
     there = {pid: Process(parent, "", False, False) for pid, parent in tree.items()}
     assert below(there, [2, 99]) == {2, 3, 4}

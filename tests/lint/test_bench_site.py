@@ -72,7 +72,7 @@ def test_both_commits_are_timed_after_the_same_preparation(programs, capsys):
     ("failing", "resumed_at"),
     [("deployment", "deployment@old"), ("baseline", "connect@old"), ("checkout", "takeover@new")],
 )
-def test_a_failed_measurement_continues_on_the_standing_lab(programs, capsys, failing, resumed_at):
+def test_failed_measurement_resumes_on_the_existing_lab(programs, capsys, failing, resumed_at):
     programs.failing = {failing}
     with pytest.raises(SystemExit, match="ROUNDS='site scale'"):
         bench_site.main(["scale"])

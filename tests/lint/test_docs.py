@@ -44,7 +44,7 @@ def broken(name: str, page: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", PAGES)
-def test_links_resolve(name: str) -> None:
+def test_documentation_links_resolve(name: str) -> None:
     assert broken(name, text(name)) == []
 
 
@@ -63,7 +63,7 @@ def test_documented_make_targets_and_playbooks_exist() -> None:
     played = {playbook: name for name in PAGES for playbook in PLAYBOOK.findall(text(name))}
     assert {"lab", "test", "run-tools"} <= set(verbs)
     assert {verb: name for verb, name in verbs.items() if verb not in targets} == {}
-    assert playbooks == set(played), "a playbook that no page has typed, or one that is not there"
+    assert playbooks == set(played), "a playbook is undocumented, or a documented one does not exist"
 
 
 def makefiles() -> list[Path]:

@@ -53,7 +53,7 @@ def imported(source: str) -> set[str]:
 @pytest.mark.parametrize("name", [name for name in RELATIVE if name.split("/")[1] in PURE])
 def test_module_utils_import_only_allowed_libraries(name: str) -> None:
     foreign = imported((ROOT / name).read_text(encoding="utf-8")) - set(sys.stdlib_module_names) - CONTROLLER
-    assert foreign == set(), f"{name} is pure: standard library (and what every controller has) only"
+    assert foreign == set(), f"{name} may import only the standard library and the controller's dependencies"
 
 
 def test_absolute_imports_are_detected() -> None:
@@ -102,7 +102,7 @@ def test_every_module_is_documented_with_examples_and_results() -> None:
         assert entry["examples"], f"{name} has no EXAMPLES"
         assert entry["return"], f"{name} has no RETURN"
         assert {"check_mode", "diff_mode"} <= set(entry["doc"].get("attributes", {})), (
-            f"{name} does not say how it behaves in check mode"
+            f"{name} does not document its check mode"
         )
 
 

@@ -58,7 +58,7 @@ def test_a_snapshot_is_saved_before_it_is_used():
             assert environment(step.needs).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
 
 
-def test_names_are_unique():
+def test_step_names_are_unique():
     assert [step.name for suite in SUITES.values() for step in suite if STEPS[step.name] != step] == []
     assert not SUITES.keys() & STEPS.keys()
 
@@ -68,6 +68,6 @@ def test_benchmarks_name_existing_steps():
 
 
 @pytest.mark.parametrize("name", list_scenarios())
-def test_a_scenario_is_a_step_and_in_the_contributors_table(name):
+def test_every_scenario_is_a_step_and_listed_in_contributing_md(name):
     assert name in STEPS
     assert re.search(rf"^\|.*`{name}`", (ROOT / "CONTRIBUTING.md").read_text(), re.MULTILINE)

@@ -57,7 +57,7 @@ class Frontend:
         """Replace the first match in oned.conf."""
         path = self.host.root / "etc/one/oned.conf"
         changed, count = re.subn(pattern, text, path.read_text(), count=1, flags=re.MULTILINE | re.DOTALL)
-        assert count == 1, f"oned.conf of {self.name} has nothing like {pattern}"
+        assert count == 1, f"oned.conf of {self.name} has no match for {pattern}"
         path.write_text(changed)
 
     def restart_as(self, number: int) -> None:
@@ -70,7 +70,7 @@ class Frontend:
         told = ask.wait_for(
             lambda: ask.server(self.endpoint, session), lambda found: found is not None and found.state == state, 60
         )
-        assert told is not None, f"{self.name} does not answer"
+        assert told is not None, f"{self.name} does not respond"
         assert told.state == state
 
 

@@ -92,7 +92,7 @@ def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
     assert "Bring node1 back." in cloud.series("nebula_host_failed")[0]
 
 
-def test_an_earlier_problem_is_not_covered(cloud):
+def test_incident_does_not_hide_an_earlier_problem(cloud):
     """The problem also stays unresolved, although the failed host no longer reports it."""
     cloud.run(120, fails("node1", "libvirt")).run(60, down("node1"))
     assert uncovered(cloud) == ["hypervisor_down"]

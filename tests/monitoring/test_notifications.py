@@ -247,7 +247,7 @@ def test_delivery_failure_reports_its_cause_without_secrets(start, tmp_path, wro
         ({"one_smtp_tls": "no"}, "mail:25", False, "ops@example.org"),
     ],
 )
-def test_mail_defaults(given, smarthost, starttls, sender):
+def test_mail_settings_have_defaults(given, smarthost, starttls, sender):
     values = settings(**{"one_alert_email": "ops@example.org", "one_smtp_server": "mail", **given})
     (mail,) = config.configure_alertmanager(values, "fe1")["receivers"][0]["email_configs"]
     assert (mail["smarthost"], mail["require_tls"], mail["from"]) == (smarthost, starttls, sender)
@@ -263,7 +263,7 @@ def test_mail_defaults(given, smarthost, starttls, sender):
         ("fe1.example.org", {"one_smtp_hello": "out.example.org"}, "out.example.org"),
     ],
 )
-def test_the_greeting_is_a_full_name_or_an_address_literal(host, given, greeting):
+def test_smtp_greeting_is_an_fqdn_or_an_address_literal(host, given, greeting):
     values = settings(one_alert_email="ops@example.org", one_smtp_server="relay.example.org:25", **given)
     (mail,) = config.configure_alertmanager(values, host, "192.0.2.11")["receivers"][0]["email_configs"]
     assert mail["hello"] == greeting

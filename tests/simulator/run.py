@@ -66,18 +66,18 @@ def faults(item: Case, verdict: Verdict) -> list[str]:
     truth, state = item.truth, verdict.state.value
     found = []
     if verdict.healthy and not truth.commits:
-        found.append("healthy, and a majority could not commit")
+        found.append("reported healthy, but a quorum could not commit")
     if truth.decidable and truth.open and verdict.serving and not truth.commits:
-        found.append("serving, and no write would commit")
+        found.append("reported serving, but no write would commit")
     fatal = {code for code, _name in truth.must | truth.may} & FATAL
     if truth.decidable and truth.commits and not fatal and not verdict.serving:
-        found.append("not serving, and writes commit")
+        found.append("reported not serving, but writes commit")
     weights = {problem.severity.value for problem in verdict.problems}
     wanted = (
         "no_service" if "fatal" in weights or not verdict.serving else "degraded" if "warning" in weights else "healthy"
     )
     if state != wanted or verdict.healthy != (state == "healthy"):
-        found.append(f"{state} where its problems say {wanted}")
+        found.append(f"{state} although its problems imply {wanted}")
     return found
 
 

@@ -212,7 +212,7 @@ def _replicate(world: World, dice: random.Random) -> None:
     if leader is None:
         return
     if sum(world.stores(server, leader) and server.pace != STUCK for server in world.company(leader)) < world.quorum:
-        # Old dumps were restored or databases died. Without agents, that shows only during writes.
+        # A follower with an old dump or a dead database falls behind. Without agents, only writes reveal that.
         world.looks, world.writes = 2, max(world.writes, 1)
     if leader.database is not OK:
         world.writes = 0

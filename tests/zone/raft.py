@@ -54,7 +54,7 @@ def leader(servers: Mapping[str, Server | None]) -> str | None:
 def problems(servers: Mapping[str, Server | None]) -> list[str]:
     """List the problems of a zone that should consist of these endpoints. A healthy zone has none."""
     alive = {endpoint: server for endpoint, server in servers.items() if server}
-    found = [f"{endpoint} does not answer" for endpoint, server in servers.items() if not server]
+    found = [f"{endpoint} does not respond" for endpoint, server in servers.items() if not server]
     if not leader(servers):
         found.append(f"no single leader: states { ({endpoint: server.state for endpoint, server in alive.items()}) }")
     found += [
@@ -70,7 +70,9 @@ def problems(servers: Mapping[str, Server | None]) -> list[str]:
         if set(server.ids) != set(servers):
             found.append(f"{endpoint} knows the endpoints {sorted(server.ids)}, not {sorted(servers)}")
         elif server.ids[endpoint] != server.server_id:
-            found.append(f"{endpoint} runs as server {server.server_id}, the zone says {server.ids[endpoint]}")
+            found.append(
+                f"{endpoint} runs as server {server.server_id}, but the zone lists it as {server.ids[endpoint]}"
+            )
         if len(set(server.ids.values())) < len(server.ids):
-            found.append(f"{endpoint} knows two servers of one id: {dict(server.ids)}")
+            found.append(f"{endpoint} knows two servers with the same ID: {dict(server.ids)}")
     return found

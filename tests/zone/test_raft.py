@@ -30,7 +30,7 @@ def test_healthy_zone_has_one_leader_and_no_problems() -> None:
 @pytest.mark.parametrize(
     ("broken", "words"),
     [
-        ({"b": None}, "does not answer"),
+        ({"b": None}, "does not respond"),
         ({"a": {"state": 2}}, "no single leader"),
         ({"b": {"state": 3}}, "no single leader"),
         ({"c": {"state": 1}}, "not leader or follower"),
@@ -39,7 +39,7 @@ def test_healthy_zone_has_one_leader_and_no_problems() -> None:
         ({"c": {"commit": 8}}, "differ in commit"),
         ({"c": {"server_id": 1}}, "runs as server 1"),
         ({"b": {"ids": {ENDPOINTS[0]: 0}}}, "knows the endpoints"),
-        ({"b": {"ids": {**IDS, ENDPOINTS[2]: 0}}}, "two servers of one id"),
+        ({"b": {"ids": {**IDS, ENDPOINTS[2]: 0}}}, "two servers with the same ID"),
     ],
 )
 def test_each_defect_is_reported(broken: dict[str, dict[str, object] | None], words: str) -> None:
@@ -53,7 +53,7 @@ def test_leader_needs_the_highest_term_and_a_quorum() -> None:
 
 
 def test_responses_are_parsed_with_and_without_cdata() -> None:
-    """oned sends both forms."""
+    """oned sends values both with and without CDATA."""
     numbers = {"SERVER_ID": 1, "STATE": 2, "TERM": 4, "COMMIT": 9, "LOG_INDEX": 9}
     raft = f"<RAFT>{''.join(f'<{tag}>{number}</{tag}>' for tag, number in numbers.items())}</RAFT>"
     pool = "".join(

@@ -17,7 +17,7 @@ from tests.pace import slowness
 @pytest.fixture(scope="session")
 def maria() -> Iterator[zone.Database]:
     if shutil.which("mariadb-install-db") is None:
-        pytest.fail("mariadb-install-db is not on this machine: install Debian's mariadb-server (make tools does)")
+        pytest.fail("mariadb-install-db is missing: install Debian's mariadb-server (make tools does)")
     # Avoid pytest's directory, because the path of a Unix socket must be short. Prefer tmpfs: these tests are not about
     # the disk, and other processes may keep it busy.
     memory = Path("/dev/shm")  # noqa: S108

@@ -41,7 +41,7 @@ class FireEdge:
 
     def __init__(self, oned: Oned, name: str = "") -> None:
         if shutil.which("node") is None:
-            pytest.fail("node is not on this machine: install Debian's nodejs")
+            pytest.fail("node is missing: install Debian's nodejs")
         self.root = oned.root / name
         self.port = free_port()
         self.uploads = self.root / "uploads"

@@ -115,7 +115,7 @@ def test_token_shared_by_two_logins_survives_logout(fireedge: Callable[..., Fire
 
 
 def test_preloaded_script_shares_login_between_processes(fireedge: Callable[..., FireEdge], tmp_path: Path) -> None:
-    """This is how web servers share logins. Without the script, they do not."""
+    """FireEdge processes share logins only through the preloaded script."""
     dump, load = tmp_path / "dump.js", tmp_path / "load.js"
     dump.write_text(
         "const fs = require('fs'); process.on('exit', () => fs.writeFileSync("
@@ -136,7 +136,7 @@ def test_preloaded_script_shares_login_between_processes(fireedge: Callable[...,
     assert fireedge("shared", load).api("system/version", cookie).status == 200
 
 
-def test_uploads_become_files(fireedge: Callable[..., FireEdge]) -> None:
+def test_uploads_are_saved_as_files(fireedge: Callable[..., FireEdge]) -> None:
     one = fireedge()
     cookie = one.log_in(SESSION).cookie
     image = os.urandom(300_000) + b"\r\n--xy" + b"\r\n"

@@ -150,7 +150,7 @@ def cloud(tmp_path: Path) -> Cloud:
     return Cloud(tmp_path)
 
 
-def test_intervals_match_recording() -> None:
+def test_monitoring_intervals_match_the_real_oned() -> None:
     assert Times.of(LOOK) == Times(LOOK, LOST, RETRY, RENEW)
 
 
@@ -240,10 +240,10 @@ def test_deleted_host_loses_monitoring_data(cloud: Cloud) -> None:
     assert not cloud.monitor.measured(4)
 
 
-def test_the_leader_monitors_and_a_new_one_takes_over(
+def test_only_the_current_leader_monitors_nodes(
     trio: list[Oned], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """This uses a fake ssh. The contract test covers real SSH and its keys."""
+    """The probes use a fake ssh. The contract test covers real SSH and its keys."""
     played = tmp_path / "ssh"
     played.write_text(f"#!/bin/sh\necho $PPID >>{tmp_path}/asked\ncat >/dev/null\ncat {tmp_path}/answer\n")
     played.chmod(0o755)

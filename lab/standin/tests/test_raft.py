@@ -96,7 +96,7 @@ def test_a_lost_election_is_retried_at_random_and_shows_no_vote() -> None:
     assert raft.disk.term == 2
 
 
-def test_vote_returns_previous_term_and_keeps_timer() -> None:
+def test_vote_response_has_the_previous_term_and_keeps_the_election_timer() -> None:
     raft = server(records=[3])
     assert raft.vote(101.0, 7, 1, 1, 3) == Answer(True, 3)
     assert raft.disk.term == 7
@@ -341,7 +341,7 @@ def returned(traps: Traps, heartbeat_first: bool) -> list[tuple[int, int, int]]:
     assert not row.hears(records[-1])
     if heartbeat_first:
         assert row.hears(beat)
-        # It commits up to its own last record, or to the last one that it shares with the leader.
+        # The former leader commits up to its own last record, or to the last one that it shares with the new leader.
         assert row.raft.commit == (4 if traps.stale_tail else 3)
     assert all(row.hears(record) for record in records)
     assert row.hears(beat)
@@ -353,14 +353,14 @@ def test_former_leader_recovers_if_record_arrives_first() -> None:
 
 
 def test_former_leader_skips_record_if_heartbeat_arrives_first() -> None:
-    """Observed on 6 of 6 isolated leaders. Only the log's `applied` column shows it."""
+    """6 of 6 isolated real leaders skipped a record. Only the log's `applied` column shows the gap."""
     assert returned(RECORDED, heartbeat_first=True) == [*OLD, (4, 17, 0), *((index, 17, 1) for index, _ in NEW[1:])]
     whole = [*OLD, *((index, 17, 1) for index, _ in NEW)]
     assert returned(SAFE_TAIL, heartbeat_first=True) == returned(SAFE_TAIL, heartbeat_first=False) == whole
 
 
 def test_resumed_leader_sends_record_under_newer_term() -> None:
-    """A follower that accepts it drops the records committed since. Observed on 1 of 31 frozen leaders."""
+    """A follower that accepts the record drops the records committed since. Observed on 1 of 31 frozen leaders."""
     woke = server(records=[1, 1], applied=2)
     woke.traps = RECORDED
     elect(woke)

@@ -27,7 +27,7 @@ def ended(server: Oned) -> int | None:
     return server.process.poll()
 
 
-def test_reset_before_accept_exits_with_failure(solo: Oned) -> None:
+def test_oned_exits_on_a_connection_reset_before_accept(solo: Oned) -> None:
     for _ in range(40):
         try:
             reset(connect(solo))
@@ -38,7 +38,7 @@ def test_reset_before_accept_exits_with_failure(solo: Oned) -> None:
     solo.start()
 
 
-def test_connect_and_close_is_harmless(solo: Oned) -> None:
+def test_oned_survives_a_client_that_connects_and_closes(solo: Oned) -> None:
     for _ in range(60):
         # Stay within the listen backlog: when it is full, the kernel delays the next connection by a second.
         for _ in range(10):
@@ -58,14 +58,14 @@ def test_reset_in_backlog_terminates_oned_once_accepted(solo: Oned) -> None:
             probe.settimeout(0.5)
             probe.sendall(b"GET / HTTP/1.0\r\n\r\n")
             with contextlib.suppress(TimeoutError):
-                assert probe.recv(1) == b"", "a 16th connection was taken"
+                assert probe.recv(1) == b"", "a 16th connection was accepted"
             reset(probe)
         assert ended(solo) is None
         held[0].close()
         assert wait_for("its end", lambda: ended(solo)) == 1
 
 
-def test_reset_after_accept_is_harmless(solo: Oned) -> None:
+def test_oned_survives_a_connection_reset_after_accept(solo: Oned) -> None:
     head = f"POST /RPC2 HTTP/1.1\r\nContent-Length: {len(READ)}\r\nExpect: 100-continue\r\n\r\n".encode()
     for number in range(40):
         connection = connect(solo)

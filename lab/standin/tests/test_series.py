@@ -41,7 +41,7 @@ class Replay:
     def __call__(self, *names: str) -> None:
         # Values that differ from the recorded configuration.
         own = {"2633": self.server.port, "2101": self.server.events, "opennebula": self.server.name}
-        own |= {"oneadmin": "root", "0.0.0.0": "127.0.0.1"}  # noqa: S104 - nobody binds to it here
+        own |= {"oneadmin": "root", "0.0.0.0": "127.0.0.1"}  # noqa: S104 - only a string to compare
         for name in names:
             recording = RECORDED[name]
             assert recording.answer is not None
@@ -75,13 +75,13 @@ def test_responses_match_7_4_recordings(server: Oned) -> None:
     replay("err.bad-auth", "err.unknown-method", "err.zone-not-found", "err.zone.addserver.wrong-zone")
     made = {path.name for path in (server.root / "var/.one").iterdir()}
     assert {"oneflow_auth", "onegate_auth", "oneform_auth", "oneks_auth", "sunstone_auth"} <= made
-    # As the only server it has a quorum, and its log grows.
+    # A single server has a quorum, and its log grows.
     server.stop()
     start(server, 0)
     wait_for("a leader", lambda: server.raft(SESSION)["STATE"] == 3)
     replay("leader-with-empty-server-pool.raftstatus")
     replay("ha3.follower-write.group.allocate", "ha3.zone.raftstatus.leader-oc1", "follower.system.version")
-    # Back to solo mode, so that it does not contact the servers that are added.
+    # Back to solo mode, so that oned does not contact the servers that are added.
     server.stop()
     start(server, -1)
     for number in (1, 2, 3):

@@ -41,13 +41,13 @@ def test_leader_without_quorum_stays_leader(traps: Traps, state: State) -> None:
     server = network.servers[leader]
     assert server is not None
     assert server.state is state
-    # The writes that it accepted meanwhile stay in its log, and are committed if it becomes leader again.
+    # Writes accepted without a quorum stay in the log, and are committed if the server leads again.
     assert network.disks[leader].last()[0] > server.commit
 
 
 @pytest.mark.parametrize(("traps", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
 def test_deleted_server_keeps_raising_term(traps: Traps, least: int, most: int) -> None:
-    """Recorded: the term rose from 53 to 66 in 27 s."""
+    """On the real oned, the term rose from 53 to 66 in 27 s."""
     network, leader = led(partial(Raft, traps=traps), TIMERS)
     deleted = next(me for me in network.members if me != leader)
     for me, server in enumerate(network.servers):
@@ -112,7 +112,7 @@ def test_solo_member_diverges_but_looks_healthy(trio: list[Oned], maria: Databas
     assert (groups(maria, solo), groups(maria, leader)) == (["own"], [])
 
 
-def test_addserver_creates_duplicates(solo: Oned) -> None:
+def test_adding_a_zone_server_twice_creates_a_duplicate_entry(solo: Oned) -> None:
     assert [solo.call("one.zone.addserver", 0, server_text(solo))[1] for _ in range(3)] == [0, 0, 0]
     assert solo.call("one.zone.info", 0, False)[1].count("<SERVER>") == 3
     assert solo.stop() == 0

@@ -116,7 +116,7 @@ def test_a_powered_off_vm_holds_capacity(oned):
     assert [oned.call("one.vm.deploy", 1, 0, enforce)[0] for enforce in (True, False)] == [False, True]
 
 
-def test_an_interrupted_driver_action_waits_for_a_retry(oned, tmp_path):
+def test_interrupted_driver_action_stays_pending_until_a_retry(oned, tmp_path):
     start(oned)
     oned.call("one.vm.action", "poweroff-hard", 0)
     history(oned, POWEROFF)
@@ -157,7 +157,7 @@ def test_migration_of_an_unknown_vm_marks_both_records_until_it_boots():
     assert (recovered.state, recovered.stays[-1].action) == (RUNNING, 0)
 
 
-def test_a_live_migration_holds_both_hosts_and_can_fail():
+def test_live_migration_holds_capacity_on_both_hosts_and_can_fail():
     moving = lifecycle.migrated(VM, 1, "kvm2", True, 0, 200)
     assert (moving.state, moving.hosts) == (guests.MIGRATE, {0, 1})
     back = lifecycle.failed(moving, 201)
@@ -175,7 +175,7 @@ def test_qcow2_is_detected_and_the_context_is_a_read_only_cd(tmp_path):
     assert context.find("readonly") is not None
 
 
-def test_own_cpu_model_wins_over_the_clusters():
+def test_vm_cpu_model_overrides_the_cluster_default():
     def model(own, cluster):
         vm = replace(VM, template=[("MEMORY", "96"), *([("CPU_MODEL", own)] if own else [])])
         return ElementTree.fromstring(vm.libvirt(True, cluster)).findtext("cpu/model")

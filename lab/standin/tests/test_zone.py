@@ -38,7 +38,7 @@ def log_of(maria: Database, server: Oned) -> list[tuple[Any, ...]]:
     return maria.query("SELECT log_index, term, sqlcmd, fed_index, applied FROM logdb ORDER BY log_index", server.name)
 
 
-def test_solo_server_status_and_errors(solo: Oned) -> None:
+def test_solo_server_reports_its_status_and_api_errors(solo: Oned) -> None:
     zone = ElementTree.fromstring(solo.call("one.zone.info", 0, False)[1])
     assert zone.findtext("TEMPLATE/ENDPOINT") == "http://localhost:2633/RPC2"
     assert solo.raft() == {
@@ -64,7 +64,7 @@ def test_solo_server_status_and_errors(solo: Oned) -> None:
         solo.call("one.zone.info", "x")
 
 
-def test_solo_users_groups_documents(solo: Oned) -> None:
+def test_solo_server_manages_users_groups_and_documents(solo: Oned) -> None:
     assert solo.call("one.group.allocate", "red") == [True, 100, 0]
     assert solo.call("one.group.allocate", "red")[1:3] == [
         "[one.group.allocate] NAME is already taken by GROUP 100.",
@@ -91,7 +91,7 @@ def test_solo_users_groups_documents(solo: Oned) -> None:
     ]
 
 
-def test_solo_servers_and_disabled_zone(solo: Oned) -> None:
+def test_solo_server_manages_zone_servers_and_disables_the_zone(solo: Oned) -> None:
     for expected in (0, 1, 2):
         solo.call("one.zone.addserver", 0, 'SERVER=[NAME="n",ENDPOINT="http://192.0.2.1:2633/RPC2"]')
         ids = ElementTree.fromstring(solo.call("one.zone.info", 0, False)[1]).findall("SERVER_POOL/SERVER/ID")
@@ -112,7 +112,7 @@ def test_solo_servers_and_disabled_zone(solo: Oned) -> None:
     assert (zone.findtext("NAME"), zone.findtext("TEMPLATE/ENDPOINT")) == ("lab", "http://192.0.2.9:2633/RPC2")
 
 
-def test_credentials_and_second_start(solo: Oned) -> None:
+def test_first_start_writes_credentials_and_a_restart_keeps_them(solo: Oned) -> None:
     made = solo.root / "var/.one"
     assert {path.name for path in made.iterdir()} == {
         "one_auth",
@@ -297,7 +297,7 @@ def test_former_leader_with_pending_writes_skips_record(trio: list[Oned], maria:
     assert [maria.query(SKIPPED, server.name) for server in others] == [[], []]
     terms = [[row[:4] for row in log_of(maria, server)] for server in trio]
     assert terms[0] == terms[1] == terms[2]
-    # A restart does not repair it: oned continues after the highest applied record.
+    # A restart does not repair the gap: oned continues after the highest applied record.
     assert leader.stop() == 0
     leader.start()
     assert document(others[0], "after")[0] is True

@@ -47,7 +47,7 @@ def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> 
         except (OSError, pymysql.MySQLError, xmlrpc.client.Error) as error:
             last = error
         time.sleep(0.05)
-    raise AssertionError(f"{what} did not come within {seconds} s; last: {last!r}")
+    raise AssertionError(f"waiting for {what} timed out after {seconds} s; last result: {last!r}")
 
 
 class Transport(xmlrpc.client.Transport):
@@ -184,7 +184,7 @@ RAFT_FOLLOWER_HOOK = [ COMMAND = "note", ARGUMENTS = "follower" ]
 
         def answers() -> bool:
             assert self.process is not None
-            assert self.process.poll() is None, f"{self.name} ended: {(self.root / 'var/oned.log').read_text()[-500:]}"
+            assert self.process.poll() is None, f"{self.name} exited: {(self.root / 'var/oned.log').read_text()[-500:]}"
             return bool(self.call("one.zone.info", 0, False))
 
         wait_for(f"{self.name} answers", answers, seconds)

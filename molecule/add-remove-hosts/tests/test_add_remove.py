@@ -143,14 +143,14 @@ def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, f
     """Clients send 50 requests per second, from before the drain until after the host is off."""
     asking, quiet, off, _ = drained
     figures.append(f"{DRAINED} drained and stopped: {len(asking.asked)} requests, {len(asking.wrong)} failed")
-    assert DRAINED in asking.served(), "it served nothing before: draining it proves nothing"
+    assert DRAINED in asking.served(), "the front-end served no request before the drain"
     assert DRAINED not in asking.served(quiet)
     assert len([one for one in asking.asked if one.sent > off]) > 100
     assert asking.wrong == []
 
 
 def test_the_drained_front_end_serves_again(drained: Any, endpoints: Mapping[str, str], session: str) -> None:
-    """It is ready at the balancers, and a follower again."""
+    """The front-end is ready at the balancers, and a follower again."""
     assert DRAINED in drained[3].served()
     assert ask.wait_until_whole(list(endpoints.values()), session, 90) == []
 
@@ -174,7 +174,7 @@ def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, s
 def test_removed_web_host_stops_serving_and_removed_node_is_deleted(removed: list[Step], figures: list[str]) -> None:
     web, node = removed
     figures.append(f"removed {WEB}: {len(web.asked.asked)} requests, {len(web.asked.wrong)} failed")
-    assert WEB in web.asked.served(), "it served nothing before: removing it proves nothing"
+    assert WEB in web.asked.served(), "the web host served no request before its removal"
     assert WEB not in web.served
     assert node.nodes == {"node1": MONITORED, "node2": MONITORED}
 
@@ -198,7 +198,7 @@ def test_removed_hosts_have_their_services_stopped_and_disabled(
 
 
 def test_removed_hosts_leave_the_firewall_rules(removed: list[Step], lab: Lab, machines: Mapping[str, Machine]) -> None:
-    """Their addresses are gone from the other hosts' rules, and their own table is deleted."""
+    """The other hosts' rules no longer have the removed addresses, and the removed hosts' table is deleted."""
 
     def named(name: str, rules: str) -> bool:
         return bool(re.search(rf"(?<![\d.]){re.escape(str(lab.host(name).address))}(?![\d.])", rules))

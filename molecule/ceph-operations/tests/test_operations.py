@@ -1,4 +1,4 @@
-"""Day two of the cloud's own Ceph: updates, disks and hosts."""
+"""Maintenance of the cloud's own Ceph: updates, disks and hosts."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
 
 
 def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
-    """Ceph applies a ratio only if those before it are no higher."""
+    """Ceph requires nearfull <= backfillfull <= full, so the test lowers the ratios in that order."""
     defaults = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
     levels = ((["nearfull"], "OSD_NEARFULL", "ceph_nearly_full"), (defaults, "OSD_FULL", "ceph_osd_full"))
     try:
@@ -132,11 +132,11 @@ def test_a_disk_with_data_is_added_only_after_a_wipe(site: Site, inventory: Path
     assert "photos" in site.shell("one2", f"blkid --probe {SECOND}")
     name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
     assert len(osds_by_host(site)["one2"]) == 2
-    # The option may be left in place: it never erases an OSD.
+    # one_ceph_wipe may stay set, because it never erases an OSD.
     assert name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed().changes == ()
 
 
-def test_a_failed_disk_is_replaced_by_a_run_that_is_killed_once(site: Site, inventory: Path) -> None:
+def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inventory: Path) -> None:
     """Both disks of one2 are swapped for blank ones, of which the inventory names one."""
     host, old = site.lab.host("one2"), osds_by_host(site)["one2"]
     uuids = {osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["osd"] in old}

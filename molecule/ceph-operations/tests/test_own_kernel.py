@@ -42,5 +42,5 @@ def test_an_osd_survives_a_power_loss_that_renames_its_disk(site: Site, inventor
     block = f"/var/lib/ceph/osd/ceph-{number}/block"
     owner = f"udevadm trigger --settle /dev/vdc; readlink {block}; stat --dereference --format %U {block}"
     assert site.shell(NAME, owner, 120).split() == ["/dev/vdc", "ceph"]
-    # /dev/vdb is now a blank disk that the operator did not mean.
+    # The inventory's /dev/vdb is now another, blank disk, which must not become an OSD.
     assert run(*join, seconds=1800).must_succeed().changes == ()

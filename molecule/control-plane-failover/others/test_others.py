@@ -32,7 +32,7 @@ HAPROXY = "HAProxy of the active balancer is killed"
 KEEPALIVED = "keepalived of the active balancer is killed"
 CACHE = "the cache that holds the session is stopped"
 FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE)
-# One fault for each kind of host. The others are variants.
+# One fault for each kind of host. The other faults are variants of these.
 ONCE = (FOLLOWER, BALANCER, CACHE)
 AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
 HEALS_WITHIN = 90.0
@@ -125,7 +125,7 @@ def trial_of(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
     """Run one trial: check the zone, inject the fault under load, undo it, and wait for recovery."""
-    assert site.wrong(HEALS_WITHIN) == [], "the zone was not whole before the fault"
+    assert site.wrong(HEALS_WITHIN) == [], "the zone was not healthy before the fault"
     before = site.servers()
     leading = leader(before)
     assert leading
@@ -143,7 +143,7 @@ def trial_of(
         strike.heal()
     healed = time.monotonic()
     ask.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
-    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the limit is a time, not a condition
+    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must have settled by this time
     holding = site.holders()
     # A lagging server catches up only with the next write, not in an idle zone.
     write(site.endpoints[leader(site.servers()) or leading], "settle")
@@ -212,7 +212,7 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(trial_of: Trial, serie
             f"{trial_of.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
             f"(limit {BEHIND_LIMIT:g} s)"
         )
-        assert sessions.lost > 0, "the fault lost no session: it was not the cache that held it"
+        assert sessions.lost > 0, "no session was lost, so the failed cache did not hold the session"
         assert sessions.holds_after is not None
         assert sessions.holds_after <= BEHIND_LIMIT
     else:
@@ -234,7 +234,7 @@ def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial, figures: l
     ledger = judge_ledger(trial_of.calls, trial_of.held, trial_of.prefix)
     figures.append(
         f"{trial_of.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
-        f"{len(ledger.applied_unacknowledged)} applied without an answer"
+        f"{len(ledger.applied_unacknowledged)} applied without a response"
     )
     assert len(ledger.acknowledged) > 3 * watched(trial_of.name)
     assert len(trial_of.held) == 3

@@ -103,10 +103,10 @@ def trial_of(
     with RECORDS.open("a") as lines:
         lines.write(json.dumps(dataclasses.asdict(record)) + "\n")
     figures.append(
-        f"{request.param}: {found.struck}, then {record.led}: no good write for {record.gap:.2f} s, "
+        f"{request.param}: {found.struck}, then {record.led}: no successful write for {record.gap:.2f} s, "
         f"{record.ratio:.2f} of {record.timer:g} s, reads {record.read_gap:.2f} s, term +{record.risen}, "
         f"services {record.services} s, {record.skipped} skipped, {record.acknowledged} acknowledged, "
-        f"{record.impatient} failed, {record.patient} of a patient client, "
+        f"{record.impatient} failed, {record.patient} with a long timeout, "
         f"aborted {sum(found.aborted.values())}"
     )
     return found
@@ -145,7 +145,7 @@ def recorded(found: Trial) -> verdict.Record:
 
 
 def pause(found: Trial) -> Pause:
-    """Return the gap in writes of both clients, because the impatient one's calls queue behind the patient one's."""
+    """Return the write gap over both clients, because short-timeout calls queue behind long-timeout ones."""
     return judge_pause([*found.calls, *found.patient], "write", found.fault)
 
 
@@ -184,18 +184,18 @@ def test_writes_resume_within_the_limit(trial_of: Trial) -> None:
     found = pause(trial_of)
     assert service.before >= trial.WARM
     assert service.watched >= trial_of.healed - trial_of.fault.hit
-    assert found.failing is not None, "writes did not come back"
+    assert found.failing is not None, "writes did not resume"
     assert found.gap <= bar, found
 
 
-def test_patient_client_loses_only_calls_in_flight_on_the_failed_leader(trial_of: Trial) -> None:
-    """Its other calls wait for the next leader. A graceful stop loses no call."""
+def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(trial_of: Trial) -> None:
+    """All other calls wait for the next leader. A graceful stop loses no call."""
     planned = trial_of.case.fault == STOPPED
     assert judge_patience(trial_of.patient, None if planned else trial_of.fault) == []
 
 
 def test_reads_continue_during_the_election(trial_of: Trial) -> None:
-    """They use the read port, and also continue afterwards."""
+    """Reads use the read port, and also continue after the election."""
     service = judge_service(trial_of.calls, "read", trial_of.fault)
     assert service.before >= trial.WARM
     assert service.longest_gap <= READ_GAP + spare(trial_of.case, READ_SPARE), service
@@ -239,20 +239,20 @@ def test_every_skipped_record_is_reported_and_counted(trial_of: Trial) -> None:
 
 
 def test_frozen_leader_skips_no_record(trial_of: Trial) -> None:
-    """It receives the others' records after its oned has restarted, and so ends up with the same data."""
+    """The frozen leader receives the new records after its oned has restarted, and so has the same data."""
     if trial_of.case.fault != FROZEN:
-        pytest.skip("nobody slept")
+        pytest.skip("only for a frozen leader")
     assert not any(trial_of.unapplied.values()), trial_of.unapplied
 
 
 def test_failed_leader_gets_no_traffic(trial_of: Trial) -> None:
-    """After 2 s its agent denies leadership, the balancer marks it as down, and it serves no write."""
+    """After 2 s the failed leader's agent denies leadership, HAProxy marks it down, and it serves no write."""
     since = trial_of.fault.hit + NO_TRAFFIC_AFTER
     looks = [look for look in trial_of.balanced if look.at >= since]
     assert len(looks) > 50
     for way in ("api", "flow", "gate"):
         server = f"{way}/{trial_of.struck}"
-        assert verdict.taken(trial_of.balanced[:1], server), f"{server} was never up: that it is down says nothing"
+        assert verdict.taken(trial_of.balanced[:1], server), f"{server} was not up before the fault"
         assert verdict.taken(looks, server) == []
     answered = [call for call in trial_of.calls if call.kind == "write" and call.outcome == "acknowledged"]
     assert [call for call in answered if call.served_by == trial_of.struck and call.sent >= since] == []
@@ -265,14 +265,14 @@ def test_failed_leader_gets_no_traffic(trial_of: Trial) -> None:
 
 
 def test_no_surviving_oned_restarts(trial_of: Trial) -> None:
-    """Clients cannot crash oned. Only the failed leader's ends, through the fault or after losing quorum."""
+    """Clients cannot crash oned. Only the failed leader's oned stops, through the fault or after losing quorum."""
     assert {name: trial_of.processes[name] for name in trial_of.survivors} == {
         name: trial_of.before.processes[name] for name in trial_of.survivors
     }
 
 
 def test_services_follow_the_leader(trial_of: Trial) -> None:
-    """Within 15 s of the election all run on the new leader, and from then on none on another reachable server."""
+    """Within 15 s of the election, the services run on the new leader and on no other reachable server."""
     assert trial_of.elected
     new, at = trial_of.elected
     until = at + drill.SERVICES_WITHIN + spare(trial_of.case)
@@ -291,9 +291,9 @@ def test_services_follow_the_leader(trial_of: Trial) -> None:
 
 
 def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
-    """It cannot know of the new leader, but it can detect that it has lost quorum."""
+    """An isolated leader cannot see the new leader, but can detect that it has lost quorum."""
     if trial_of.case.fault != CUT:
-        pytest.skip("nobody was cut off")
+        pytest.skip("only for a partitioned leader")
     looks = [look for look in trial_of.units[trial_of.struck] if look.at <= trial_of.healed]
     silent = verdict.holds_since(looks, verdict.none_runs)
     assert silent is not None, looks[-1:]
@@ -301,7 +301,7 @@ def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
 
 
 def test_failed_server_rejoins_by_itself(trial_of: Trial) -> None:
-    """It follows within 30 s of the end of the fault, whether or not its process survived."""
+    """The server is a follower within 30 s of the end of the fault, whether or not its process survived."""
     assert trial_of.followed is not None, trial_of.after
     assert trial_of.followed <= drill.FOLLOWS_WITHIN + spare(trial_of.case)
 
@@ -309,13 +309,13 @@ def test_failed_server_rejoins_by_itself(trial_of: Trial) -> None:
 def test_hooks_and_node_monitoring_work_under_the_new_leader(trial_of: Trial, figures: list[str]) -> None:
     """The hook was created under the old leader. Each node has new monitoring data within 5 minutes."""
     if not trial_of.case.thorough:
-        pytest.skip("looked at in one trial")
+        pytest.skip("checked in only one trial")
     assert trial_of.elected
     _new, at = trial_of.elected
     assert [moment for moment in trial_of.ran if moment >= at]
     assert len(trial_of.measured) == 2
     assert min(trial_of.before.measured.values()) > 0
-    figures.append(f"nodes measured again {max(trial_of.measured.values()) - at:.0f} s after the election")
+    figures.append(f"nodes monitored again {max(trial_of.measured.values()) - at:.0f} s after the election")
     assert all(at < stamp <= at + drill.MONITORED_WITHIN for stamp in trial_of.measured.values()), trial_of.measured
 
 
@@ -329,5 +329,5 @@ MEDIANS = {fault: bar for fault, bar in DEFAULT.items() if TRIALS["default", fau
 if MEDIANS:
 
     def test_median_outage_with_default_timers_is_within_the_limit(records: list[verdict.Record]) -> None:
-        """It is measured in election timeouts, over all trials."""
+        """The outage is measured in election timeouts, over all trials."""
         assert verdict.broken(records, "default", MEDIANS) == []

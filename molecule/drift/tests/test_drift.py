@@ -108,19 +108,19 @@ def test_predicted_diff_matches_the_applied_diff(mended: Mended) -> None:
     assert "777" in made.diffs[0]
 
 
-def test_the_stopped_unit_is_reported(mended: Mended) -> None:
-    """Both check mode and the real run report it."""
+def test_stopped_unit_is_reported_as_drift(mended: Mended) -> None:
+    """Both check mode and the real run report the change."""
     for told in (mended.predicted, mended.made):
         assert any("unit_started" in change.action for change in told.of(STOPPED)), told.of(STOPPED)
 
 
-def test_the_dropped_grant_is_reported(mended: Mended) -> None:
-    """Both check mode and the real run report it."""
+def test_dropped_database_grant_is_reported_as_drift(mended: Mended) -> None:
+    """Both check mode and the real run report the change."""
     for told in (mended.predicted, mended.made):
         only(told.of(DROPPED), "mariadb_user")
 
 
-def test_the_flushed_rules_are_reported(mended: Mended) -> None:
+def test_flushed_firewall_rules_are_reported_as_drift(mended: Mended) -> None:
     """Both runs compare the kernel's rules, because the file is unchanged."""
     for told in (mended.predicted, mended.made):
         assert ["nft_table" in change.action for change in told.of(FLUSHED)] == [True], told.of(FLUSHED)

@@ -34,7 +34,7 @@ def test_vm_survives_the_failure_of_its_node(site: Site, guest: Guest, fault: st
     """No stale copy of the VM remains on the node after it returns."""
     here = site.running(guest.name)
     done = trial.try_one(site, here, fault)
-    figures.append(f"Ceph, {fault}: back after {done.seconds:.1f} s, {done.records} records answered")
+    figures.append(f"Ceph, {fault}: back after {done.seconds:.1f} s, {done.records} records acknowledged")
     bench.keep("ceph", done)
     assert done.wrong == []
     assert done.seconds < trial.BACK_WITHIN
@@ -49,7 +49,7 @@ def is_frozen(site: Site, guest: Guest) -> bool:
 
 
 def test_two_of_four_unresponsive_nodes_are_only_reported(site: Site, guest: Guest) -> None:
-    """As when a switch fails. The guard freezes their VMs during the outage and resumes them afterwards."""
+    """Simulates a switch failure. The guard freezes the nodes' VMs during the outage and resumes them afterwards."""
     here = site.running(guest.name)
     other = next(node.name for node in site.lab.of(NODE) if node.name != here.node)
 
@@ -103,6 +103,6 @@ def test_all_vms_of_a_failed_node_restart_within_the_limit(site: Site, guest: Gu
     trial.off(site.lab.host(here.node))
     assert [one.name for one in many if not restarted(one, before[one])] == []
     seconds = time.monotonic() - struck
-    figures.append(f"Ceph, {MANY} virtual machines: the last is back after {seconds:.1f} s")
+    figures.append(f"Ceph, {MANY} VMs: the last is back after {seconds:.1f} s")
     trial.heal(site)
     assert seconds < trial.BACK_WITHIN

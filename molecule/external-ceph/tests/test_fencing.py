@@ -100,7 +100,7 @@ def test_a_shared_iso_does_not_get_a_healthy_node_blocklisted(site, vm):
     assert blocklisted(site) == set()
 
 
-def test_an_unexplained_writer_blocks_the_restart_until_it_is_gone(site, vm):
+def test_unknown_rbd_client_blocks_the_vm_restart_until_it_disconnects(site, vm):
     disk, (server,) = images(site, vm)[0], site.lab.of(CEPH)
     start = f"systemd-run --collect --unit writer sh -c 'sleep 600 | rbd watch {disk}'"
     with changed(site, server.name, start, "systemctl stop writer"):
@@ -150,7 +150,7 @@ def frozen(site, vm):
     return shell(site, vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
 
 
-def test_an_isolated_node_freezes_and_stopping_the_guard_resumes_it(site, vm):
+def test_isolated_node_freezes_its_vms_until_the_guard_is_stopped(site, vm):
     """A second node is disconnected too, so that the leader assumes a network failure and fences neither."""
     peers = " ".join(str(host.address) for host in (*site.lab.of("frontends"), *site.lab.of(CEPH)))
     cut, restore = (f"for peer in {peers}; do ip route {verb} blackhole $peer; done" for verb in ("add", "del"))

@@ -89,7 +89,7 @@ def responds(host, seconds=1.0):
 def wait_until(condition, seconds):
     deadline = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds} s"
+        assert time.monotonic() < deadline, f"timed out after {seconds} s"
         time.sleep(0.2)
 
 
@@ -209,7 +209,7 @@ def test_a_wrong_vlan_is_rolled_back_without_the_controller(inventory, lab, host
     shell(f"ip route del {unconfigured}")
 
 
-def test_a_power_loss_before_the_confirmation_boots_the_confirmed_network(inventory, lab, host, shell, play):
+def test_power_loss_during_an_unconfirmed_change_boots_the_previous_network(inventory, lab, host, shell, play):
     before = read_state(shell)
     lock_out(inventory, lab, host, 600)
     power_cut(host)
@@ -226,7 +226,7 @@ def test_interfaces_that_are_no_longer_declared_are_removed(play, shell, host):
 
 
 def test_networkd_builds_the_same_interfaces(play, shell, lab, host):
-    """Containers cannot show this, because this machine's kernel may have no bonds or VLANs."""
+    """Containers cannot test networkd's bonds and VLANs: the lab server's kernel may lack them."""
     settings = f"[Match]\nName=ens3\n[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}"
     shell("echo %s > /etc/systemd/network/10-ens3.network", settings)
     shell("ip route flush 192.0.2.0/24 && systemctl start systemd-networkd")

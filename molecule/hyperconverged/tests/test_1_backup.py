@@ -24,7 +24,7 @@ def fail_to_back_up(inventory: Path) -> str:
 
 
 @pytest.mark.slow
-def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
+def test_backup_contains_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
     backup = back_up(inventory)
     assert f"  {backup}  " in site.shell("one3", "nebula-backup list").partition("images: 1")[0]
     report = wait_for(lambda: health(inventory), lambda found: found["backups"]["saved"], 30)
@@ -34,26 +34,26 @@ def test_a_backup_holds_the_database_and_the_image(site: Site, inventory: Path, 
 
 
 @pytest.mark.slow
-def test_restore_needs_to_be_told_what_to_restore(inventory: Path) -> None:
-    """The restores themselves need a real OpenNebula: test_4_restore.py."""
+def test_restore_without_a_target_is_refused(inventory: Path) -> None:
+    """Actual restores need a real OpenNebula and are in test_4_restore.py."""
     refused = restore(inventory)
     assert "Nothing was restored. Give one of" in " ".join(refused.failures)
     assert not refused.changes
 
 
-def test_only_root_and_oneadmin_can_read_the_credentials(site: Site) -> None:
+def test_only_root_and_oneadmin_can_read_the_backup_credentials(site: Site) -> None:
     found = site.shell("one2", "stat -c '%a %U' /etc/nebula-ha/backup/*")
     assert found.splitlines() == ["600 root", "600 oneadmin"]
 
 
-def test_the_backup_server_cannot_use_oneadmins_agent(site: Site, backup_server: BackupServer) -> None:
+def test_the_backup_server_cannot_use_oneadmins_ssh_agent(site: Site, backup_server: BackupServer) -> None:
     script = "runuser -u oneadmin -- ssh-agent ssh -o ControlPath=none -A nebula-backup 'echo ${SSH_AUTH_SOCK:-none}'"
     assert site.shell("one1", script).split() == ["none"]
 
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("backup_server")
-def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
+def test_backup_starts_at_the_scheduled_time(site: Site, inventory: Path) -> None:
     spread(site)
     changed = time.time()
     start = (int(changed) // 60 + 4) * 60
@@ -70,7 +70,7 @@ def test_a_backup_starts_at_its_time(site: Site, inventory: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_failing_repository_is_reported_and_harms_no_backup(
+def test_repository_failure_is_reported_and_keeps_existing_backups(
     site: Site, inventory: Path, backup_server: BackupServer
 ) -> None:
     before = backup_server.checksums()
@@ -79,7 +79,7 @@ def test_a_failing_repository_is_reported_and_harms_no_backup(
         assert "Connection refused" in fail_to_back_up(inventory)
     finally:
         backup_server.start()
-    # Every problem is an alert, but advice is sent only after an hour.
+    # Check health instead of the mailbox, because a problem of severity `advice` is mailed only after an hour.
     assert "backup_failed" in wait_for(lambda: health(inventory)["codes"], lambda codes: "backup_failed" in codes, 30)
 
     with backup_server.full():

@@ -85,12 +85,12 @@ def test_another_user_cannot_copy_the_backup(other: Site, restored: ET.Element) 
     assert "Use oneimage restore" in image.findtext("TEMPLATE/ERROR")
 
 
-def test_path_with_a_quote_does_not_reach_the_driver(other: Site, restored: ET.Element) -> None:
+def test_backup_path_with_a_quote_is_rejected(other: Site, restored: ET.Element) -> None:
     with pytest.raises(AssertionError, match="PATH is not the URL of a backup"):
         allocate_like(other, restored, "'/disk.0")
 
 
-def test_owner_cannot_give_the_driver_an_invalid_job_id(owner: Site, backup: int, restored: ET.Element) -> None:
+def test_restore_with_an_invalid_backup_job_id_is_rejected(owner: Site, backup: int, restored: ET.Element) -> None:
     owner.call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
     try:
         with pytest.raises(AssertionError, match="invalid BACKUP_JOB_ID"):

@@ -1,4 +1,4 @@
-"""What one run of site.yml leaves on three hosts with a blank disk each."""
+"""The state after one run of site.yml on three hosts with a blank disk each."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
 
 
 def test_hosts_have_the_programs_that_opennebulas_drivers_call(site: Site) -> None:
-    """The lab's hosts start minimal, and the test double's packages depend on none of these."""
+    """The lab's hosts start minimal, and the test double's packages do not depend on these programs."""
     programs = (
         "bunzip2 curl ethtool file ipset mkfs.ext4 mkfs.xfs nc qemu-img rsync ruby unxz unzip uuidgen wget xorriso"
     )
     assert site.shell("one1", f"for one in {programs}; do command -v $one >/dev/null || echo $one; done") == ""
 
 
-def test_crash_reporter_without_a_key_is_stopped(site: Site) -> None:
+def test_ceph_crash_reporter_without_a_key_is_stopped(site: Site) -> None:
     assert site.shell("one1", "systemctl show --value --property ActiveState ceph-crash") == "inactive\n"
 
 
@@ -57,14 +57,14 @@ def test_images_and_disks_are_in_ceph_by_default(site: Site) -> None:
         )
 
 
-def test_each_address_has_moved_to_the_bridge(site: Site) -> None:
+def test_host_addresses_have_moved_to_the_bridge(site: Site) -> None:
     for host in site.lab.hosts:
         assert f" {host.address}/" in site.shell(host.name, "ip -oneline address show dev br0")
         assert "host0" in site.shell(host.name, "ip -oneline link show master br0")
 
 
-def test_memory_is_reserved_from_vms(site: Site) -> None:
-    """At least the OSD's 4 GiB, the monitor's and the front-end's."""
+def test_memory_is_reserved_for_ceph_and_the_frontend(site: Site) -> None:
+    """RESERVED_MEM covers at least the OSD's 4 GiB, the Ceph monitor and the front-end."""
     pool = ET.fromstring(site.call("one.hostpool.info"))
     assert [int(host.findtext("TEMPLATE/RESERVED_MEM", "0")) // 1024**2 >= 8 for host in pool] == [True] * 3
 
@@ -73,7 +73,7 @@ def test_memory_is_reserved_from_vms(site: Site) -> None:
 def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
     address = str(site.lab.host("one1").address)
     site.shell("one2", f"python3 -c 'import socket; socket.create_connection((\"{address}\", {port}), 5)'")
-    # This machine's usual address is a trusted source.
+    # The lab server's own address is trusted, so connect from another one.
     stranger = str(site.lab.subnet[200])
     run(["ip", "address", "add", f"{stranger}/32", "dev", site.lab.bridge])
     try:
@@ -86,7 +86,7 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
 def test_every_listening_port_is_in_the_port_table(
     site: Site, machines: Mapping[str, Host], table: tuple[ports.Port, ...]
 ) -> None:
-    """The firewall leaves other ports open. The console range does not count, because it contains nearly all."""
+    """The firewall leaves unlisted ports open. The console range is ignored, because it covers nearly all ports."""
     ranges = [range(port.number, port.last + 1) for port in table if port.last and port.role == "ceph_cluster"]
     for host in site.lab.hosts:
         claims = ports.claims(table, host.groups, str(host.address), str(site.lab.floating), {"one_monitoring": True})
@@ -100,26 +100,26 @@ def test_every_listening_port_is_in_the_port_table(
         assert unlisted == [], host.name
 
 
-def test_installations_start_no_service_and_keep_the_administrators_policy(site: Site) -> None:
-    """prepare.yml gave one3 a policy."""
+def test_package_installation_starts_no_service_and_keeps_an_existing_policy_rc_d(site: Site) -> None:
+    """prepare.yml installed a policy-rc.d on one3."""
     assert "policy-rc.d returned 101" in site.shell("one1", "grep --text policy-rc.d /var/log/apt/term.log")
     show = "find /usr/sbin -name 'policy-rc.d*' -exec cat {} +"
     assert [site.shell(name, show) for name in ("one1", "one3")] == ["", "#!/bin/sh\nexit 101\n"]
 
 
-def test_every_host_has_the_update_policy(site: Site) -> None:
+def test_automatic_upgrades_and_restarts_exclude_mariadb_on_every_host(site: Site) -> None:
     for host in site.lab.hosts:
         assert "mariadb" in site.shell(host.name, "apt-config dump Unattended-Upgrade::Package-Blacklist")
         assert "mariadb" in site.shell(host.name, "cat /etc/needrestart/conf.d/*.conf")
 
 
-def test_other_users_can_read_no_key(site: Site) -> None:
+def test_unprivileged_users_cannot_read_ceph_keys(site: Site) -> None:
     search = "grep -rslE 'AQ[A-Za-z0-9+/]{36}==' /etc/ceph /var/lib/ceph /var/log/ceph | sort"
     assert "/etc/ceph/ceph.client.admin.keyring" in site.shell("one1", search)
     assert site.shell("one1", f"runuser --user nobody -- {search}") == ""
 
 
-def test_a_read_from_cephfs_shows_a_direct_write(site: Site) -> None:
-    """QEMU writes directly, and backups read through the cache."""
+def test_cached_read_from_cephfs_sees_a_direct_io_write(site: Site) -> None:
+    """QEMU writes with O_DIRECT, and backups read through the page cache."""
     probe = CACHE_PROBE.format(path="/var/lib/one/datastores/probe")
     assert site.shell("one1", probe) == "fresh\n"

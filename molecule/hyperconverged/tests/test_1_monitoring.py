@@ -26,7 +26,7 @@ IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
 
 
 def terminate(site: Site, name: str) -> None:
-    """Wait until the VM is gone, because OpenNebula removes the image's snapshot, which a new VM would clone."""
+    """Terminate a VM and wait, because OpenNebula then removes the image snapshot that a new VM would clone."""
     site.call("one.vm.action", "terminate-hard", site.running(name).number)
     assert wait_for(lambda: name not in site.guests(), bool, 120)
 
@@ -40,7 +40,7 @@ def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailb
     ]
 
 
-def test_the_packages_own_units_do_not_run(site: Site) -> None:
+def test_debians_prometheus_units_are_stopped_and_disabled(site: Site) -> None:
     units = "prometheus prometheus-alertmanager prometheus-node-exporter"
     states = site.shell("one1", f"systemctl show --value --property ActiveState,UnitFileState {units}")
     assert set(states.split()) == {"inactive", "disabled"}
@@ -51,7 +51,7 @@ def test_only_alertmanager_can_read_the_mail_password(site: Site) -> None:
     assert found.split() == ["640", "root", "nebula-alertmanager"]
 
 
-def test_the_status_page_needs_an_administrator(site: Site) -> None:
+def test_the_status_page_requires_an_administrator_login(site: Site) -> None:
     def request(login: str, path: str = "/status/") -> int:
         context = ssl.create_default_context(cafile=site.ca)
         with contextlib.closing(HTTPSConnection(str(site.lab.floating), timeout=30, context=context)) as connection:
@@ -76,7 +76,7 @@ def test_the_status_page_needs_an_administrator(site: Site) -> None:
 
 @pytest.mark.slow
 def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp_path: Path) -> None:
-    """oned refuses HTML in a name, so tests/monitoring has that case."""
+    """oned rejects HTML in a VM name, so escaping is tested in tests/monitoring."""
     with contextlib.closing(Visitor(tmp_path, str(site.lab.floating), site.ca)) as visitor:
         visitor.driver.set_window_size(1200, 3000)
         visitor.driver.get(f"https://{quote(session, safe=':')}@{site.lab.floating}/status/")
@@ -114,7 +114,7 @@ def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
 
 @pytest.mark.soak
 def test_an_idle_cloud_sends_no_mail(site: Site, mailbox: Mailbox) -> None:
-    """Longer than an hour, after which advice would be sent."""
+    """The test waits for over an hour, after which problems of severity `advice` would be mailed."""
     spread(site)
     began = time.monotonic()
     assert wait_for(lambda: mailbox.since(began), bool, IDLE_S) == []

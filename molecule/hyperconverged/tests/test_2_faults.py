@@ -20,7 +20,7 @@ from tests.guests.hyperconverged import Outage, ceph, health
 from tests.monitoring.mailbox import Mail, Mailbox
 from tests.zone.ask import wait_for
 
-# Wide bounds, which Ceph's default timers would still miss. make bench gives the figures.
+# Generous limits, which Ceph's default timers would still exceed. make bench measures the actual times.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
@@ -31,7 +31,7 @@ Strike = Callable[[list[Host], str], Outage]
 
 @pytest.fixture
 def strike(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures: list[str]) -> Strike:
-    """Inject a fault, require that nothing is lost, and wait until the cloud is healthy without a command."""
+    """Inject a fault, check that no write is lost, and wait until the cloud recovers by itself."""
 
     def inject(hosts: list[Host], fault: str) -> Outage:
         outage = hyperconverged.strike(site, hosts, fault, auth_file, tmp_path)
@@ -59,7 +59,7 @@ def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) 
         assert_virtual_ip_is_announced(site)
         subject = f"] {host.name} has failed"
         mails = wait_for(lambda: mailbox.since(outage.struck, subject), bool, MAIL_S)
-        # After a host's earlier failure, some Alertmanagers still have its group, whose timer is out of step.
+        # After a host's earlier failure, some Alertmanagers still have its alert group, so mails may be duplicated.
         failed_before = mails != mailbox.since(0, subject)
         (mail,) = drop_copies(mails) if failed_before else mails
         figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.struck:.0f} s")
@@ -104,7 +104,7 @@ def list_unresolved(mailbox: Mailbox) -> list[str]:
     return [host for host, subject in {one.split()[-3]: one for one in subjects}.items() if "Resolved" not in subject]
 
 
-def test_the_leaders_host_loses_power(site: Site, fail_host: Callable[[Host, str], None]) -> None:
+def test_cloud_survives_power_loss_of_the_leaders_host(site: Site, fail_host: Callable[[Host, str], None]) -> None:
     fail_host(site.leader(), "power")
 
 
@@ -117,16 +117,18 @@ def test_the_leaders_host_loses_power(site: Site, fail_host: Callable[[Host, str
         for name in ("one1", "one2", "one3")
     ],
 )
-def test_each_host_may_fail(site: Site, fail_host: Callable[[Host, str], None], fault: str, name: str) -> None:
+def test_cloud_survives_the_failure_of_any_host(
+    site: Site, fail_host: Callable[[Host, str], None], fault: str, name: str
+) -> None:
     fail_host(site.lab.host(name), fault)
 
 
 @pytest.mark.soak
-def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
+def test_each_host_failure_sends_one_alert_and_one_resolved_mail(mailbox: Mailbox) -> None:
     assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
     received = drop_quorum_reports(mailbox.since(mailbox.since(0, " has failed")[0].at))
     mails = drop_copies(received)
-    # A copy is a coincidence of timers. Without gossip, every mail would have copies.
+    # Coinciding timers cause an occasional duplicate. Without Alertmanager's gossip, every mail would have some.
     assert len(received) - len(mails) <= 2
     resolved = [mail for mail in mails if "Resolved" in mail.subject]
     assert [mail.subject for mail in mails if not mail.subject.endswith(" has failed")] == []
@@ -136,13 +138,13 @@ def test_each_failure_is_one_mail_and_its_end_another(mailbox: Mailbox) -> None:
 
 
 @pytest.mark.soak
-def test_all_hosts_lose_power(site: Site, strike: Strike) -> None:
+def test_cloud_recovers_after_all_hosts_lose_power(site: Site, strike: Strike) -> None:
     assert strike(list(site.lab.hosts), "power").back < hyperconverged.BACK_WITHIN_S
 
 
 @pytest.mark.soak
 def test_a_blocklisted_leader_steps_down(site: Site, inventory: Path) -> None:
-    """The entry is an operator's, so the HA manager does not remove it."""
+    """The HA manager does not remove a blocklist entry that an operator added."""
     leader = site.leader()
     other = next(host.name for host in site.lab.hosts if host != leader)
     for guest in hyperconverged.spread(site):

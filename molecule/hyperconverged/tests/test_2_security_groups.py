@@ -64,7 +64,9 @@ def assert_only_port_80_is_open(guest: Guest) -> None:
         socket.create_connection((guest.address, 81), 5).close()
 
 
-def test_rules_follow_a_migration_that_loses_its_leader(site: Site, guest: Guest, inventory: Path) -> None:
+def test_security_group_rules_follow_a_vm_if_the_leader_fails_during_migration(
+    site: Site, guest: Guest, inventory: Path
+) -> None:
     source, domain, leader = guest.node, f"one-{guest.number}", site.leader().name
     target = next(name for name in list_followers(site) if name != source)
     rules = read_rules(site, source, guest)
@@ -86,7 +88,7 @@ def test_rules_follow_a_migration_that_loses_its_leader(site: Site, guest: Guest
     wait_until_healthy(site, inventory)
 
 
-def test_command_restores_lost_rules(site: Site, guest: Guest) -> None:
+def test_finish_network_command_restores_lost_security_group_rules(site: Site, guest: Guest) -> None:
     rules = read_rules(site, guest.node, guest)
     site.shell(guest.node, f"iptables --flush one-{guest.number}-0-i")
     assert read_rules(site, guest.node, guest) != rules

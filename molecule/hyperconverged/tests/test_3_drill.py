@@ -51,7 +51,7 @@ def test_the_drill_passes_and_restarts_no_vm(site: Site, inventory: Path, tmp_pa
 
 
 def test_the_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_path: Path) -> None:
-    """The HA manager may read Ceph's blocklist, but not change it, which nothing but a real attempt shows."""
+    """The HA manager can read Ceph's blocklist but not change it. Only an attempt to fence reveals that."""
     weaken = """sed 's/caps mon = .*/caps mon = "allow r"/' /root/user | ceph auth import -i -"""
     site.shell("one1", f"ceph auth get client.one >/root/user; {weaken}")
     try:
@@ -65,7 +65,7 @@ def test_the_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_p
 
 
 @pytest.mark.soak
-def test_a_stopped_leader_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
+def test_stopped_leader_restarts_by_itself_if_the_drill_is_killed(site: Site, inventory: Path, tmp_path: Path) -> None:
     leader = site.leader().name
     kill_when(
         lambda: site.shell(leader, "systemctl show --value --property MainPID opennebula") == "0\n",
@@ -78,8 +78,8 @@ def test_a_stopped_leader_returns_without_the_controller(site: Site, inventory: 
 
 
 @pytest.mark.soak
-def test_an_isolated_node_returns_without_the_controller(site: Site, inventory: Path, tmp_path: Path) -> None:
-    """The node does not hold the virtual IP, through which this test watches."""
+def test_isolated_node_rejoins_by_itself_if_the_drill_is_killed(site: Site, inventory: Path, tmp_path: Path) -> None:
+    """The isolated node must not hold the virtual IP, through which the test polls the API."""
     report = health(inventory)
     node = next(host.name for host in site.lab.hosts if host.name not in (report["leader"], report["holder"]))
     kill_when(

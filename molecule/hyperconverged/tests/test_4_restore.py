@@ -36,7 +36,7 @@ def names(site: Site, kind: str) -> set[str]:
 
 
 def disk_checksum(site: Site, guest: Guest) -> str:
-    """Read the disk where QEMU does."""
+    """Return the checksum of a VM's first disk, read from the RBD image or file that QEMU uses."""
     script = f"""
     disk=$(virsh dumpxml one-{guest.number} | sed -n "s/.*protocol='rbd' name='\\([^']*\\)'.*/rbd:\\1/p" | head -1)
     qemu-img convert -U -O raw "${{disk:-/var/lib/one/datastores/0/{guest.number}/disk.0}}" /root/disk.raw
@@ -72,10 +72,10 @@ def start_on_a_file(site: Site, name: str, image: str) -> Guest:
 
 
 @pytest.mark.parametrize("storage", ["ceph", "file", "persistent"])
-def test_a_deleted_vm_returns_with_an_equal_checksum(site: Site, inventory: Path, storage: str) -> None:
+def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventory: Path, storage: str) -> None:
     name = f"deleted-{storage}"
     if storage == "persistent":
-        # The image keeps the bitmap of its earlier VM's backup.
+        # A persistent image keeps the dirty bitmap from the backup of the VM that used it before.
         earlier = start_on_a_file(site, "earlier", storage)
         back_up(inventory)
         terminate(site, earlier)
@@ -115,11 +115,11 @@ def test_the_backups_of_deleted_vms_expire(site: Site, inventory: Path) -> None:
     with edited_config(site, r's/"keep_days": [0-9]*/"keep_days": 0.000116/'):
         back_up(inventory)
     listed = re.findall(r"^VM (\S+) .*:$", site.shell("one1", "nebula-backup list"), re.MULTILINE)
-    # The last three backups of the control plane stay, and know the VM that was deleted last.
+    # The last three backups of the control plane are kept, and still list the VM that was deleted last.
     assert sorted(listed) == ["deleted-persistent", *(guest.name for guest in guests)]
 
 
-def test_an_existing_vm_is_restored_beside_itself(site: Site, inventory: Path) -> None:
+def test_existing_vm_is_restored_as_a_copy(site: Site, inventory: Path) -> None:
     guest = spread(site)[0]
     back_up(inventory)
     process = qemu.running(site, guest)
@@ -142,8 +142,8 @@ def test_a_failed_backup_shows_no_credentials(site: Site, inventory: Path) -> No
     assert f"The backup of VM {guest.name} ({guest.number}) failed" in str(health(inventory)["problems"])
 
 
-def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: Path, figures: list[str]) -> None:
-    """The leader's host also runs a VM, and the backup that it interrupts is that of another."""
+def test_leader_failure_leaves_no_vm_stuck_in_the_backup_state(site: Site, inventory: Path, figures: list[str]) -> None:
+    """The leader's host, which also runs a VM, loses power during the backup of a VM on another host."""
     guests, leader = spread(site), site.leader()
     survivor = next(host for host in site.lab.hosts if host != leader)
     site.shell(survivor.name, "systemd-run --unit=requested-backup --remain-after-exit nebula-backup run")
@@ -154,9 +154,7 @@ def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: P
     try:
         result = "systemctl show --value --property SubState requested-backup"
         assert wait_for(lambda: site.shell(survivor.name, result).strip(), "running".__ne__, 900) == "exited"
-        figures.append(
-            f"the interrupted backup was completed {time.monotonic() - began:.0f} s after the leader's death"
-        )
+        figures.append(f"the interrupted backup was completed {time.monotonic() - began:.0f} s after the leader failed")
         assert [site.running(guest.name).state for guest in guests] == [RUNNING] * len(guests)
     finally:
         site.shell(survivor.name, "systemctl stop requested-backup; systemctl reset-failed")
@@ -165,7 +163,7 @@ def test_the_death_of_the_leader_leaves_no_vm_in_backup(site: Site, inventory: P
 
 
 @pytest.mark.parametrize("database", ["kept", "lost"])
-def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: str) -> None:
+def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Path, database: str) -> None:
     """With the database kept, the first run is killed while the front-ends have different databases."""
     moved, *_others = spread(site)
     deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
@@ -218,7 +216,7 @@ def test_an_older_database_harms_no_vm(site: Site, inventory: Path, database: st
         terminate(site, guest)
 
 
-def test_new_hosts_serve_the_same_cloud(
+def test_whole_cloud_is_restored_onto_new_hosts(
     site: Site, inventory: Path, backup_server: BackupServer, figures: list[str]
 ) -> None:
     guests = spread(site)

@@ -15,7 +15,7 @@ from tests.zone import ask
 
 @pytest.fixture(scope="module")
 def second(site: Callable[[], Run]) -> Run:
-    """A run of the installed collection over the zone."""
+    """The result of running the installed collection's site playbook on the deployed cloud."""
     return site()
 
 

@@ -57,12 +57,12 @@ def outcome(
     stage.set(trial.of)
     found = conduct(trial, lab, inventory, frontends, session, tmp_path_factory.mktemp("trial"))
     figures += [f"  {killed}" for killed in found.killed]
-    figures.append("  the run that ended it took {:.0f} s, the next {:.0f} s".format(*found.seconds))
+    figures.append("  the completing run took {:.0f} s, the next {:.0f} s".format(*found.seconds))
     return found
 
 
 def test_next_run_finishes_the_killed_run(outcome: Outcome) -> None:
-    """Its success means that every host is healthy, and the zone's own status confirms that."""
+    """A successful run means that every host is healthy, and the zone's own status confirms that."""
     outcome.finished.must_succeed()
     assert outcome.wrong == []
 

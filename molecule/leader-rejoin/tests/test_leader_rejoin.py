@@ -101,10 +101,12 @@ def test_returned_leader_has_the_same_database_as_the_others(
     cut.do()
     try:
         within(host, "python3", "-c", WRITES, endpoints[struck], prefix, str(PENDING))
-        assert int(within(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, "it holds nothing that is pending"
+        assert int(within(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, (
+            "the isolated leader has no uncommitted record"
+        )
         held = ask.wait_for(lambda: _held(host), bool, HELD_WITHIN)
-        assert held and held["awaited"] == "majority", f"after {HELD_WITHIN:g} s without its majority: {held}"
-        assert _guard_outlives_the_end_of_its_leader(host), "who ended the leader ended the guard of its next start"
+        assert held and held["awaited"] == "majority", f"after {HELD_WITHIN:g} s without a quorum: {held}"
+        assert _guard_outlives_the_end_of_its_leader(host), "a late kill request also killed the start guard"
         new = ask.wait_for(lambda: leader(servers(but=struck)), bool, WHOLE_WITHIN)
         assert new
         elected = term(servers(but=struck))
@@ -115,11 +117,11 @@ def test_returned_leader_has_the_same_database_as_the_others(
         comes_back()
     healed = time.monotonic()
     follows = ask.wait_for(lambda: servers()[struck], bool, FOLLOWS_WITHIN)
-    assert follows, "it did not come back"
+    assert follows, "the former leader did not rejoin"
     figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
     written.append(write(endpoints[new], "settle"))
     assert ask.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
-    assert term(servers()) == elected, "its return made an election"
+    assert term(servers()) == elected, "the former leader's return caused an election"
     contents = ask.wait_for(
         lambda: {name: database.contents(machine) for name, machine in frontends.items()},
         lambda found: not database.differing(found),

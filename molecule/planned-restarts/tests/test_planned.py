@@ -60,7 +60,7 @@ def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory)
 
 @pytest.mark.parametrize("change", CHANGES)
 @pytest.mark.parametrize("number", TRIALS)
-def test_patient_client_sees_no_error_during_planned_restarts(
+def test_long_timeout_client_sees_no_error_during_planned_restarts(
     change: str,
     number: int,
     changes: Mapping[str, Change],
@@ -76,7 +76,7 @@ def test_patient_client_sees_no_error_during_planned_restarts(
     given_up = 0
 
     def play() -> Run:
-        """Apply the change under the impatient client, which stops before the databases are compared."""
+        """Apply the change under the short-timeout client, which stops before the databases are compared."""
         nonlocal given_up
         with trial.client(tmp_path, f"hasty-{prefix}", hasty, 600) as running:
             done = changes[change](number)

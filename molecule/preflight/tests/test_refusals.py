@@ -23,7 +23,7 @@ class Trap:
     """A test double for ssh that records any attempt to connect to a host."""
 
     def __init__(self, folder: Path) -> None:
-        """Write the program."""
+        """Write the fake ssh program."""
         self.mark = folder / "touched"
         self.program = folder / "ssh"
         self.program.write_text(f'#!/bin/sh\necho "$@" >> {self.mark}\nexit 255\n')
@@ -37,7 +37,7 @@ class Trap:
 
 @pytest.fixture
 def trap(tmp_path: Path) -> Trap:
-    """A fresh trap."""
+    """A fake ssh that has not been called yet."""
     return Trap(tmp_path)
 
 
@@ -98,7 +98,7 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
         "cache9",
         "one_ca_key",
     ):
-        assert word in told, f"{word} is not in the answer: {told}"
+        assert word in told, f"{word} is not in the output: {told}"
     assert not trap.sprung
 
 

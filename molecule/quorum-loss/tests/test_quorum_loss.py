@@ -68,7 +68,7 @@ def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
     refused = run(word[0], inventory)
     said = time.monotonic()
     recovered = run(word[0], inventory, *word[1])
-    figures.append(f"on the word the zone went on from {survivor.name} after {time.monotonic() - said:.0f} s")
+    figures.append(f"the zone was recovered from {survivor.name} in {time.monotonic() - said:.0f} s")
     with writing(zone, f"{PREFIX}alone", [zone.cloud.api]) as alone:
         for name in lost:
             machines.power_on(lab, lab.host(name))
@@ -106,7 +106,7 @@ def test_zone_recovers_from_the_named_survivor(story: Story) -> None:
 
 
 def test_lost_servers_rejoin_the_recovered_zone(story: Story) -> None:
-    """Before that, they had a quorum and a leader in the old zone."""
+    """Before they rejoined, the lost servers had a quorum and a leader in the old zone."""
     assert story.old_leader in story.lost
     story.returned.must_succeed()
     assert story.wrong == []

@@ -55,7 +55,7 @@ def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[
         machines.power_on(lab, host)
     booted = time.monotonic()
     assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
-    figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last machine was switched on")
+    figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last host was powered on")
     assert settled(zone, NAMES) == ([], [])
     held = {name: database.documents(zone.frontends[name].machine, "power-") for name in NAMES}
     ledger = judge_ledger(calls[0], held, "power-")
@@ -100,7 +100,7 @@ def test_a_new_certificate_drops_no_connection(certified: Certified, figures: li
 
 @pytest.mark.soak
 def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures: list[str]) -> None:
-    """The leader, then a balancer. Nobody can type "done" here, so a second run returns each to service."""
+    """First the leader, then a balancer. Without a terminal for the prompt, a second run returns each to service."""
     led = zone.leads(NAMES).name
 
     def maintain(name: str, *more: str) -> Run:
@@ -187,10 +187,10 @@ def released(
 
 
 @pytest.mark.soak
-def test_later_release_rolls_through_the_zone(
+def test_opennebula_upgrade_rolls_through_the_zone(
     released: Roll, machines: Mapping[str, Host], zone: Zone, figures: list[str]
 ) -> None:
-    """It rolls like any other change, and reaches every host with OpenNebula packages."""
+    """The upgrade is a rolling change, and reaches every host with OpenNebula packages."""
     check(released.step, "a later release", figures)
     assert released.step.failed == []
     assert released.after == released.before + 1
@@ -205,7 +205,7 @@ def test_later_release_rolls_through_the_zone(
 
 @dataclasses.dataclass
 class Renewed:
-    """Passwords before and after."""
+    """The passwords before and after their change."""
 
     step: Step
     old: str

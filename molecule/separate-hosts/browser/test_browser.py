@@ -105,7 +105,7 @@ class TestHealthPage:
         assert [url for url in reader.asked() if not url.startswith("data:")] == [page.as_uri()]
 
     def test_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
-        """It needs no horizontal scrolling, and shows the same statuses."""
+        """The report needs no horizontal scrolling, and shows the same statuses."""
         before = verdicts(reader)
         screen: Mapping[str, object] = {"width": PHONE, "height": 844, "deviceScaleFactor": 2, "mobile": False}
         reader.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", dict(screen))

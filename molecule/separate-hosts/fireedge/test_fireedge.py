@@ -46,7 +46,7 @@ def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
 
 
 def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
-    """It reaches the other hosts in about half a second."""
+    """A login reaches the other hosts in about half a second."""
     machines = list(directly(lab, variables["one_sunstone_port"], person))
     assert ask.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
 
@@ -63,7 +63,7 @@ def test_login_survives_the_loss_of_fireedge(
         told = ask.wait_for(lambda: inside(person), lambda status: status is not None and status != 503, 10)
         pause = time.monotonic() - begun
         assert (told, person.served_by != struck) == (200, True)
-        figures.append(f"web machine lost: logged in again without a login after {pause:.1f} s")
+        figures.append(f"web host failed: the session worked again after {pause:.1f} s")
         assert pause < BACK_WITHIN
     finally:
         strike.heal()
@@ -82,7 +82,7 @@ def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, M
 def test_logout_applies_on_every_web_host(
     lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: Person
 ) -> None:
-    """It also applies to a second browser, which got the same token."""
+    """The logout also applies to a second browser, which got the same token."""
     second = Person(cloud.web, cloud.ca)
     assert second.login(session) == 200
     assert person.logout() == 200
@@ -92,7 +92,7 @@ def test_logout_applies_on_every_web_host(
 
 
 def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> None:
-    """By default it listens on all addresses, without a password."""
+    """By default guacd listens on all addresses, without a password."""
     for name, machine in frontends.items():
         listening = machine.check_output("ss --listening --tcp --numeric --no-header 'sport = 4822'")
         assert [line.split()[3] for line in listening.splitlines()] == ["127.0.0.1:4822"], name
@@ -110,7 +110,7 @@ def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) 
 
 
 def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:
-    """It must be intact and at the same path, because any front-end may lead."""
+    """The file must be intact and at the same path, because any front-end may lead."""
     data = random.Random(22).randbytes(30_000_000)
     path = person.upload("disk.img", data)
     wanted = hashlib.sha256(data).hexdigest()

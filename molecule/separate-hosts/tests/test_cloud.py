@@ -249,7 +249,7 @@ class TestListeners:
     """Services listen only on the intended addresses."""
 
     def test_caches_and_web_hosts_bind_only_their_own_address(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """They must not bind all addresses, because a host may have a public network."""
+        """The services must not bind all addresses, because a host may have a public network."""
         for group, port in (("caches", MEMCACHED), ("sunstones", SUNSTONE)):
             for host in lab.of(group):
                 assert listening(machines[host.name], port) == {str(host.address)}, f"{host.name}, port {port}"
@@ -267,7 +267,7 @@ class TestListeners:
     def test_haproxy_statistics_listen_only_on_loopback(
         self, lab: Lab, machines: Mapping[str, Host], cloud: Any
     ) -> None:
-        """Operators reach them through SSH."""
+        """Operators reach the statistics through SSH."""
         for host in lab.of("balancers"):
             assert listening(machines[host.name], STATISTICS) == {"127.0.0.1"}, host.name
             assert answers(machines[host.name], STATISTICS), host.name

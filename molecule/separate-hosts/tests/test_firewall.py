@@ -150,7 +150,7 @@ def test_every_group_reaches_the_ports_that_the_table_allows(
 
 
 def test_rules_survive_the_systems_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
-    """That service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
+    """nftables.service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
     cache = lab.of("caches")[-1]
     machine, place = machines[cache.name], (str(cache.address), 11211)
 

@@ -74,7 +74,7 @@ def override_oneflow(host: Host, *settings: str) -> None:
 def test_services_run_only_on_the_leader(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """The agent's leader marker also exists only there."""
+    """The agent's leader marker also exists only on the leader."""
     name, _ = a_follower(frontends, leading)
     wanted = on(frontends, name)
     assert ask.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
@@ -109,7 +109,7 @@ def test_restart_of_a_followers_oned_starts_no_leader_service(
 
 
 def test_leader_services_are_not_enabled_at_boot(frontends: Mapping[str, Host]) -> None:
-    """Only the program leader_services starts them."""
+    """Only the program leader_services starts these units."""
     for name, host in frontends.items():
         for unit in UNITS:
             assert host.run("systemctl is-enabled %s", unit).stdout.strip() in {"disabled", "static"}, f"{name}: {unit}"
@@ -169,8 +169,8 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
     finally:
         frontends[old].check_output(f"rm -r {DROP_INS} && systemctl daemon-reload && systemctl start opennebula")
     figures.append(
-        f"the leader's oned stopped within {took:.1f} s beside a OneFlow that hangs (limit {STOP_WITHIN:g} s); "
-        f"all services with the next leader after {followed:.1f} s (limit {FOLLOW_WITHIN:g} s)"
+        f"the leader's oned stopped within {took:.1f} s although OneFlow hung (limit {STOP_WITHIN:g} s); "
+        f"all services on the new leader after {followed:.1f} s (limit {FOLLOW_WITHIN:g} s)"
     )
     assert took <= STOP_WITHIN
     assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []

@@ -70,11 +70,11 @@ def test_a_write_on_each_server_reaches_all_databases(
             lambda rows: len(rows) >= len(names),
             60,
         )
-        assert sorted(held) == sorted(names), f"the database of {name} holds something else"
+        assert sorted(held) == sorted(names), f"the database of {name} has other documents"
 
 
 def test_databases_are_equal(frontends: Mapping[str, Host]) -> None:
-    """Their contents are compared table by table, including the Raft log."""
+    """The databases are compared table by table, including the Raft log."""
     held = ask.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),
@@ -147,7 +147,7 @@ class TestFrontend:
         """Otherwise the file's contents would prove nothing about the running process."""
         assert started_after_write(frontends[name], "opennebula", "/etc/one/oned.conf")
 
-    def test_the_isolation_level_will_survive_a_restart(self, frontends: Mapping[str, Host], name: str) -> None:
+    def test_mariadb_isolation_level_survives_a_restart(self, frontends: Mapping[str, Host], name: str) -> None:
         """The level is set both in the running server and in its option files."""
         host = frontends[name]
         assert database.query(host, "SELECT @@global.tx_isolation") == [["READ-COMMITTED"]]
@@ -161,7 +161,7 @@ class TestFrontend:
             assert service.is_running
 
     def test_front_end_names_resolve_without_dns(self, frontends: Mapping[str, Host], lab: Lab, name: str) -> None:
-        """They are in /etc/hosts, where Debian's installer may map a host's own name to a loopback address."""
+        """The names are in /etc/hosts, where Debian's installer may map a host's own name to a loopback address."""
         for peer in lab.of("frontends"):
             found = frontends[name].check_output("getent ahostsv4 %s", peer.name).split()[0]
             assert found == str(peer.address) or (peer.name == name and found.startswith("127."))

@@ -271,7 +271,7 @@ def test_no_write_is_lost(takeover: Takeover, figures: list[str]) -> None:
 
 
 @pytest.mark.skipif(FIRST_FORMAT, reason="format 1 cannot declare a VM's resources")
-def test_the_vm_keeps_running(takeover: Takeover, guest_client: Client) -> None:
+def test_vm_keeps_running_during_the_takeover(takeover: Takeover, guest_client: Client) -> None:
     """The VM was never restarted, and every acknowledged record is on its disk."""
     so_far = len(guest_client.answers)
     assert wait_for(lambda: len(guest_client.answers) > so_far, bool, 120)
@@ -291,7 +291,7 @@ def test_user_settings_are_preserved(takeover: Takeover, machines: Mapping[str, 
 
 
 @pytest.mark.skipif(HYPERCONVERGED, reason="this cloud has its images in Ceph")
-def test_images_stay_where_they_are(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+def test_takeover_moves_no_image(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
     """Each image is on one front-end only, whichever leads now."""
     assert [content(machines[name], IMAGE.format(name)).strip() for name in NAMES] == list(NAMES)
 
@@ -301,7 +301,9 @@ def test_vault_is_unchanged(takeover: Takeover, inventory: Path) -> None:
     assert (inventory / VAULT).read_bytes() == takeover.vault
 
 
-def test_a_second_run_changes_nothing(takeover: Takeover, inventory: Path, declared: tuple[str, ...]) -> None:
+def test_second_run_after_the_takeover_changes_nothing(
+    takeover: Takeover, inventory: Path, declared: tuple[str, ...]
+) -> None:
     again = run(SITE, inventory, *declared, seconds=LONGEST).must_succeed()
     assert not any(again.changed.values()), again.changes
 
@@ -315,7 +317,7 @@ def test_session_sticks_to_one_web_host(takeover: Takeover, cloud: Any, session:
 
 
 def test_large_log_is_rotated_and_compressed(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """The next rotation compresses it."""
+    """A rotated log is compressed by the following rotation."""
     machine = machines["one1"]
     for _ in range(2):
         machine.check_output("sudo -u oneadmin sh -c 'yes | head --bytes 30M >> /var/log/one/oned.log'")
@@ -328,7 +330,7 @@ def test_large_log_is_rotated_and_compressed(takeover: Takeover, machines: Mappi
 
 @pytest.mark.skipif(not FIRST_FORMAT, reason="this cloud has shared storage")
 def test_missing_shared_storage_is_only_a_warning(takeover: Takeover) -> None:
-    """The cloud was deployed without it, and must keep working."""
+    """The cloud was deployed without shared storage, and must keep working."""
     assert [line for line in takeover.step.play.said if "each image is stored only on the front-end" in line]
 
 
@@ -351,7 +353,7 @@ class TestHyperconverged:
         assert describe_ceph(site) == before.ceph
         assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 120) == "HEALTH_OK"
 
-    def test_the_vm_is_protected(self, report: dict[str, Any], guest: Guest) -> None:
+    def test_vm_is_protected_by_ha_after_the_takeover(self, report: dict[str, Any], guest: Guest) -> None:
         assert report["healthy"], report["problems"]
         assert {vm["id"]: vm["state"] for vm in report["protection"]["vms"]} == {guest.number: "protected"}
 

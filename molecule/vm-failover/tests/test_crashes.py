@@ -48,7 +48,7 @@ def test_a_crash_loop_backs_off_then_moves_then_is_reported(site, play):
 
 @pytest.mark.soak
 def test_vms_that_were_stopped_on_purpose_stay_off(site):
-    """Before and after OpenNebula notices the shutdown inside the guest, which it records like a crash."""
+    """The VMs stay off before and after OpenNebula notices a guest's shutdown, which it records like a crash."""
     inside, graceful = site.start("inside", node="node1"), site.start("graceful", node="node2")
     hard = site.instantiate("hard", IDLE, "node2")
     shut_down_inside(site, inside)

@@ -56,7 +56,7 @@ def test_storage_outage_on_all_nodes_fences_none(site):
 
 
 def test_two_unresponsive_nodes_are_only_reported(site):
-    """As when a switch fails."""
+    """Simulates a switch failure."""
     nodes = site.lab.of(NODE)
 
     def outage():

@@ -11,7 +11,7 @@ from tests.zone.ask import wait_for
 
 
 @pytest.mark.parametrize("fault", faults([*trial.FAULTS, *trial.PARTIAL], once=trial.PARTIAL))
-def test_a_vm_survives_its_node(site, fault, figures):
+def test_vm_survives_its_nodes_failure(site, fault, figures):
     """A VM that opts out stays off. It would survive a dead root disk, and so prevent the fencing."""
     left = site.instantiate("left", f'{IDLE}NEBULA_HA_FAILOVER = "NO"', "node1")
     if fault == "disk":
@@ -29,7 +29,7 @@ def test_a_vm_survives_its_node(site, fault, figures):
 
 
 @pytest.mark.soak
-def test_a_plain_reboot_leaves_no_vm_off(site, figures):
+def test_vms_restart_after_an_unannounced_node_reboot(site, figures):
     done = trial.try_one(site, site.start("rebooted", node="node1"), "reboot")
     figures.append(str(done))
     assert done.wrong == []

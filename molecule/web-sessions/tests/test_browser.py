@@ -165,7 +165,7 @@ def test_login_survives_the_loss_of_the_web_host(
     try:
         assert ask.wait_for(desk.status, (200).__eq__, 30) == 200
         pause = time.monotonic() - begun
-        figures.append(f"Chromium, its web machine lost: logged in {pause:.1f} s later")
+        figures.append(f"Chromium, its web host failed: logged in {pause:.1f} s later")
         desk.driver.refresh()
         assert desk.seen() > TEXT
         assert pause < BACK_WITHIN

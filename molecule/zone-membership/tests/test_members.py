@@ -87,7 +87,7 @@ def zone(bare: Members, by_hand_took: float) -> Members:
 
 
 def test_new_zone_starts_its_servers_in_parallel(first_start: float, by_hand_took: float, figures: list[str]) -> None:
-    """The manual procedure adds them one by one."""
+    """The manual procedure adds the servers one by one."""
     figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {by_hand_took:.1f} s")
     assert first_start < 2 * by_hand_took
 
@@ -143,7 +143,7 @@ def grown(zone: Members, foreign: Frontend) -> Step:
 
 
 def test_two_more_servers_join(grown: Step, figures: list[str]) -> None:
-    """They join one by one, while clients write."""
+    """The servers join one by one, while clients write."""
     check(grown, "3 to 5", figures)
 
 
@@ -182,7 +182,7 @@ def outrun(zone: Members, _lab: Lab) -> Frontend:
     last = int(database.query(frontend.machine, "SELECT MAX(log_index) FROM logdb")[0][0])
     deadline = time.monotonic() + OUTRUN_WITHIN
     while int(database.query(leading.machine, "SELECT MIN(log_index) FROM logdb WHERE log_index > 0")[0][0]) <= last:
-        assert time.monotonic() < deadline, "the leader purged nothing: its log still reaches back"
+        assert time.monotonic() < deadline, "the leader has not purged the records that the follower lacks"
         for _ in range(100):
             name = f'NAME = "outrun-{time.time_ns()}"'
             ask.ask(leading.endpoint, zone.session, "one.document.allocate", name, 4200)
@@ -220,7 +220,7 @@ def skip_leading(zone: Members, _lab: Lab) -> Frontend:
             return frontend
         zone.leads(others).run("systemctl restart opennebula")
         ask.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
-    raise AssertionError(f"{frontend.name} does not lead, and ten others that did were restarted")
+    raise AssertionError(f"{frontend.name} did not become the leader after ten leader restarts")
 
 
 def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
@@ -353,5 +353,5 @@ def test_site_converges_after_the_removal(zone: Members, shrunk: Left) -> None:
 
 
 def test_removed_servers_rejoin_without_confirmation(zone: Members, shrunk: Left, figures: list[str]) -> None:
-    """Their databases are only outdated copies of the zone's."""
+    """The removed servers' databases are only outdated copies of the zone's."""
     check(under_writes(zone, "back-", FIVE, lambda: zone.play("site", FIVE)), "two come back", figures)

@@ -72,16 +72,16 @@ def endpoint(zone: Zone, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Ite
         thread.join()
 
 
-def test_show_matches_recorded_table(zone: Zone) -> None:
+def test_onezone_show_matches_recorded_table(zone: Zone) -> None:
     assert onezone.table(ET.fromstring(zone.xml)) + "\n" == zone.table
 
 
-def test_show_xml_matches_recorded_document(zone: Zone) -> None:
+def test_onezone_show_xml_matches_recorded_document(zone: Zone) -> None:
     document = ET.fromstring("".join(line.strip() for line in zone.xml.splitlines()))
     assert onezone.as_xml(document) == zone.xml
 
 
-def test_list_matches_recorded_table(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onezone_list_matches_recorded_table(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert onezone.main(["list", "--endpoint", endpoint]) == 0
     assert capsys.readouterr().out == (
         "C   ID NAME            ENDPOINT                                      FED_INDEX  STAT\n"
@@ -104,7 +104,7 @@ def test_server_add_sends_the_recorded_template(zone: Zone, endpoint: str, capsy
 
 
 @pytest.mark.parametrize(("verb", "method"), [("server-del", "delserver"), ("server-reset", "resetserver")])
-def test_server_del_and_reset(zone: Zone, endpoint: str, verb: str, method: str) -> None:
+def test_onezone_server_del_and_server_reset_call_the_api(zone: Zone, endpoint: str, verb: str, method: str) -> None:
     assert onezone.main([verb, "0", "2", "--endpoint", endpoint]) == 0
     assert zone.calls == [(f"one.zone.{method}", "oneadmin:secret", 0, 2)]
 

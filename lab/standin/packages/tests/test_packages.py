@@ -41,10 +41,10 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
 
 
 def listing(deb: Path) -> dict[str, str]:
-    """path -> mode as ls prints it."""
+    """Return the mode of each path in a package, as ls prints it."""
     out = subprocess.run(["dpkg-deb", "-c", deb], capture_output=True, text=True, check=True).stdout
     rows = [line.split(maxsplit=5) for line in out.splitlines()]
-    assert all(row[1] == "root/root" for row in rows), "owners of oneadmin's are set by postinst, after it exists"
+    assert all(row[1] == "root/root" for row in rows), "postinst must set the owners, after it has created oneadmin"
     return {row[5].lstrip(".").rstrip("/"): row[0] for row in rows if row[5] != "./"}
 
 
@@ -99,7 +99,7 @@ def units_of(package: Package) -> list[Path]:
 
 
 @EACH
-def test_units_match_recording(series: str) -> None:
+def test_systemd_units_match_the_real_packages(series: str) -> None:
     have: list[tuple[str, str, str]] = []
     for unit in (unit for package in packages([SERIES[series]]) for unit in units_of(package)):
         for line in unit.read_text().splitlines():
@@ -119,7 +119,7 @@ def test_units_match_recording(series: str) -> None:
 
 
 def test_package_removal_stops_its_units(built: list[Path]) -> None:
-    """Otherwise their symlinks would remain. Naming a unit that does not exist would abort the removal."""
+    """Enabled units would leave symlinks behind, and naming a missing unit would abort the removal."""
     for series, release in SERIES.items():
         debs = {name_of(deb): deb for deb in of(series, built)}
         for package in packages([release]):
@@ -192,7 +192,7 @@ def test_every_file_under_etc_is_a_conffile(built: list[Path]) -> None:
 
 
 def test_other_release_of_series_has_its_own_version(tmp_path: Path) -> None:
-    """This is what an upgrade installs on a running cloud."""
+    """Upgrade tests install such a release on a running cloud."""
     built = build_all(tmp_path, ["7.4.9"])
     assert {deb.name.split("_")[1] for deb in built} == {"7.4.9-1+standin1"}
     assert "opennebula-fireedge" in {name_of(deb) for deb in built}

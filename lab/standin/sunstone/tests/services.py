@@ -33,7 +33,7 @@ class Cache:
         self._process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
-        assert MEMCACHED.exists(), f"{MEMCACHED} is not there: run tools/bootstrap test"
+        assert MEMCACHED.exists(), f"{MEMCACHED} is missing: run tools/bootstrap test"
         command = [str(MEMCACHED), "-u", "root", "-l", "127.0.0.1", "-p", str(self.port), "-m", "16"]
         self._process = subprocess.Popen(command)
         wait_until("memcached answers", self._answers)

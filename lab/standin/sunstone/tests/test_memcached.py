@@ -67,7 +67,7 @@ def seconds_to_fail(client: Client) -> float:
     return time.monotonic() - began
 
 
-def test_get_add_set_and_delete(client: Client) -> None:
+def test_client_gets_adds_sets_and_deletes_values(client: Client) -> None:
     assert client.get("key") is None
     assert client.store("add", "key", b"one\r\nEND\r\n", 0)
     assert not client.store("add", "key", b"two", 0)
@@ -78,8 +78,8 @@ def test_get_add_set_and_delete(client: Client) -> None:
     assert client.get("key") is None
 
 
-def test_reconnects_immediately_after_restart(client: Client, cache: Cache) -> None:
-    for _ in range(2):  # one lost connection does not count towards the next
+def test_client_reconnects_immediately_after_a_cache_restart(client: Client, cache: Cache) -> None:
+    for _ in range(2):  # the failure count restarts after each reconnect
         assert client.store("set", "key", b"one", 0)
         cache.stop()
         cache.start()

@@ -31,7 +31,7 @@ def test_the_shipped_configuration_is_read(location: Path) -> None:
     assert "level" not in found
 
 
-def test_values_may_be_quoted_and_have_comments(location: Path) -> None:
+def test_configuration_values_may_have_quotes_and_comments(location: Path) -> None:
     write(
         location, ":host: '127.0.0.1'  # here\n:sessions: \"memcache\"\n:one_xmlrpc: http://a:2633/RPC2 # there\n:x:\n"
     )
@@ -75,7 +75,7 @@ def test_invalid_listen_address_prevents_startup(location: Path, text: str, caps
     assert "keeps it from listening" in capsys.readouterr().err
 
 
-def test_runs_as_process_and_exits_on_sigterm(location: Path) -> None:
+def test_service_runs_as_a_process_and_exits_on_sigterm(location: Path) -> None:
     port = free_port()
     write(location, f":host: 127.0.0.1\n:port: {port}\n:sessions: memory\n:one_xmlrpc: http://127.0.0.1:1/RPC2\n")
     (location / "var/.one/sunstone_auth").write_text("serveradmin:x\n")

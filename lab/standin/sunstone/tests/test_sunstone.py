@@ -69,7 +69,7 @@ def test_stale_oneadmin_password_breaks_all_logins(oned: Oned, log: Log, locatio
         assert (reply.status, reply.cookie) == (500, "")
 
 
-def test_a_login_needs_a_leader_and_a_session_does_not(web: Browser, oned: Oned) -> None:
+def test_login_needs_a_raft_leader_but_an_existing_session_does_not(web: Browser, oned: Oned) -> None:
     cookie = web.login()
     token = web.token(cookie)
     oned.leader = False
@@ -104,7 +104,7 @@ def test_pool_requires_csrf_token_and_pool_filter(web: Browser) -> None:
     assert missing.body == '{\n  "error": {\n    "message": "Error: nothing resource not supported"\n  }\n}'
 
 
-def test_an_object_is_shown_indented(web: Browser) -> None:
+def test_single_object_is_returned_as_indented_json(web: Browser) -> None:
     cookie = web.login()
     body = web.ask("GET", f"/user/0?csrftoken={web.token(cookie)}", cookie).body
     assert body == '{\n  "USER": {\n    "ID": "0",\n    "NAME": "oneadmin",\n    "TEMPLATE": {\n    }\n  }\n}'

@@ -78,9 +78,7 @@ class Checks:
         """Log matching: records with the same index and term are equal, and so are all records before them."""
         found = self.records.setdefault((record.index, record.term), (record.sql, before))
         if found != (record.sql, before):
-            raise Violation(
-                "log matching", f"record {record.index} of term {record.term} comes in two logs that differ"
-            )
+            raise Violation("log matching", f"record {record.index} of term {record.term} is in two logs that differ")
 
     def commits(self, term: int, low: int, high: int, disk: MemoryDisk) -> None:
         for index in range(low + 1, high + 1):
@@ -347,5 +345,5 @@ def assert_faults_bite(results: Sequence[Result], at_least: Mapping[str, float])
     print(f"\n{len(results)} runs, {violations} violations: {dict(sorted(counts.items()))}")
     for what, often in at_least.items():
         assert counts[what] >= often * len(results), (
-            f"only {counts[what]} {what} in {len(results)} runs: the faults do not bite"
+            f"only {counts[what]} {what} in {len(results)} runs: the faults have too little effect"
         )

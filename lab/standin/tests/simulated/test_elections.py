@@ -46,23 +46,23 @@ def lose_the_leader(seed: int, timeouts: tuple[float, ...], rpc: float, fault: s
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize(("timeout", "rpc"), [(5.0, 1.0), (2.0, 0.5)])
-def test_equal_timers_collide(fault: str, timeout: float, rpc: float) -> None:
+def test_equal_election_timeouts_cause_split_votes(fault: str, timeout: float, rpc: float) -> None:
     found = [lose_the_leader(seed, (timeout,) * 3, rpc, fault) for seed in range(RUNS)]
     collided = sum(election.terms > 1 for election in found)
-    # Recorded: 9 of 18 when the leader was killed, 25 of 44 when it was partitioned or frozen.
+    # Split votes on the real oned: 9 of 18 when the leader was killed, 25 of 44 when it was partitioned or frozen.
     assert RUNS // 5 <= collided <= 9 * RUNS // 10
 
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("timeouts", [(2.0, 3.0, 4.0), (4.0, 5.0, 6.0)])
-def test_distinct_timers_do_not_collide(fault: str, timeouts: tuple[float, ...]) -> None:
+def test_distinct_election_timeouts_avoid_split_votes(fault: str, timeouts: tuple[float, ...]) -> None:
     found = [lose_the_leader(seed, timeouts, 0.5, fault) for seed in range(RUNS)]
     assert {(election.terms, len(election.winners)) for election in found} == {(1, 1)}
     # The first vote request may go to the failed server, which adds one RPC timeout at most.
     assert max(election.seconds for election in found) < timeouts[1] + 0.5 + 0.2
 
 
-def test_timeout_step_within_rpc_timeout_collides() -> None:
+def test_election_timeouts_closer_than_the_rpc_timeout_cause_split_votes() -> None:
     """Preflight rejects this: the second timeout expires while the first candidate waits for the failed server."""
     found = [lose_the_leader(seed, (4.0, 5.0, 6.0), 1.0, "cut") for seed in range(RUNS)]
     assert sum(election.terms > 1 for election in found) >= RUNS // 4

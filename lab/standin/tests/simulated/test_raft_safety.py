@@ -38,11 +38,11 @@ class VotesForOldLogs(Raft):
         return False
 
 
-# The recorded quirks, except the two that break safety even if all server IDs are correct.
+# The real oned's Raft quirks, except the two that break safety even if all server IDs are correct.
 HABITS = replace(RECORDED, stale_tail=False, borrowed_term=False)
 
 
-def test_safety_holds() -> None:
+def test_raft_safety_holds_under_random_faults() -> None:
     """Tested without quirks, and with the recorded quirks that cost time but lose no writes."""
     cores = [partial(Raft, traps=traps) for traps in (Traps(), HABITS)]
     results = [result for core in cores for result in run_many(partial(simulate, core=core), RUNS // 2)]
@@ -68,7 +68,7 @@ def test_safety_holds() -> None:
         (partial(Raft, traps=replace(HABITS, stale_tail=True)), "state-machine safety"),
     ],
 )
-def test_each_check_can_fail(core: Core, check: str) -> None:
+def test_each_safety_check_catches_a_faulty_server(core: Core, check: str) -> None:
     found = Counter(
         result.violation for result in run_many(partial(simulate, core=core), MUTANT_RUNS) if result.violation
     )
@@ -76,7 +76,7 @@ def test_each_check_can_fail(core: Core, check: str) -> None:
     assert found[check] >= MUTANT_RUNS // 30
 
 
-def test_borrowed_term_breaks_log_matching(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_record_sent_under_a_newer_term_breaks_log_matching(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(raft, "BORROWERS", 1.0)
     core = partial(Raft, traps=replace(HABITS, borrowed_term=True))
     found = Counter(result.violation for result in run_many(partial(simulate, core=core), 4 * MUTANT_RUNS))

@@ -51,7 +51,9 @@ def hasty(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
 def test_returning_servers_rarely_diverge() -> None:
     results = run_many(partial(simulate, options={}), RUNS)
     broken = [result for result in results if result.violation]
-    assert {result.violation for result in broken} <= {"state-machine safety"}, "a guard removed what was committed"
+    assert {result.violation for result in broken} <= {"state-machine safety"}, (
+        "the start guard removed a committed record"
+    )
     assert len(broken) <= RUNS // RARE, f"{len(broken)} of {RUNS} runs broke a check; the first: {broken[0]}"
     wanted = {
         "crashes": 1,
@@ -72,9 +74,11 @@ def test_returning_servers_rarely_diverge() -> None:
         ({"outlived": float("inf"), "fenced": False}, "state-machine safety", FEW // RARE + 1),
         ({"judge": hasty}, "commit forgotten", 1),
     ],
-    ids=["no guard", "a leader without its majority goes on", "a guard that removes too much"],
+    ids=["no guard", "a leader without quorum keeps running", "a guard that removes too much"],
 )
-def test_each_safeguard_is_needed(options: dict[str, Any], check: str, at_least: int) -> None:
+def test_safety_is_violated_if_a_safeguard_is_missing_or_faulty(
+    options: dict[str, Any], check: str, at_least: int
+) -> None:
     found = Counter(
         result.violation for result in run_many(partial(simulate, options=options), FEW) if result.violation
     )
@@ -82,7 +86,7 @@ def test_each_safeguard_is_needed(options: dict[str, Any], check: str, at_least:
 
 
 def test_frozen_leader_rejoins_safely() -> None:
-    """This also holds if it resumes during the election of its successor."""
+    """The leader may also resume during the election of its successor."""
     results = run_many(partial(freeze, fenced=True), RUNS // 10)
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {len(results)} runs broke a check; the first: {broken[0]}"
@@ -92,7 +96,7 @@ def test_frozen_leader_rejoins_safely() -> None:
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_all_servers_rejoin(seed: int) -> None:
+def test_all_servers_rejoin_after_faults_stop(seed: int) -> None:
     """Guards do not deadlock, even if requests are lost and a server has skipped a record."""
     network = Machines(seed, rough=True)
     network.run(4.0)
@@ -112,5 +116,7 @@ def test_skipped_record_is_visible_in_log() -> None:
         network.calm(3.0)
         for server, index in network.skipped:
             skipped += 1
-            assert index in network.unapplied(server), f"seed {seed}: server {server} skipped {index} and hides it"
+            assert index in network.unapplied(server), (
+                f"seed {seed}: server {server} skipped {index} but its log has no gap"
+            )
     assert 1 <= skipped <= FEW // 20
