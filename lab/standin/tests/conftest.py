@@ -62,7 +62,7 @@ def trio(maria: Database, tmp_path: Path, slower: float) -> Iterator[list[Oned]]
         server.ready()
     wait_for("a leader", lambda: leader_of(servers))
     # A follower cannot forward calls until it has heard from the new leader.
-    wait_for("a leader that all know", lambda: all(server.call("one.system.version")[0] for server in servers))
+    wait_for("all servers to know the leader", lambda: all(server.call("one.system.version")[0] for server in servers))
     yield servers
     for server in servers:
         server.kill()

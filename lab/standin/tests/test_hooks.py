@@ -104,7 +104,7 @@ def test_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
             document(solo)
             return len(solo.hooks()) > 3
 
-        wait_for("a call that is heard", heard)
+        wait_for("an event from oned", heard)
         assert set(solo.hooks()[3:]) == {"old"}
 
 

@@ -263,7 +263,7 @@ def test_only_the_current_leader_monitors_nodes(
         return set((tmp_path / "asked").read_text().split())
 
     assert others[0].call("one.host.allocate", "kvm1", "kvm", "kvm", -1) == [True, 0, 0]
-    wait_for("the host monitored, as every server says", lambda: all(state(server, MONITORED) for server in trio))
+    wait_for("state MONITORED on every server", lambda: all(state(server, MONITORED) for server in trio))
     wait_for("more than one measurement", lambda: leader.call("one.host.monitoring", 0)[1].count("<MONITORING>") > 1)
     assert "<MONITORING><TIMESTAMP>" in leader.call("one.host.info", 0, False)[1]
     assert leader.process is not None
@@ -282,5 +282,5 @@ def test_only_the_current_leader_monitors_nodes(
     last = re.findall(r"<MONITORING><TIMESTAMP>(\d+)<", second.call("one.host.info", 0, False)[1])
     assert int(last[0]) > killed
     (tmp_path / "answer").write_text("")
-    wait_for("the host an error, as both say", lambda: all(state(server, ERROR) for server in others))
+    wait_for("state ERROR on both servers", lambda: all(state(server, ERROR) for server in others))
     assert asking() == {str(leader.process.pid), str(second.process.pid)}

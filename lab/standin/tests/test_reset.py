@@ -34,7 +34,7 @@ def test_oned_exits_on_a_connection_reset_before_accept(solo: Oned) -> None:
         except ConnectionError:
             break
     # Neither 0 nor a signal that systemd treats as a clean stop, so Restart=on-failure restarts it.
-    assert wait_for("its end", lambda: ended(solo)) == 1
+    assert wait_for("oned to exit", lambda: ended(solo)) == 1
     solo.start()
 
 
@@ -62,7 +62,7 @@ def test_reset_in_backlog_terminates_oned_once_accepted(solo: Oned) -> None:
             reset(probe)
         assert ended(solo) is None
         held[0].close()
-        assert wait_for("its end", lambda: ended(solo)) == 1
+        assert wait_for("oned to exit", lambda: ended(solo)) == 1
 
 
 def test_oned_survives_a_connection_reset_after_accept(solo: Oned) -> None:

@@ -108,7 +108,7 @@ def test_solo_member_diverges_but_looks_healthy(trio: list[Oned], maria: Databas
     solo.start()
     assert leader.call("one.cluster.update", 0, "", 1)[0] is True
     last = leader.raft()["LOG_INDEX"]
-    wait_for("an index that looks well", lambda: solo.raft()["COMMIT"] == solo.raft()["LOG_INDEX"] == last)
+    wait_for("a fully committed log", lambda: solo.raft()["COMMIT"] == solo.raft()["LOG_INDEX"] == last)
     assert (groups(maria, solo), groups(maria, leader)) == (["own"], [])
 
 
@@ -144,7 +144,7 @@ def test_log_is_purged_even_if_follower_lags(trio: list[Oned], maria: Database) 
     frozen = indexes(maria, stale)[-1]
     stale.start()
     assert others[0].call("one.group.allocate", "after")[0] is True
-    wait_for("the leader's complaint", lambda: any("cannot be loaded" in log(server) for server in others))
+    wait_for("the leader to log the error", lambda: any("cannot be loaded" in log(server) for server in others))
     assert stale.raft()["LOG_INDEX"] == frozen
     # A restart recreates record 0, so the lowest index does not show how far back the log goes.
     others[1].stop()

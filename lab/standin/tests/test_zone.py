@@ -161,7 +161,7 @@ def test_zone_elects_writes_fails_over_and_keeps_equal_logs(trio: list[Oned], ma
 
     leader = leader_of(trio)
     assert leader is not None
-    wait_for("its hooks", lambda: leader.hooks() == ["follower", "leader"])
+    wait_for("the Raft hooks", lambda: leader.hooks() == ["follower", "leader"])
     for number in range(9):
         assert write(trio[number % 3], f"before-{number}")
     leader.kill()
@@ -205,10 +205,10 @@ def test_followers_accept_old_password_until_new_one_is_used(trio: list[Oned]) -
     # Requests between servers use the current password in one_auth. A server that has not yet applied the change
     # rejects them.
     last = leader.raft(**new)["LOG_INDEX"]
-    wait_for("the change on all", lambda: all(server.raft()["COMMIT"] >= last for server in followers))
+    wait_for("the followers to commit the change", lambda: all(server.raft()["COMMIT"] >= last for server in followers))
     for server in trio:
         server.sign_as(new["session"])
-    wait_for("the followers to forget the old one", lambda: not any(let_in(server) for server in followers))
+    wait_for("the followers to reject the old password", lambda: not any(let_in(server) for server in followers))
     assert all(let_in(server, **new) for server in trio)
     assert followers[0].call("one.document.allocate", 'NAME = "after"', 4200, **new)[0] is True
 
@@ -249,7 +249,9 @@ def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -
     assert leader is not None
     assert document(leader, f"{name}-before")[0] is True
     others = [server for server in trio if server is not leader]
-    wait_for("all to have it", lambda: all(names(maria, server)[-1] == f"{name}-before" for server in trio))
+    wait_for(
+        "all databases to have the write", lambda: all(names(maria, server)[-1] == f"{name}-before" for server in trio)
+    )
     for server in others:
         server.kill()
     promised: list[list[Any]] = []
@@ -272,7 +274,7 @@ def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -
         wait_for(committed, lambda committed=committed: document(others[0], committed)[0])  # type: ignore[misc]
     leader.spawn()
     last = others[0].raft()["LOG_INDEX"]
-    wait_for("an index that looks well", lambda: leader.raft()["LOG_INDEX"] == leader.raft()["COMMIT"] == last)
+    wait_for("a fully committed log", lambda: leader.raft()["LOG_INDEX"] == leader.raft()["COMMIT"] == last)
     for writer in writers:
         writer.join(PATIENCE)
     assert not promised
@@ -371,8 +373,8 @@ def test_follower_cannot_catch_up_past_deleted_records(trio: list[Oned], maria: 
         assert document(leader, f"missed-{number}")[0] is True
     maria.query(f"DELETE FROM logdb WHERE log_index < {leader.raft()['LOG_INDEX'] - 1}", leader.name)
     stale.start()
-    wait_for("a write while one is out of the log", lambda: document(leader, "after")[0])
-    wait_for("the leader's complaint", lambda: "cannot be loaded" in (leader.root / "var/oned.log").read_text())
+    wait_for("a write while a follower lags", lambda: document(leader, "after")[0])
+    wait_for("the leader to log the error", lambda: "cannot be loaded" in (leader.root / "var/oned.log").read_text())
     assert names(maria, stale) == []
 
 
@@ -380,7 +382,7 @@ def test_leader_steps_down_on_stop(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     assert leader.stop() == 0
-    wait_for("its hook", lambda: leader.hooks()[-1] == "follower")
+    wait_for("the follower hook", lambda: leader.hooks()[-1] == "follower")
     wait_for("a new leader", lambda: leader_of([server for server in trio if server is not leader]))
 
 

@@ -92,7 +92,7 @@ def test_service_runs_as_a_process_and_exits_on_sigterm(location: Path) -> None:
             except ConnectionError:
                 return False
 
-        wait_until("it answers", answers)
+        wait_until("the service responds", answers)
         assert Browser(port).ask("POST", "/login", user=RIGHT).status == 500
     finally:
         process.terminate()
