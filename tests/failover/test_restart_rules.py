@@ -126,7 +126,7 @@ def test_only_the_managers_own_interrupted_start_is_retried() -> None:
 
 
 @pytest.mark.parametrize("crash", [CLAIMED, record(MONITOR)])
-def test_failed_resumes_count_although_recorded_under_the_owner(crash: HistoryRecord) -> None:
+def test_failed_resumes_count_as_restarts_although_recorded_under_the_vms_owner(crash: HistoryRecord) -> None:
     assert steps(replace(CRASHED, guests=[off(1, crash, RESUMED)])) == [(Action.RESUME, "vm1")]
     assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
 

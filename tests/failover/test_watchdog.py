@@ -94,7 +94,7 @@ def test_new_leader_does_not_trust_an_outdated_revocation(world):
     assert world.resets == world.fenced == []
 
 
-def test_vm_that_starts_during_a_brief_contact_prolongs_the_wait(world):
+def test_vm_started_during_a_brief_reconnection_extends_the_wait_for_the_watchdog(world):
     world.has_vms = False
     cut_until_revoked(world)
     world.run(38)

@@ -37,7 +37,7 @@ HERE = "127.0.0.1"
 PROMETHEUS = ROOT / ".cache/prometheus/usr/bin/prometheus"
 # To test another release, unpack Debian's package with dpkg-deb -x and name the directory in this variable.
 UNPACKED = Path(os.environ.get("ALERTMANAGER_PACKAGE", ROOT / ".cache/prometheus-alertmanager"))
-# Debian's build reads its default templates from /usr/share.
+# Debian's Alertmanager reads its default templates from /usr/share.
 LAUNCHER = (
     *("unshare", "--map-root-user", "--mount", "sh", "-c"),
     'mount --bind "$0/usr/share" /usr/share && exec "$0/usr/bin/prometheus-alertmanager" "$@"',

@@ -38,7 +38,7 @@ class Run:
         self.elected = self.resumed = 0
         self.actions: Counter[Action] = Counter()
         self._down: dict[int, str] = {}
-        # The VMs that were off at the last decision, and had no step.
+        # The VMs that were off at the HA manager's last decision, and for which it planned no step.
         self._waited: set[int] = set()
 
     def play(self) -> None:
