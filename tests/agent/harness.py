@@ -244,7 +244,7 @@ class Agent:
     def get(self, path: str, source: str = "127.0.0.1", state: str = "UP") -> Reply:
         """Send a request on a new connection, like an HAProxy that considers this server to be in `state`."""
         started = time.monotonic()
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5, source_address=(source, 0))
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE, source_address=(source, 0))
         try:
             connection.request("GET", path, headers={"X-Haproxy-Server-State": state})
             response = connection.getresponse()

@@ -86,7 +86,7 @@ class Served:
         self.ticks += 1
 
     def open(self, source: str = "127.0.0.1") -> socket.socket:
-        return socket.create_connection(("127.0.0.1", self.port), 5, source_address=(source, 0))
+        return socket.create_connection(("127.0.0.1", self.port), PATIENCE, source_address=(source, 0))
 
     def ask(self, request: bytes, source: str = "127.0.0.1") -> bytes:
         """Send a request, and read until the server closes the connection."""

@@ -20,7 +20,7 @@ import pytest
 from lab.standin.tests.zone import Database
 from tests.agent.cost import measure, settled
 from tests.agent.harness import PATIENCE, Agent, Watch, cut, holds, wait_for, zone
-from tests.pace import quickest, slowness
+from tests.pace import TIMEOUT_S, quickest, slowness
 from tests.unit.plugins.module_utils.zone.servers import deaf
 
 LEADS, NOT, GOES = 200, 503, 404
@@ -337,7 +337,7 @@ def test_thawed_agent_never_reports_stale_leadership(folder: Path, databases: li
 
 
 def test_agent_restart_does_not_move_leader_services(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
+    with zone(folder, databases, limits={"services": TIMEOUT_S}) as agents:
         one = agents[0]
         written = one.leads.stat().st_mtime_ns
         one.stop(signal.SIGTERM)
@@ -347,6 +347,7 @@ def test_agent_restart_does_not_move_leader_services(folder: Path, databases: li
         assert one.leads.stat().st_mtime_ns == written
         # An adopted leader file expires if no peer confirms the leadership.
         one.stop()
+        one.config["limits"]["services"] = 3.0
         cut(agents, one)
         one.start()
         wait_for("the end of its services", lambda: term(one) == "")

@@ -13,6 +13,7 @@ import pytest
 
 from tests.balancer.frontends import Zone
 from tests.balancer.proxy import ROOT, Proxy, certify, rendered, wait_until
+from tests.pace import TIMEOUT_S
 from tests.ports import free_port
 
 ADDRESS = "127.0.0.77"
@@ -67,7 +68,7 @@ class Balancer:
         self.proxy = Proxy(folder, rendered("balancer", "haproxy.cfg.j2", given), admin)
         self.clients = ThreadPoolExecutor(60)
 
-    def ask(self, name: str, body: str = "", timeout: float = 60.0) -> Said:
+    def ask(self, name: str, body: str = "", timeout: float = TIMEOUT_S) -> Said:
         """Send one request, without retries."""
         if name == "gate":
             connection = http.client.HTTPConnection(ADDRESS, self.ports[name], timeout=timeout)

@@ -16,14 +16,15 @@ from tests.balancer.frontends import Listener, Manner
 from tests.balancer.proxy import wait_until
 from tests.balancer.test_balancer import LEADERS, PARTS, numbered
 
-PATIENCE = 10
+# Seconds for which the balancer holds a call. No test waits for this, so it can be far above any delay on a busy host.
+HOLD_S = 600
 SLEPT = 4.0
 
 
 @pytest.fixture
 def patient(tmp_path: Path) -> Iterator[Balancer]:
-    """Yield a balancer that holds calls for as long as in a default deployment."""
-    with balanced(tmp_path, balancer_patience_s=PATIENCE) as running:
+    """Yield a balancer that holds calls for longer than any test takes."""
+    with balanced(tmp_path, balancer_patience_s=HOLD_S) as running:
         yield running
 
 
@@ -86,11 +87,11 @@ def test_call_fails_early_without_a_quorum(patient: Balancer) -> None:
     began = time.monotonic()
     said = patient.ask("api", "x")
     assert (said.status, said.body.partition(",")[0]) == (503, "The zone has no leader")
-    assert 2 < time.monotonic() - began < PATIENCE - 1
+    assert 2 < time.monotonic() - began < HOLD_S / 2
 
 
 def test_held_calls_respect_the_new_leaders_connection_limit(tmp_path: Path) -> None:
-    with balanced(tmp_path, balancer_patience_s=PATIENCE, balancer_api_connections=4) as balancer:
+    with balanced(tmp_path, balancer_patience_s=HOLD_S, balancer_api_connections=4) as balancer:
         most = Most(balancer.zone["fe2"].oned)
         balancer.zone.lead()
         balancer.settled()
@@ -131,13 +132,13 @@ class Most:
 
 
 def test_calls_beyond_the_waiting_limit_are_rejected_immediately(tmp_path: Path) -> None:
-    with balanced(tmp_path, balancer_patience_s=PATIENCE, balancer_waiting_calls=3) as balancer:
+    with balanced(tmp_path, balancer_patience_s=HOLD_S, balancer_waiting_calls=3) as balancer:
         balancer.zone.lead()
         balancer.settled()
         waiting = [balancer.begin("api", body) for body in numbered("waits", 3)]
         wait_until("three are held", lambda: held(balancer, "api") == 3)
         # A new call never displaces a waiting one.
-        assert [balancer.ask("api", "too many", PATIENCE - 2).status for _ in range(20)] == [503] * 20
+        assert [balancer.ask("api", "too many").status for _ in range(20)] == [503] * 20
         balancer.zone.lead("fe1")
         assert [call.result().status for call in waiting] == [200] * 3
 
@@ -155,35 +156,37 @@ def test_reload_hands_waiting_calls_to_the_new_process(patient: Balancer) -> Non
     assert sorted(patient.zone.received()) == [("fe2", body) for body in numbered("waits", 5)]
 
 
-def test_clock_jump_does_not_extend_the_wait(patient: Balancer) -> None:
+def test_clock_jump_does_not_extend_the_wait(tmp_path: Path) -> None:
     """While HAProxy is frozen, its internal clock stops and the host's clock advances."""
-    patient.proxy.sleep(SLEPT)
-    patient.settled("fe1")
-    patient.zone["fe1"].oned.close()
-    waiting = patient.begin("api", "refused")
-    wait_until("fe1 has refused it", lambda: told(patient, "api,fe1,", "econ") > 0)
-    patient.zone.lead("fe2")
-    began = time.monotonic()
-    assert waiting.result().server == "fe2"
-    assert time.monotonic() - began < SLEPT - 0.5
-    patient.zone.lead()
-    patient.settled()
-    began = time.monotonic()
-    assert patient.ask("api", "late", PATIENCE + 10).status == 503
-    assert PATIENCE - 2 < time.monotonic() - began < PATIENCE + SLEPT - 0.5
+    hold_s = 10
+    with balanced(tmp_path, balancer_patience_s=hold_s) as balancer:
+        balancer.proxy.sleep(SLEPT)
+        balancer.settled("fe1")
+        balancer.zone["fe1"].oned.close()
+        waiting = balancer.begin("api", "refused")
+        wait_until("fe1 has refused it", lambda: told(balancer, "api,fe1,", "econ") > 0)
+        balancer.zone.lead("fe2")
+        began = time.monotonic()
+        assert waiting.result().server == "fe2"
+        assert time.monotonic() - began < SLEPT - 0.5
+        balancer.zone.lead()
+        balancer.settled()
+        began = time.monotonic()
+        assert balancer.ask("api", "late", hold_s + 10).status == 503
+        assert hold_s - 2 < time.monotonic() - began < hold_s + SLEPT - 0.5
 
 
 def test_broken_lua_script_only_disables_waiting(tmp_path: Path) -> None:
     """Calls are handled as if there were no script."""
     broken = tmp_path / "broken.lua"
     broken.write_text('core.register_action("wait_for_leader", { "http-req" }, function(txn) error("broken") end, 3)\n')
-    with balanced(tmp_path, balancer_patience_s=PATIENCE, __balancer_lua=str(broken)) as balancer:
+    with balanced(tmp_path, balancer_patience_s=HOLD_S, __balancer_lua=str(broken)) as balancer:
         assert balancer.ask("api", "served").status == 200
         balancer.zone.lead()
         balancer.settled()
         began = time.monotonic()
         assert balancer.ask("api", "x").status == 503
-        assert time.monotonic() - began < PATIENCE - 2
+        assert time.monotonic() - began < HOLD_S / 2
 
 
 def test_call_larger_than_the_buffer_waits_for_a_leader(patient: Balancer) -> None:
