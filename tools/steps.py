@@ -149,6 +149,7 @@ SOAK = [
     *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number), markers=EVERY) for number in FORMATS),
     scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
     scenario("own-kernel", DEBIAN_12, suffix="debian-12"),
+    scenario("default", DEBIAN_13, suffix="debian-13"),
     scenario("separate-hosts", DEBIAN_13, suffix="debian-13"),
     scenario("host-network", DEBIAN_13, suffix="debian-13"),
     scenario("rack", DEBIAN_13, *RACK_WITH_MONITORING, suffix="debian-13"),

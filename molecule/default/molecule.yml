@@ -1,5 +1,6 @@
 ---
-# Deploy OpenNebula 7.4 with default settings on separate hosts, twice, and save the snapshot that other scenarios start from.
+# Deploy OpenNebula 7.4 with default settings on separate hosts, twice. Check the zone, and save the snapshot that other
+# scenarios start from.
 scenario:
   test_sequence:
     - dependency
@@ -7,5 +8,6 @@ scenario:
     - create
     - converge
     - idempotence
+    - verify
     - side_effect
     - destroy

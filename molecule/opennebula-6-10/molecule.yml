@@ -1,6 +1,6 @@
 ---
 # OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The first run is killed and the second completes it. The tests of
-# `separate-hosts`, `drift` and `control-plane-failover` follow. No snapshot is taken.
+# `default`, `separate-hosts`, `drift` and `control-plane-failover` follow. No snapshot is taken.
 scenario:
   test_sequence:
     - dependency
@@ -8,6 +8,7 @@ scenario:
     - create
     - verify killed
     - converge
+    - verify ../default/tests
     - verify ../separate-hosts/tests
     - verify ../separate-hosts/browser
     - verify ../drift/tests

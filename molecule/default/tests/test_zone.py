@@ -1,4 +1,4 @@
-"""The zone after the first run."""
+"""The zone after the first run, before a reboot restarts its services and clears /tmp and /run."""
 
 from __future__ import annotations
 
