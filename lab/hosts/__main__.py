@@ -31,7 +31,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     for one in (snapshot, forget):
         one.add_argument("name", metavar="NAME")
     listing = verbs.add_parser("snapshots", parents=[common], help="list the snapshots that match this inventory")
-    listing.add_argument("--current", action="store_true", help="only those taken with this checkout's product code")
+    listing.add_argument("--current", action="store_true", help="only recent ones with this checkout's product code")
     destroy = verbs.add_parser("destroy", parents=[common], help="remove the lab's hosts, network and state")
     destroy.add_argument(
         "--abandoned", action="store_true", help="also destroy another checkout's lab if none of its hosts is running"

@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import shutil
+import time
 from pathlib import Path
 
 from lab.hosts import access, disks, layers, machines, network, state
@@ -23,6 +24,8 @@ PRODUCT = (
     *(":(exclude)*.md", ":(exclude)*/tests/*"),
 )
 SELECTORS = ("ONE_SOURCE", "ONE_SERIES")
+# The hyperconverged cloud starts a backup 11 to 12 hours after its deployment, and is unhealthy after two days without.
+LIFETIME_S = 8 * 3600
 
 
 def key(lab: Lab) -> str:
@@ -66,8 +69,10 @@ def hash_product() -> str:
 
 
 def is_current(lab: Lab, name: str) -> bool:
-    """Return whether a snapshot was taken with the product code that the checkout has now."""
-    return bool(json.loads((folder(lab, name) / "snapshot.json").read_text()).get("product") == hash_product())
+    """Return whether a snapshot is recent, and was taken with the product code that the checkout has now."""
+    record = folder(lab, name) / "snapshot.json"
+    recent = time.time() - record.stat().st_mtime < LIFETIME_S
+    return recent and json.loads(record.read_text()).get("product") == hash_product()
 
 
 def stop_hosts(lab: Lab, ways: Groups) -> None:

@@ -1,6 +1,6 @@
 ---
 # NEBULA_SNAPSHOT names the snapshot that a scenario starts from. Without it, the scenario starts from bare hosts.
-# A snapshot that other product code deployed counts as missing, unless NEBULA_KEEP_SNAPSHOT is set.
+# A snapshot that is old or has other product code counts as missing, unless NEBULA_KEEP_SNAPSHOT is set.
 - name: Create the scenario's hosts
   hosts: localhost
   connection: local

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ipaddress
+import os
 import subprocess
 from pathlib import Path
 from unittest import mock
@@ -348,6 +349,18 @@ def test_snapshot_is_current_until_product_code_changes(lab, tmp_path, monkeypat
     (tmp_path / edited).parent.mkdir(parents=True)
     (tmp_path / edited).touch()
     assert snapshots.is_current(lab, "zone") == current
+
+
+def test_snapshot_expires_before_its_cloud_starts_a_backup(lab, tmp_path, monkeypatch):
+    monkeypatch.setattr(snapshots, "SNAPSHOTS", tmp_path)
+    monkeypatch.setattr(snapshots, "hash_product", lambda: "same")
+    record = snapshots.folder(lab, "zone") / "snapshot.json"
+    record.parent.mkdir()
+    state.write(record, {"product": "same"})
+    assert snapshots.is_current(lab, "zone")
+    taken = record.stat().st_mtime - 11 * 3600
+    os.utime(record, (taken, taken))
+    assert not snapshots.is_current(lab, "zone")
 
 
 def test_snapshot_with_other_secrets_is_not_offered(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
