@@ -17,6 +17,7 @@ from tests.client.web import open_browser
 
 DOCUMENT_TYPE = 4200
 REPLICATES_WITHIN = 1.0
+LONGEST_S = 1800  # covers a takeover on a busy host
 AT_ONCE = 10  # minimum concurrency per kind of call, so that a hung call does not delay the next
 
 
@@ -38,8 +39,8 @@ class Plan:
 
     def __post_init__(self) -> None:
         """Reject a plan without a server, a time limit or a minimum interval."""
-        if not self.server or min(self.interval, self.read_pace) < 0.02 or not 0 < self.seconds <= 600:
-            raise ValueError("the client wants a server, intervals of 0.02 s or more and an end within 600 s")
+        if not self.server or min(self.interval, self.read_pace) < 0.02 or not 0 < self.seconds <= LONGEST_S:
+            raise ValueError(f"the client wants a server, intervals of 0.02 s or more and an end within {LONGEST_S} s")
 
     @property
     def read_pace(self) -> float:

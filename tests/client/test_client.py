@@ -190,7 +190,7 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
 
 
 @pytest.mark.parametrize(
-    "broken", [{"seconds": 0}, {"seconds": 601}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
+    "broken", [{"seconds": 0}, {"seconds": 1801}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
 )
 def test_unbounded_plan_is_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""

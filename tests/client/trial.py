@@ -56,6 +56,10 @@ class Running:
         text = self._log.read_text() if self._log.exists() else ""
         return from_lines(text[: text.rfind("\n") + 1].splitlines())
 
+    def is_running(self) -> bool:
+        """Return whether the client still sends calls."""
+        return self._process.poll() is None
+
     def stop_at(self, moment: float) -> None:
         """Tell the client to stop at the given epoch time."""
         whole = self._stop.with_suffix(".new")

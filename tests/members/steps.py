@@ -12,6 +12,7 @@ from typing import Any, ClassVar
 from tests.client import trial
 from tests.client.calls import Call
 from tests.client.judge import Fault, Ledger, judge_ledger, judge_patience, judge_service
+from tests.client.run import LONGEST_S
 from tests.drift.play import Run
 from tests.members.by_hand import Frontend
 from tests.zone import ask, database
@@ -98,8 +99,9 @@ def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[li
                 )
             else:
                 asked = trial.Asked(server, zone.auth_file)
-            clients.append(stack.enter_context(trial.client(folder, f"{prefix}{number}-", asked, 600)))
+            clients.append(stack.enter_context(trial.client(folder, f"{prefix}{number}-", asked, LONGEST_S)))
         yield calls
+        assert all(client.is_running() for client in clients), "a client ended early, and would miss a later outage"
         for client in clients:
             client.stop_at(time.time() + 2)
         calls += [client.ended(30) for client in clients]
