@@ -22,8 +22,9 @@ FAULTS = {
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.soak
+@pytest.mark.parametrize(
+    "fault", [pytest.param(fault, marks=() if fault == "pings" else pytest.mark.soak) for fault in FAULTS]
+)
 def test_a_node_whose_vms_run_is_not_fenced(site, fault):
     vm = site.instantiate("undisturbed", IDLE, "node1")
     before = qemu.running(site, vm)
