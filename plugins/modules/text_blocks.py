@@ -56,10 +56,10 @@ blocks:
 """
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils.system.marked_blocks import set_blocks
 from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import read_linked_file
 from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
     make_diff,
-    replace_block,
     replace_text,
     reporting_errors,
 )
@@ -81,8 +81,7 @@ def main() -> None:
         before = after = read_linked_file(path).decode("utf-8", "surrogateescape")
     written = []
     for name, block in module.params["blocks"].items():
-        comments = [f"# {mark} {name}, written by {module.params['author']}" for mark in ("BEGIN", "END")]
-        text = replace_block(after, comments[0], comments[1], block)
+        text = set_blocks(after, {name: block}, module.params["author"])
         if text != after:
             written.append(name)
         after = text

@@ -13,7 +13,7 @@ from .text_file import Changes, TextFile, read_or_empty, replace_block, reportin
 
 
 def set_blocks(text: str, blocks: Mapping[str, str], author: str, prepend: bool = False) -> str:
-    """Return the text with the named blocks, marked as by the module text_blocks. An empty block is removed."""
+    """Return the text with the named blocks between their marker comments. An empty block is removed."""
     for name, block in blocks.items():
         begin, end = (f"# {mark} {name}, written by {author}" for mark in ("BEGIN", "END"))
         replaced = replace_block(text, begin, end, block)
