@@ -12,7 +12,7 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.drift.play import run
-from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
+from tests.guests.cloud import Site, hyperconverged_resources, provide
 
 
 @pytest.fixture(scope="session")
@@ -31,12 +31,9 @@ def site(
     machines: Mapping[str, Machine],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Site:
-    """Declare an image that names no datastore, and a template with a context CD, as the example has them."""
-    declared = resources(lab)
-    del declared["one_images"][IMAGE]["DATASTORE"]
-    declared["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    """The cloud with the test VM's network, image and template."""
     given = tmp_path_factory.mktemp("resources") / "variables.json"
-    given.write_text(json.dumps(declared))
+    given.write_text(json.dumps(hyperconverged_resources(lab)))
     provide(lab)
     run("molecule/default/resources.yml", inventory, "-e", f"@{given}").must_succeed()
     return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)

@@ -10,7 +10,7 @@ import pytest
 from lab.hosts.plan import Lab
 from lab.molecule import earlier
 from tests.drift.play import run
-from tests.guests.cloud import IMAGE, TEMPLATE, Site, provide, resources
+from tests.guests.cloud import Site, hyperconverged_resources, provide, resources
 
 
 @pytest.fixture(scope="session")
@@ -24,11 +24,7 @@ def declared(lab: Lab) -> tuple[str, ...]:
     """Playbook options that declare the VM's network, image and template. Format 1 cannot declare them."""
     if earlier.selected_format() == 1:
         return ()
-    variables = resources(lab)
-    if lab.of("ceph_hosts"):
-        # As in inventories/hyperconverged, the image names no datastore and the VM has a context CD.
-        del variables["one_images"][IMAGE]["DATASTORE"]
-        variables["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    variables = hyperconverged_resources(lab) if lab.of("ceph_hosts") else resources(lab)
     return "--extra-vars", json.dumps(variables)
 
 

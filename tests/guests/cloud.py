@@ -63,6 +63,14 @@ def resources(lab: Lab, datastore: str = "default") -> dict[str, Any]:
     }
 
 
+def hyperconverged_resources(lab: Lab) -> dict[str, Any]:
+    """Declare an image that names no datastore and a template with a context CD, like inventories/hyperconverged."""
+    declared = resources(lab)
+    del declared["one_images"][IMAGE]["DATASTORE"]
+    declared["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    return declared
+
+
 def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
     """Return inventory variables that give each node a BMC."""
     address, port = boards.server_address[:2]
