@@ -13,19 +13,19 @@ __backup_ready: >-
 
 __backup_files: >-
   {{ lookup('nebula.ha.program', 'backup', directory=__backup_program, launchers={__backup_program ~ '/__main__.py': 'cli'})
-  | combine({__backup_command: lookup('ansible.builtin.template', 'nebula-backup.j2'),
-  '/etc/systemd/system/nebula-backup.service': lookup('ansible.builtin.template', 'nebula-backup.service.j2')}) }}
+  | combine({__backup_command: lookup('nebula.ha.template', 'nebula-backup.j2'),
+  '/etc/systemd/system/nebula-backup.service': lookup('nebula.ha.template', 'nebula-backup.service.j2')}) }}
 __backup_service:
   files: "{{ __backup_files }}"
   secrets:
-    /etc/nebula-ha/backup/config.json: "{{ lookup('ansible.builtin.template', 'config.json.j2') }}"
+    /etc/nebula-ha/backup/config.json: "{{ lookup('nebula.ha.template', 'config.json.j2') }}"
   units:
     nebula-backup.service:
       at_once: true
       restart: "{{ [__backup_directory ~ '/config.json'] + __backup_files | list }}"
 __backup_ssh:
   files:
-    /etc/ssh/ssh_config.d/nebula-backup.conf: "{{ lookup('ansible.builtin.template', 'ssh.conf.j2') }}"
+    /etc/ssh/ssh_config.d/nebula-backup.conf: "{{ lookup('nebula.ha.template', 'ssh.conf.j2') }}"
   secrets:
     /etc/nebula-ha/backup/ssh_key:
       content: "{{ __backup_access.private_key }}"

@@ -19,7 +19,7 @@
   nebula.ha.service:
     packages: "{{ __ceph_cluster_packages if inventory_hostname in ceph_cluster_hosts else [] }}"
     files: >-
-      {{ {'/etc/ceph/ceph.conf': lookup('ansible.builtin.template', 'ceph.conf.j2')}
+      {{ {'/etc/ceph/ceph.conf': lookup('nebula.ha.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
     obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
     # All at once, because none has a quorum alone.

@@ -9,7 +9,7 @@
 - name: Write the source of the Ceph repository
   nebula.ha.text_files:
     files:
-      /etc/apt/sources.list.d/nebula-ha-ceph.sources: "{{ lookup('ansible.builtin.template', 'ceph.sources.j2') }}"
+      /etc/apt/sources.list.d/nebula-ha-ceph.sources: "{{ lookup('nebula.ha.template', 'ceph.sources.j2') }}"
 
 # On every run, because an interrupted one may have written the source without reading it.
 - name: Update apt's package lists

@@ -28,12 +28,12 @@ __ceph_cluster_drop_in: /etc/systemd/system/ceph-%s@.service.d/nebula-ha.conf
 __ceph_cluster_files: >-
   {{ lookup('nebula.ha.program', 'ceph_osd', directory=__ceph_cluster_program,
   launchers={__ceph_cluster_program ~ '/__main__.py': 'activate'})
-  | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('ansible.builtin.template', 'activate.service.j2'),
+  | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('nebula.ha.template', 'activate.service.j2'),
   '/etc/udev/rules.d/95-nebula-ha-ceph.rules': lookup('ansible.builtin.file', 'udev.rules', rstrip=false),
-  __ceph_cluster_drop_in % 'mon': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),
-  __ceph_cluster_drop_in % 'mgr': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mgr'}),
-  __ceph_cluster_drop_in % 'mds': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'mds'}),
-  __ceph_cluster_drop_in % 'osd': lookup('ansible.builtin.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})})
+  __ceph_cluster_drop_in % 'mon': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),
+  __ceph_cluster_drop_in % 'mgr': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mgr'}),
+  __ceph_cluster_drop_in % 'mds': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mds'}),
+  __ceph_cluster_drop_in % 'osd': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'osd'})})
   | combine({__ceph_cluster_overrides ~ '/bcrypt.py': '# Written by nebula.ha.ceph_cluster\n'} if __ceph_cluster_hides_bcrypt else {}) }}
 
 __ceph_cluster_keyrings:

@@ -15,7 +15,7 @@
 - name: Add the cloud's hosts to /etc/hosts
   ansible.builtin.blockinfile:
     path: "{{ item }}"
-    block: "{{ lookup('ansible.builtin.template', 'hosts.j2') }}"
+    block: "{{ lookup('nebula.ha.template', 'hosts.j2') }}"
     marker: "# {mark} machines of the cloud, written by nebula.ha.common"
     create: true
     owner: root

@@ -28,7 +28,7 @@
     - name: Install the service that retries the mount after boot
       nebula.ha.service:
         files:
-          /etc/systemd/system/nebula-ha-datastores.service: "{{ lookup('ansible.builtin.template', 'nebula-ha-datastores.service.j2') }}"
+          /etc/systemd/system/nebula-ha-datastores.service: "{{ lookup('nebula.ha.template', 'nebula-ha-datastores.service.j2') }}"
         units:
           nebula-ha-datastores: {started: false}
       when: not __one_cephfs

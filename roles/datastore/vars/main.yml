@@ -24,7 +24,7 @@ __datastore_cephfs_directory: /usr/local/lib/nebula-ha/cephfs
 __datastore_cephfs_files: >-
   {{ lookup('nebula.ha.program', 'cephfs', directory=__datastore_cephfs_directory,
   launchers={__datastore_cephfs_directory ~ '/__main__.py': 'supervisor'})
-  | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('ansible.builtin.template', 'nebula-cephfs.service.j2')}) }}
+  | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('nebula.ha.template', 'nebula-cephfs.service.j2')}) }}
 
 __datastore_was_mounted: "{{ __datastore_mounted.source | length > 0 }}"
 

@@ -17,4 +17,4 @@
     nft_table_name: firewall
     nft_table_description: Restrict the cloud's ports to the hosts that need them
     nft_table_packages: "{{ firewall_packages }}"
-    nft_table_rules: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') }}"
+    nft_table_rules: "{{ lookup('nebula.ha.template', 'rules.nft.j2') }}"

@@ -19,7 +19,7 @@
         block: host_uuid_source = "machine-id"
         mode: "0644"
     # libvirt compiles these rules into a VM's profile when the VM starts, so no reload is needed.
-    apparmor: "{{ {'apparmor_vm_rules' | nebula.ha.of_system: lookup('ansible.builtin.template', 'apparmor.j2')} }}"
+    apparmor: "{{ {'apparmor_vm_rules' | nebula.ha.of_system: lookup('nebula.ha.template', 'apparmor.j2')} }}"
     hooks:
       /etc/libvirt/hooks/qemu.d/restore-uefi-variables: "{{ lookup('ansible.builtin.file', 'restore-uefi-variables', rstrip=false) }}"
     user: oneadmin

@@ -11,9 +11,9 @@ __monitoring_code: >-
   launchers={__monitoring_program ~ '/prober': 'prober', __monitoring_program ~ '/exporter': 'exporter'}) }}
 __monitoring_exporter_files:
   /etc/nebula-ha/monitoring/exporter.json: "{{ 'exporter' | nebula.ha.monitoring_config(health_probe_options) }}"
-  /etc/systemd/system/nebula-probes.service: "{{ lookup('ansible.builtin.template', 'nebula-probes.service.j2') }}"
-  /etc/systemd/system/nebula-exporter.service: "{{ lookup('ansible.builtin.template', 'nebula-exporter.service.j2') }}"
-  /etc/systemd/system/nebula-node-exporter.service: "{{ lookup('ansible.builtin.template', 'nebula-node-exporter.service.j2') }}"
+  /etc/systemd/system/nebula-probes.service: "{{ lookup('nebula.ha.template', 'nebula-probes.service.j2') }}"
+  /etc/systemd/system/nebula-exporter.service: "{{ lookup('nebula.ha.template', 'nebula-exporter.service.j2') }}"
+  /etc/systemd/system/nebula-node-exporter.service: "{{ lookup('nebula.ha.template', 'nebula-node-exporter.service.j2') }}"
   /etc/systemd/system-preset/50-nebula-ha-monitoring.preset: "{{ lookup('ansible.builtin.file', 'monitoring.preset', rstrip=false) }}"
 # Also for a site's own Prometheus and Grafana.
 __monitoring_frontend_files:
@@ -23,8 +23,8 @@ __monitoring_frontend_files:
 __monitoring_server_files:
   /etc/nebula-ha/monitoring/prometheus.yml: "{{ 'prometheus' | nebula.ha.monitoring_config }}"
   /etc/nebula-ha/monitoring/mail.tmpl: "{{ lookup('ansible.builtin.file', 'mail.tmpl', rstrip=false) }}"
-  /etc/systemd/system/nebula-prometheus.service: "{{ lookup('ansible.builtin.template', 'nebula-prometheus.service.j2') }}"
-  /etc/systemd/system/nebula-alertmanager.service: "{{ lookup('ansible.builtin.template', 'nebula-alertmanager.service.j2') }}"
+  /etc/systemd/system/nebula-prometheus.service: "{{ lookup('nebula.ha.template', 'nebula-prometheus.service.j2') }}"
+  /etc/systemd/system/nebula-alertmanager.service: "{{ lookup('nebula.ha.template', 'nebula-alertmanager.service.j2') }}"
 __monitoring_server_secrets:
   /etc/nebula-ha/monitoring/alertmanager.yml:
     content: "{{ 'alertmanager' | nebula.ha.monitoring_config }}"

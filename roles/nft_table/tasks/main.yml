@@ -11,7 +11,7 @@
   nebula.ha.nft_table:
     name: "{{ __nft_table_table }}"
     path: "{{ __nft_table_file }}"
-    rules: "{{ lookup('ansible.builtin.template', 'table.nft.j2') }}"
+    rules: "{{ lookup('nebula.ha.template', 'table.nft.j2') }}"
     unit: "{{ __nft_table_unit }}"
     unit_files: "{{ __nft_table_unit_files }}"
     load: "{{ 'service' not in ansible_skip_tags }}"

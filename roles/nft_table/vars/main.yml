@@ -5,6 +5,6 @@ __nft_table_file: "/etc/nebula-ha/{{ nft_table_name | replace('_', '-') }}.nft"
 
 # PartOf propagates a stop of nftables.service, but not a start or reload, which flushes all rules. The drop-in covers those.
 __nft_table_unit_files: >-
-  {{ {'/etc/systemd/system/' ~ __nft_table_unit ~ '.service': lookup('ansible.builtin.template', 'table.service.j2'),
+  {{ {'/etc/systemd/system/' ~ __nft_table_unit ~ '.service': lookup('nebula.ha.template', 'table.service.j2'),
   '/etc/systemd/system/nftables.service.d/' ~ __nft_table_unit ~ '.conf':
-  lookup('ansible.builtin.template', 'nftables.service.conf.j2')} }}
+  lookup('nebula.ha.template', 'nftables.service.conf.j2')} }}

@@ -10,8 +10,8 @@
 
 - name: Write apt's source, key and pins for OpenNebula
   nebula.ha.repository_source:
-    source: "{{ lookup('ansible.builtin.template', 'opennebula.sources.j2') }}"
-    preferences: "{{ lookup('ansible.builtin.template', 'opennebula.pref.j2') }}"
+    source: "{{ lookup('nebula.ha.template', 'opennebula.sources.j2') }}"
+    preferences: "{{ lookup('nebula.ha.template', 'opennebula.pref.j2') }}"
     key: "{{ repository_key }}"
     key_text: "{{ __repository_offer.key | default('') }}"
     token: "{{ repository_token }}"

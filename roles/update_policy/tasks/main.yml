@@ -3,6 +3,6 @@
 - name: Exclude clustered services from automatic updates and restarts
   nebula.ha.text_files:
     files:
-      /etc/apt/apt.conf.d/zz-nebula-ha-updates: "{{ lookup('ansible.builtin.template', 'apt.conf.j2') }}"
-      /etc/needrestart/conf.d/zz-nebula-ha.conf: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"
+      /etc/apt/apt.conf.d/zz-nebula-ha-updates: "{{ lookup('nebula.ha.template', 'apt.conf.j2') }}"
+      /etc/needrestart/conf.d/zz-nebula-ha.conf: "{{ lookup('nebula.ha.template', 'needrestart.conf.j2') }}"
   tags: [configure, "{{ ['install'] | difference(ansible_skip_tags) }}"]

@@ -35,15 +35,15 @@ __vm_failover_code: >-
 
 # A mapping, so that listing the paths renders no template.
 __vm_failover_files:
-  /usr/local/bin/nebula-vm-failover: "{{ lookup('ansible.builtin.template', 'nebula-vm-failover.j2') }}"
-  /etc/systemd/system/nebula-vm-failover.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-failover.service.j2') }}"
-  /etc/systemd/system/nebula-vm-guard.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-guard.service.j2') }}"
-  /etc/systemd/system/nebula-vm-agent.service: "{{ lookup('ansible.builtin.template', 'nebula-vm-agent.service.j2') }}"
-  /etc/ssh/ssh_config.d/nebula-vm-failover.conf: "{{ lookup('ansible.builtin.template', 'ssh.conf.j2') }}"
-  /etc/sysctl.d/90-nebula-ha-ping.conf: "{{ lookup('ansible.builtin.template', 'ping.conf.j2') }}"
+  /usr/local/bin/nebula-vm-failover: "{{ lookup('nebula.ha.template', 'nebula-vm-failover.j2') }}"
+  /etc/systemd/system/nebula-vm-failover.service: "{{ lookup('nebula.ha.template', 'nebula-vm-failover.service.j2') }}"
+  /etc/systemd/system/nebula-vm-guard.service: "{{ lookup('nebula.ha.template', 'nebula-vm-guard.service.j2') }}"
+  /etc/systemd/system/nebula-vm-agent.service: "{{ lookup('nebula.ha.template', 'nebula-vm-agent.service.j2') }}"
+  /etc/ssh/ssh_config.d/nebula-vm-failover.conf: "{{ lookup('nebula.ha.template', 'ssh.conf.j2') }}"
+  /etc/sysctl.d/90-nebula-ha-ping.conf: "{{ lookup('nebula.ha.template', 'ping.conf.j2') }}"
 
 # The file contains the BMC passwords.
 __vm_failover_config_file:
-  content: "{{ lookup('ansible.builtin.template', 'vm-failover.json.j2') }}"
+  content: "{{ lookup('nebula.ha.template', 'vm-failover.json.j2') }}"
   group: oneadmin
   mode: "0640"
