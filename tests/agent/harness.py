@@ -268,7 +268,7 @@ def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> 
         if check():
             return time.monotonic() - started
         time.sleep(0.02)
-    raise AssertionError(f"{what} did not come within {seconds} s")
+    raise AssertionError(f"waiting for {what} timed out after {seconds} s")
 
 
 def holds(check: Callable[[], Any], seconds: float) -> None:
@@ -301,7 +301,7 @@ class Watch:
         taken = json.loads(self._told)
         assert len(taken) >= ENOUGH
         late = [one for one in taken if one[2] > ANSWER_SECONDS]
-        assert late == [], f"{len(late)} of {len(taken)} answers came late"
+        assert late == [], f"{len(late)} of {len(taken)} responses were late"
 
 
 class Vote(threading.Thread):
@@ -400,8 +400,8 @@ def zone(
             agent.started(f"first of {agent.name}")
             agent.start()
         wait_for("a leader", lambda: agents[0].says("/leader") == 200)
-        wait_for("its services", agents[0].leads.exists)
-        wait_for("all readable", lambda: all(agent.says("/server") == 200 for agent in agents))
+        wait_for("the leader file", agents[0].leads.exists)
+        wait_for("all servers to serve reads", lambda: all(agent.says("/server") == 200 for agent in agents))
         yield agents
     finally:
         for vote in votes:

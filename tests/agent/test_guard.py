@@ -145,9 +145,11 @@ def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path,
         assert [item["next_step"] for item in problems if item["code"] == "held_back"] == [
             "Start the unresponsive front-ends or repair the network. oned on one1 then starts automatically."
         ]
-        wait_for("its status", lambda: f"STATUS={held['sentence']}" in guard.systemd_heard())
-        # The guard sends this last, so an agent may already have read the reason for the wait.
-        wait_for("more time", lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.systemd_heard()))
+        wait_for("the guard's status notification", lambda: f"STATUS={held['sentence']}" in guard.systemd_heard())
+        # The guard notifies systemd last, so an agent may already have read the reason for the wait.
+        wait_for(
+            "a timeout extension", lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.systemd_heard())
+        )
         assert records(one) == [4, 5, 5, 5, 5]
         guard.process.send_signal(signal.SIGTERM)
         guard.process.wait(PATIENCE)
@@ -162,7 +164,7 @@ def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path,
 
 
 def wait_for_held(agent: Agent) -> dict[str, str]:
-    wait_for("the word", lambda: agent.get("/status").value["machine"]["held"])
+    wait_for("the agent to report the wait", lambda: agent.get("/status").value["machine"]["held"])
     held: dict[str, str] = agent.get("/status").value["machine"]["held"]
     return held
 
@@ -193,14 +195,14 @@ def test_all_servers_pass_their_guards_after_a_power_failure(folder: Path, datab
             fill(agent, [4, 5, 5, 5], applied=3)
             agent.oned.stop()
         agents[2].stop()
-        wait_for("the end", lambda: agents[0].get("/status").value["raft"] is None)
+        wait_for("the agent to notice that oned stopped", lambda: agents[0].get("/status").value["raft"] is None)
         for guard in [Guard(agent) for agent in agents]:
             assert "the zone has no quorum without this server" in guard.said()
         assert [records(agent) for agent in agents] == [[4, 5, 5, 5]] * 3
 
 
 @pytest.mark.parametrize("why", ["solo", "one server", "no zone yet", "no tables yet"])
-def test_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[Database], why: str) -> None:
+def test_start_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[Database], why: str) -> None:
     with zone(folder, databases, size=1) as agents:
         (one,) = agents
         fill(one, [4, 5, 5, 5], applied=3)
@@ -215,7 +217,7 @@ def test_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[
         Guard(one).said()
 
 
-def test_guard_waits_for_the_database(folder: Path, databases: list[Database]) -> None:
+def test_start_guard_waits_for_the_database(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         later = folder / "later.sock"
@@ -227,7 +229,7 @@ def test_guard_waits_for_the_database(folder: Path, databases: list[Database]) -
         assert records(one) == [4, 5, 5]
 
 
-def test_guard_removes_nothing_while_oned_is_running(folder: Path, databases: list[Database]) -> None:
+def test_start_guard_removes_no_record_while_oned_is_running(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = returned(agents)
         one.oned.start()
@@ -251,20 +253,20 @@ def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, datab
         # Both peers were following at the last poll, at most half the limit ago.
         two.oned.silent.set()
         three.oned.silent.set()
-        assert wait_for("the end", one.outlived.exists) > OUTLIVED / 4
+        assert wait_for("the stop marker", one.outlived.exists) > OUTLIVED / 4
         # Once systemd has stopped oned, the marker must go, or it would stop the next oned too.
         one.oned.stop()
-        wait_for("the end of the word", lambda: not one.outlived.exists())
+        wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
-@pytest.mark.parametrize("why", ["nothing of its own", "it follows"])
+@pytest.mark.parametrize("why", ["no unapplied records", "the follower state"])
 def test_follower_or_fully_applied_leader_is_not_stopped(folder: Path, databases: list[Database], why: str) -> None:
     with zone(folder, databases, limits={"outlived": 0.5}) as agents:
         one, two, three = agents
-        if why == "it follows":
+        if why == "the follower state":
             one.oned.state = "follower"
-            wait_for("it follows", lambda: one.get("/status").value["raft"]["state"] == "follower")
-        fill(one, [4, 5, 5, 5], applied=4 if why == "nothing of its own" else 3)
+            wait_for("the follower state", lambda: one.get("/status").value["raft"]["state"] == "follower")
+        fill(one, [4, 5, 5, 5], applied=4 if why == "no unapplied records" else 3)
         cut(agents, one)
         for agent in (two, three):
             agent.oned.silent.set()
@@ -280,7 +282,7 @@ def test_agent_restarts_do_not_stop_the_leader(folder: Path, databases: list[Dat
             time.sleep(0.7)
             assert not one.outlived.exists()
             agent.start()
-            wait_for("its word", lambda: agent.says("/status") == 200)  # noqa: B023
+            wait_for("the agent to respond", lambda: agent.says("/status") == 200)  # noqa: B023
         time.sleep(1.5)
         assert not one.outlived.exists()
 
@@ -301,13 +303,13 @@ def test_frozen_leader_stays_fenced_until_its_oned_restarts(folder: Path, databa
             wait_for("the new leader", lambda: two.says("/leader") == 200)
         finally:
             one.thaw()
-        wait_for("the end", one.outlived.exists)
+        wait_for("the stop marker", one.outlived.exists)
         # The old leader may have stepped down, but it is the same oned with the same records.
         one.oned.state, one.oned.term = "follower", two.oned.term
         holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
         one.started("second")
-        wait_for("an open way", lambda: fenced(two) == fenced(three) == [])
-        wait_for("the end of the word", lambda: not one.outlived.exists())
+        wait_for("the fence to be lifted", lambda: fenced(two) == fenced(three) == [])
+        wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
 def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: list[Database]) -> None:
@@ -319,7 +321,7 @@ def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: li
             wait_for("the fence", lambda: fenced(two) == ["one1"])
         finally:
             one.thaw()
-        wait_for("an open way", lambda: fenced(two) == [])
+        wait_for("the fence to be lifted", lambda: fenced(two) == [])
         assert not one.outlived.exists()
 
 
@@ -338,7 +340,7 @@ def known(agents: list[Agent], leader: str) -> None:
         # A peer first heard after the leader's last response is no evidence that the leader is unresponsive.
         return time.monotonic() - since[0] > 2 * Intervals().peers
 
-    wait_for("who leads", for_a_while)
+    wait_for("all agents to know the leader", for_a_while)
 
 
 def fenced(agent: Agent) -> list[str]:

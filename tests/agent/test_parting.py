@@ -39,7 +39,7 @@ subprocess.run(["nft", "-f", "long"], check=True)
 stands.sendall(b"goes on")
 print(oned.accept()[0].recv(9).decode(), tried(OWN), tried(FLOATING))
 subprocess.run(["nft", "-f", "short"], check=True)
-wait_for("the way in", lambda: tried(OWN) == "open")
+wait_for("connections to be accepted", lambda: tried(OWN) == "open")
 """
 
 

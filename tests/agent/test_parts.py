@@ -130,7 +130,7 @@ def served() -> Served:
 GET = b"GET /a HTTP/1.1\r\nHost: x\r\n\r\n"
 
 
-def test_http_1_0_get_head_and_not_found(served: Served) -> None:
+def test_http_server_handles_get_head_and_unknown_paths(served: Served) -> None:
     reply = served.ask(b"GET /a HTTP/1.0\r\n\r\n")
     assert reply.startswith(b"HTTP/1.1 200 OK\r\n")
     assert b"\r\nConnection: close\r\n" in reply
@@ -139,7 +139,7 @@ def test_http_1_0_get_head_and_not_found(served: Served) -> None:
     assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n")
 
 
-def test_keep_alive_with_fragmented_and_pipelined_requests(served: Served) -> None:
+def test_keep_alive_handles_fragmented_and_pipelined_requests(served: Served) -> None:
     with served.open() as line:
         for byte in GET:
             line.sendall(bytes([byte]))
@@ -163,7 +163,7 @@ def test_keep_alive_with_fragmented_and_pipelined_requests(served: Served) -> No
         (b"GET /a HTTP/1.1\r\nX: " + b"x" * MAX_REQUEST_BYTES, b"431"),
     ],
 )
-def test_invalid_request_is_rejected(served: Served, request_: bytes, status: bytes) -> None:
+def test_invalid_http_request_is_rejected(served: Served, request_: bytes, status: bytes) -> None:
     assert served.ask(request_).startswith(b"HTTP/1.1 " + status)
 
 
@@ -173,7 +173,7 @@ def test_aborted_connections_are_released_silently(served: Served, capfd: pytest
             line.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             line.sendall(request)
     assert b" 200 " in served.ask(b"GET /a HTTP/1.0\r\n\r\n")
-    wait_for("their release", lambda: not served.server._clients)
+    wait_for("the connections' release", lambda: not served.server._clients)
     assert capfd.readouterr().err == ""
 
 
@@ -201,9 +201,9 @@ def test_client_that_does_not_read_is_disconnected(served: Served) -> None:
             line.sendall(GET * 5)
             time.sleep(0.2)
             ticks = served.ticks
-            assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n"), "nobody else waits"
-            wait_for("the time to go on", lambda: served.ticks - ticks > 20)
-            wait_for("his end", lambda: not served.server._clients)
+            assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n"), "other clients are not blocked"
+            wait_for("further ticks", lambda: served.ticks - ticks > 20)
+            wait_for("the client's disconnection", lambda: not served.server._clients)
             took = 0
             with contextlib.suppress(ConnectionError):
                 while more := line.recv(1_000_000):
@@ -255,7 +255,7 @@ def test_long_poll_returns_as_soon_as_the_server_leads(long: None) -> None:
         line.settimeout(0.3)
         with pytest.raises(TimeoutError):
             line.recv(1)
-        assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n"), "nobody else waits"
+        assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n"), "other clients are not blocked"
         served.leads = True
         served.server.wake()
         line.settimeout(AT_ONCE)
@@ -278,7 +278,7 @@ def test_long_poll_ends_after_requested_or_maximum_wait(served: Served, wait: st
     "request_", [patient(state="UP"), patient(state="UP 1/2"), patient("0"), patient("-5"), patient("²"), patient("")]
 )
 def test_balancer_that_has_the_server_up_gets_503_immediately(served: Served, long: None, request_: bytes) -> None:
-    """So does a balancer that sends no valid wait time."""
+    """A balancer that sends no valid wait time also gets the 503 immediately."""
     with served.open() as line:
         line.settimeout(AT_ONCE)
         line.sendall(request_)
@@ -294,7 +294,7 @@ def test_pipelined_request_ends_a_long_poll(served: Served, long: None) -> None:
         line.sendall(GET)
         assert [b" 503 " in answer(line), b" 200 " in answer(line)] == [True, True]
         line.sendall(patient())
-    wait_for("nobody waits", lambda: not served.server._waiting, AT_ONCE)
+    wait_for("an empty waiting list", lambda: not served.server._waiting, AT_ONCE)
 
 
 def test_server_is_considered_up_until_last_200_expires_or_503_follows() -> None:
@@ -303,7 +303,7 @@ def test_server_is_considered_up_until_last_200_expires_or_503_follows() -> None
     for wait in ("1", "2"):
         assert b" 200 " in served.ask(patient(wait, "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
     assert served.server.is_considered_up(time.monotonic())
-    assert not served.server.is_considered_up(time.monotonic() + PATIENCE), "it has gone"
+    assert not served.server.is_considered_up(time.monotonic() + PATIENCE), "the last 200 has expired"
     served.leads = False
     assert b" 503 " in served.ask(patient("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
     assert not served.server.is_considered_up(time.monotonic())
@@ -703,7 +703,7 @@ def test_raft_status_is_requested_only_when_it_may_have_changed(
     assert asked("5") == "knock"
     assert agent.own.raft is not None and agent.own.raft.log_index == 120
     (tmp_path / "start").symlink_to("another")
-    assert [asked("5"), asked("5")] == ["raftstatus", "knock"], "another start of oned"
+    assert [asked("5"), asked("5")] == ["raftstatus", "knock"], "oned has restarted"
     oned.term, oned.state = 6, "candidate"
     assert [asked("6"), asked("6")] == ["raftstatus", "raftstatus"], "a candidate may lead at any moment"
     oned.state, oned.log_term, oned.uncommitted = "leader", 5, 1
@@ -712,7 +712,7 @@ def test_raft_status_is_requested_only_when_it_may_have_changed(
     assert [asked("6"), asked("6")] == ["raftstatus", "knock"]
     log.sql("DROP TABLE system_attributes")
     probe()
-    assert oned.calls[-1][1] == "one.zone.raftstatus", "where MariaDB does not tell"
+    assert oned.calls[-1][1] == "one.zone.raftstatus", "the vote cannot be read from MariaDB"
     oned.stop()
 
 
@@ -743,7 +743,7 @@ def swept(sweep: LogScanner, term: int = 5) -> LogFacts | None:
     return sweep.facts()
 
 
-def test_scan_of_empty_log_and_first_record(log: Log) -> None:
+def test_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
     sweep = LogScanner(log.query)
     assert swept(sweep) is None
     log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), (18446744073709551615, 0, 'state', 0, 0, 0)")
@@ -762,7 +762,7 @@ def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> N
     sweep.look(5)
     facts = sweep.facts()
     assert facts is not None
-    assert facts.skipped == (39_999,), "the tail is looked at first"
+    assert facts.skipped == (39_999,), "the tail is scanned first"
     facts = swept(sweep)
     assert facts == LogFacts(1, 40_000, 40_000, (5, *range(20_000, 20_019)), 52, ((1, 5),))
     # No query scans the whole table.
@@ -791,7 +791,7 @@ def test_committed_but_unapplied_tail_counts_as_skipped(log: Log) -> None:
     log.records(1, 60, "59, 60")
     sweep = LogScanner(log.query)
     sweep.look(5, 60)
-    assert skipped(sweep) == (), "it may be applied at this moment"
+    assert skipped(sweep) == (), "the record may be about to be applied"
     sweep.look(5, 60)
     assert skipped(sweep) == (59, 60)
     # Records that await their commit are not skipped, nor are those that were applied late.
@@ -810,7 +810,7 @@ def skipped(sweep: LogScanner) -> tuple[int, ...]:
     return facts.skipped
 
 
-def test_term_boundaries_are_found(log: Log) -> None:
+def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
     log.sql(
         "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
     )
@@ -878,7 +878,7 @@ def test_chunk_that_times_out_is_retried_smaller(log: Log) -> None:
 
     sweep = LogScanner(query)
     sweep.look(5)
-    assert sweep.position == 0, "the first piece was too large"
+    assert sweep.position == 0, "the first chunk was too large"
     for _ in range(10):
         facts = swept(sweep)
         assert facts is not None

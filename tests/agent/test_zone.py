@@ -53,7 +53,7 @@ def stopped(database: Database) -> Iterator[None]:
         wait_for("the database", lambda: database.query("SELECT 1"))
 
 
-def test_healthy_zone_status_health_and_metrics(folder: Path, databases: list[Database]) -> None:
+def test_agents_of_a_healthy_zone_serve_status_health_and_metrics(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         _one, two, three = agents
         wait_for("one leader", lambda: [agent.says("/leader") for agent in agents] == [LEADS, NOT, NOT])
@@ -66,7 +66,7 @@ def test_healthy_zone_status_health_and_metrics(folder: Path, databases: list[Da
         )
         wait_for("the log", lambda: three.get("/status").value["machine"]["log"])
         wait_for("credentials", lambda: all(agent.get("/status").value["machine"]["credentials"] for agent in agents))
-        wait_for("a fresh answer", lambda: three.get("/status").value["age"] < 1)
+        wait_for("a fresh status", lambda: three.get("/status").value["age"] < 1)
         status = three.get("/status").value
         assert status["machine"]["log"] == {
             "oldest": 3,
@@ -91,7 +91,7 @@ def test_healthy_zone_status_health_and_metrics(folder: Path, databases: list[Da
             health = agent.get("/health").value
             return health["codes"], health["age"] < 1 and (health["leader"] or {}).get("name")
 
-        wait_for("the verdict", lambda: all(verdict(agent) == (["record_skipped"], "one1") for agent in agents))
+        wait_for("the health result", lambda: all(verdict(agent) == (["record_skipped"], "one1") for agent in agents))
         for line in (
             *("nebula_leader 0", "nebula_term 5", "nebula_peers_seen 2", "nebula_skipped_records 2"),
             'nebula_problems{code="record_skipped"} 1',
@@ -113,7 +113,7 @@ def test_long_poll_is_answered_promptly_after_an_election(folder: Path, database
             for agent in agents:
                 agent.oned.term = 6 + turn
             reply = asked.result()
-            assert reply.seconds > 0.15, "a no is kept back"
+            assert reply.seconds > 0.15, "the 503 is withheld"
             return reply.seconds if (reply.status, reply.value["term"]) == (LEADS, 6 + turn) else 1.0
 
         turns = itertools.count()
@@ -131,10 +131,10 @@ def test_stopping_agent_waits_until_balancers_have_drained_it(folder: Path, data
 
         assert one.get("/leader", state="UP; name=api/one1; node=lb1; scur=0/1").status == LEADS
         one.process.send_signal(signal.SIGTERM)
-        wait_for("the word", lambda: one.get("/server", state="").status == GOES)
-        assert not ended(), "a balancer does not know it yet"
+        wait_for("the new status", lambda: one.get("/server", state="").status == GOES)
+        assert not ended(), "a balancer has not yet seen the stop"
         assert one.get("/leader", state="UP; name=api/one1; node=lb1; scur=1/1").status == GOES
-        wait_for("its end", ended)
+        wait_for("the agent to exit", ended)
 
 
 def test_election_confirms_a_new_leader_temporarily(folder: Path, databases: list[Database]) -> None:
@@ -145,7 +145,7 @@ def test_election_confirms_a_new_leader_temporarily(folder: Path, databases: lis
         wait_for("no leader", lambda: refuses(one, "/leader", "one1 is follower in term 5"))
         two.oned.state, two.oned.term = "leader", 6
         wait_for("the new leader", lambda: two.says("/leader") == LEADS)
-        wait_for("its end", lambda: refuses(two, "/leader", "only 1 of 3 servers"))
+        wait_for("the confirmation to expire", lambda: refuses(two, "/leader", "only 1 of 3 servers"))
 
 
 def test_partitioned_leader_refuses_calls_but_keeps_services_for_a_grace_period(
@@ -154,15 +154,15 @@ def test_partitioned_leader_refuses_calls_but_keeps_services_for_a_grace_period(
     with zone(folder, databases) as agents:
         one, two, three = agents
         with Watch(one) as watch, ThreadPoolExecutor(1) as beside:
-            wait_for("it leads", lambda: one.says("/leader") == LEADS)
+            wait_for("confirmed leadership", lambda: one.says("/leader") == LEADS)
             cut(agents, one)
-            stays = beside.submit(wait_for, "the end of its services", lambda: term(one) == "")
+            stays = beside.submit(wait_for, "the leader file's removal", lambda: term(one) == "")
             wait_for("the refusal", lambda: refuses(one, "/leader", "only 1 of 3 servers"))
-            wait_for("no majority", lambda: refuses(one, "/server", "only 1 of 3 servers"))
+            wait_for("the loss of quorum", lambda: refuses(one, "/server", "only 1 of 3 servers"))
             # Meanwhile the peers elect a new leader, unknown to the partitioned one.
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
             wait_for("the new leader", lambda: two.says("/leader") == LEADS)
-            wait_for("its services", lambda: term(two) == "6")
+            wait_for("the new leader's services", lambda: term(two) == "6")
             # The grace period is 3 s in these tests. It starts at the last poll that the peers answered, at most 1.2 s
             # before the partition, or the server would not have been leading.
             assert stays.result() > 1.5, "a short gap moves no services"
@@ -172,7 +172,7 @@ def test_partitioned_leader_refuses_calls_but_keeps_services_for_a_grace_period(
         for agent in agents:
             for cable in agent.cables:
                 cable.plug()
-        wait_for("the healed one", lambda: refuses(one, "/leader", "one1 is follower in term 6"))
+        wait_for("the old leader to follow", lambda: refuses(one, "/leader", "one1 is follower in term 6"))
         wait_for("reads", lambda: one.says("/server") == LEADS)
 
 
@@ -182,7 +182,7 @@ def test_black_holed_peer_does_not_affect_the_others(folder: Path, databases: li
         with Watch(one) as watch:
             cut(agents, three)
             holds(lambda: (one.says("/leader"), two.says("/server")) == (LEADS, LEADS), 2.5)
-            wait_for("the verdict", lambda: one.get("/health").value["codes"] == ["server_unreachable"])
+            wait_for("the health result", lambda: one.get("/health").value["codes"] == ["server_unreachable"])
         watch.prompt()
         assert one.says("/leader") == LEADS
         assert term(one) == "5"
@@ -200,10 +200,10 @@ def test_hung_oned_is_reported_and_polled_one_call_at_a_time(folder: Path, datab
             # The peers elect a new leader.
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
             wait_for("the new leader", lambda: two.says("/leader") == LEADS)
-            wait_for("the end of its services", lambda: term(one) == "")  # one1 sees the new leader
+            wait_for("the leader file's removal", lambda: term(one) == "")  # one1 sees the new leader
             time.sleep(max(hung + 4.5 - time.monotonic(), 0))
         watch.prompt()
-        assert one.oned.most_in_flight == 1, "one question in flight at most"
+        assert one.oned.most_in_flight == 1, "at most one request is in flight"
         assert len([moment for moment, _method in one.oned.calls if hung < moment < hung + 4.5]) <= 4
         # oned resumes, and still claims to be the leader.
         one.oned.silent.clear()
@@ -219,10 +219,10 @@ def test_stopped_oned_is_reported_and_peers_poll_faster(folder: Path, databases:
             one.oned.stop()
             wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
             wait_for("no reads", lambda: refuses(one, "/server", "oned is not running on one1"))
-            wait_for("the end of its services", lambda: term(one) == "")
+            wait_for("the leader file's removal", lambda: term(one) == "")
             # Without a leader, the agents poll faster than every 0.25 s, to find the next one quickly.
             since = time.monotonic()
-            wait_for("looks in a hurry", lambda: sum(gap < 0.2 for gap in gaps(two, since)) >= 8)
+            wait_for("faster polls", lambda: sum(gap < 0.2 for gap in gaps(two, since)) >= 8)
             two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
             wait_for("the new leader", lambda: two.says("/leader") == LEADS)
         watch.prompt()
@@ -239,7 +239,10 @@ def test_restarting_oned_does_not_lead_on_its_previous_status(folder: Path, data
         one.oned.stop()
         wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
         with deaf(one.oned.port):
-            wait_for("silence", lambda: refuses(one, "/leader", "it has exited and not responded since"))
+            wait_for(
+                "oned to be reported as exited",
+                lambda: refuses(one, "/leader", "it has exited and not responded since"),
+            )
             assert one.says("/leader") == NOT
 
 
@@ -248,7 +251,7 @@ def test_oned_exit_during_a_poll_is_detected(folder: Path, databases: list[Datab
     with zone(folder, databases) as agents:
         one = agents[0]
         one.oned.silent.set()
-        wait_for("a question", lambda: one.oned.waiting)
+        wait_for("an open request", lambda: one.oned.waiting)
         one.oned.stop()
         wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
 
@@ -260,10 +263,10 @@ def test_frozen_database_blocks_writes_but_not_reads(folder: Path, databases: li
             wait_for("the refusal", lambda: refuses(one, "/leader", "database"))
             # The fake oned responds from memory, and no other probe waits for the database.
             assert one.says("/server") == LEADS
-            wait_for("a fresh answer", lambda: one.get("/status").value["age"] < 1)
-            wait_for("the word", lambda: one.get("/status").value["machine"]["database"] == "dead")
-            assert term(one) == "5", "the leader's services are no question of its database"
-            wait_for("the verdict", lambda: "database_dead" in two.get("/health").value["codes"])
+            wait_for("a fresh status", lambda: one.get("/status").value["age"] < 1)
+            wait_for("the new status", lambda: one.get("/status").value["machine"]["database"] == "dead")
+            assert term(one) == "5", "the leader's services do not depend on its database"
+            wait_for("the health result", lambda: "database_dead" in two.get("/health").value["codes"])
         watch.prompt()
         wait_for("writes again", lambda: one.says("/leader") == LEADS)
 
@@ -298,7 +301,7 @@ def test_dead_database_is_distinguished_from_one_that_rejects_writes(
             own.stop()
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="a file system of its own needs root")
+@pytest.mark.skipif(os.getuid() != 0, reason="mounting a file system needs root")
 def test_full_disk_blocks_writes_until_space_is_freed(folder: Path, databases: list[Database]) -> None:
     disk = folder / "disk"
     disk.mkdir()
@@ -312,7 +315,7 @@ def test_full_disk_blocks_writes_until_space_is_freed(folder: Path, databases: l
                 assert one.says("/server") == LEADS
                 assert one.get("/status").value["machine"]["disk_free"] < 4 * 1024 * 1024
                 (disk / "filler").unlink()
-                wait_for("room again", lambda: one.says("/leader") == LEADS)
+                wait_for("free disk space", lambda: one.says("/leader") == LEADS)
             watch.prompt()
     finally:
         subprocess.run(["umount", "--lazy", str(disk)], check=True)
@@ -332,7 +335,7 @@ def test_thawed_agent_never_reports_stale_leadership(folder: Path, databases: li
         holds(lambda: one.says("/leader") == NOT, 1.5)
         for place in (1, 2):
             one.cables[place].plug()
-        wait_for("it hears", lambda: refuses(one, "/leader", "is in term 6"))
+        wait_for("news of the new term", lambda: refuses(one, "/leader", "is in term 6"))
         assert term(one) == ""
 
 
@@ -343,14 +346,14 @@ def test_agent_restart_does_not_move_leader_services(folder: Path, databases: li
         one.stop(signal.SIGTERM)
         assert term(one) == "5"
         one.start()
-        wait_for("it leads", lambda: one.says("/leader") == LEADS)
+        wait_for("confirmed leadership", lambda: one.says("/leader") == LEADS)
         assert one.leads.stat().st_mtime_ns == written
         # An adopted leader file expires if no peer confirms the leadership.
         one.stop()
         one.config["limits"]["services"] = 3.0
         cut(agents, one)
         one.start()
-        wait_for("the end of its services", lambda: term(one) == "")
+        wait_for("the leader file's removal", lambda: term(one) == "")
 
 
 def test_agent_exits_to_reload_rejected_credentials(folder: Path, databases: list[Database]) -> None:
@@ -366,10 +369,10 @@ def test_agent_exits_to_reload_rejected_credentials(folder: Path, databases: lis
         one.stop()
         one.config["timeouts"] = {"refused": 0.5}
         one.start()
-        assert one.process.wait(PATIENCE) == 75, "systemd starts it again, with the credential as it is then"
+        assert one.process.wait(PATIENCE) == 75, "systemd restarts the agent with the current credentials"
         (folder / "one_auth").write_text("oneadmin:new\n")
         one.start()
-        wait_for("it leads", lambda: one.says("/leader") == LEADS)
+        wait_for("confirmed leadership", lambda: one.says("/leader") == LEADS)
         time.sleep(1)
         assert one.process.poll() is None
 
@@ -386,14 +389,14 @@ def test_agent_notifies_systemd_of_readiness_and_liveness(folder: Path, database
         one.start(notify=folder / "notify")
         assert systemd.recv(1000) == b"READY=1"
         # Units that waited for READY=1 get a correct status from now on.
-        wait_for("it leads", lambda: one.says("/leader") == LEADS)
+        wait_for("confirmed leadership", lambda: one.says("/leader") == LEADS)
         heard: set[bytes] = set()
 
         def told(*words: bytes) -> bool:
             heard.add(systemd.recv(1000))
             return heard.issuperset(words)
 
-        wait_for("its words", lambda: told(b"WATCHDOG=1", b"STATUS=one1 is the leader in term 5"))
+        wait_for("the systemd notifications", lambda: told(b"WATCHDOG=1", b"STATUS=one1 is the leader in term 5"))
         # The watchdog notifications stop when the agent hangs.
         one.freeze()
         systemd.setblocking(False)

@@ -36,7 +36,7 @@ def wait_until(what: str, seen: Callable[[], bool], seconds: float = 30.0) -> fl
     """Wait for a condition and return the elapsed seconds. The timeout is shorter than that of a hung call."""
     start = time.monotonic()
     while not seen():
-        assert time.monotonic() - start < seconds, f"after {seconds:g} s it is not true that {what}"
+        assert time.monotonic() - start < seconds, f"timed out after {seconds:g} s waiting until {what}"
         time.sleep(0.01)
     return time.monotonic() - start
 
@@ -128,10 +128,10 @@ class Proxy:
         """Reload HAProxy, and wait for the new worker process."""
         assert self._master is not None
         # A master process that has just started ignores the signal.
-        wait_until("it is older than a second", lambda: self.age() > 1)
+        wait_until("HAProxy is older than a second", lambda: self.age() > 1)
         old = self._told("Pid")
         self._master.send_signal(signal.SIGUSR2)
-        wait_until("another process answers", lambda: self._told("Pid") != old)
+        wait_until("the new process responds", lambda: self._told("Pid") != old)
 
     def sleep(self, seconds: float) -> None:
         """Freeze HAProxy for a while, so that its clock jumps as in a VM that is migrated or saved."""

@@ -37,7 +37,7 @@ def answers(process: subprocess.Popen[bytes], browser: Browser) -> None:
     """Wait until a web host responds."""
 
     def said() -> bool:
-        assert process.poll() is None, f"Sinatra ended with {process.returncode}"
+        assert process.poll() is None, f"Sinatra exited with {process.returncode}"
         try:
             return browser.post("/upload_chunk", {})[0] == 400
         except OSError:

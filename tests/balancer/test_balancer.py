@@ -41,7 +41,7 @@ def test_reads_are_balanced_across_serving_servers(balancer: Balancer) -> None:
     said = Counter(balancer.ask("api_read", body).server for body in numbered("read", 30))
     assert said.keys() == {"fe1", "fe2", "fe3"} and min(said.values()) >= 5, said
     balancer.zone["fe2"].agent.serves = False
-    wait_until("fe2 is out of the reads", lambda: balancer.proxy.up("api_read") == ["fe1", "fe3"])
+    wait_until("fe2 is down in api_read", lambda: balancer.proxy.up("api_read") == ["fe1", "fe3"])
     said = Counter(balancer.ask("api_read", body).server for body in numbered("again", 20))
     assert said.keys() == {"fe1", "fe3"} and min(said.values()) >= 5, said
     # The leader check is independent of the read check.
@@ -54,7 +54,7 @@ def under_way(balancer: Balancer, name: str, body: str, manner: Manner) -> tuple
     for server in balancer.zone:
         getattr(server, part).manner = manner
     call = balancer.begin(name, body)
-    wait_until("the call is there", lambda: [said for _, said in balancer.zone.received(part)] == [body])
+    wait_until("the call has arrived", lambda: [said for _, said in balancer.zone.received(part)] == [body])
     for server in balancer.zone:
         getattr(server, part).manner = "answer"
     return call, balancer.zone.received(part)[0][0]
@@ -68,7 +68,7 @@ def test_leader_change_aborts_open_call_and_reroutes_new_ones(balancer: Balancer
     balancer.zone.lead("fe3")
     wait_until("the call is cut", hanging.done)
     assert hanging.result().status in (0, 502)
-    wait_until("another answers", lambda: balancer.ask(name, "next").server == "fe3")
+    wait_until("another server responds", lambda: balancer.ask(name, "next").server == "fe3")
     # The aborted call is not sent to another server.
     assert balancer.zone.received(part).count(("fe1", "hangs")) == 1
     assert [who for who, body in balancer.zone.received(part) if body == "hangs"] == ["fe1"]
@@ -79,7 +79,7 @@ def test_gracefully_stopping_frontend_finishes_open_calls_and_gets_no_new_ones(b
     part = PARTS[name]
     open_, ends = under_way(balancer, name, "open", "late")
     balancer.zone[ends].agent.leaves = True
-    wait_until("it gets nothing new", lambda: ends not in balancer.proxy.up(name))
+    wait_until("the server gets no new calls", lambda: ends not in balancer.proxy.up(name))
     others = balancer.begin(name, "new")
     if name == "api_read":
         assert others.result().server != ends
@@ -89,14 +89,14 @@ def test_gracefully_stopping_frontend_finishes_open_calls_and_gets_no_new_ones(b
     getattr(balancer.zone[ends], part).go_on.set()
     assert (open_.result().status, open_.result().server) == (200, ends)
     balancer.zone[ends].agent.leaves = False
-    wait_until("it is back", lambda: ends in balancer.proxy.up(name))
+    wait_until("the server is up again", lambda: ends in balancer.proxy.up(name))
 
 
 def test_followers_are_polled_slowly_but_a_new_leader_is_found_at_once(balancer: Balancer) -> None:
     """Users wait for the new leader, so its agent answers the pending long poll immediately."""
     follower = balancer.zone["fe2"].agent
     before = follower.asked
-    assert wait_until("it is asked five times more", lambda: follower.asked >= before + 5, 5) > 5 / 3
+    assert wait_until("the follower gets five more checks", lambda: follower.asked >= before + 5, 5) > 5 / 3
 
     def found() -> float:
         """Return the slower of two detections, because one may coincide with a new check by chance."""
@@ -115,14 +115,14 @@ def test_followers_are_polled_slowly_but_a_new_leader_is_found_at_once(balancer:
 
 def test_server_with_stopped_agent_is_marked_down(balancer: Balancer) -> None:
     balancer.zone["fe1"].agent.close()
-    wait_until("fe1 is out", lambda: balancer.proxy.up("api") == [])
+    wait_until("fe1 is down", lambda: balancer.proxy.up("api") == [])
     wait_until("others are read", lambda: balancer.proxy.up("api_read") == ["fe2", "fe3"])
 
 
 def test_server_with_unresponsive_agent_is_marked_down(balancer: Balancer) -> None:
     """On a frozen host, the kernel accepts connections but the agent never responds."""
     balancer.zone["fe1"].agent.silent = True
-    wait_until("fe1 is out", lambda: balancer.proxy.up("api") == [])
+    wait_until("fe1 is down", lambda: balancer.proxy.up("api") == [])
 
 
 @pytest.mark.parametrize("manner", ["close", "reset"])
@@ -235,7 +235,7 @@ def test_keep_alive_connection_survives_a_reload(balancer: Balancer) -> None:
         kept = page.sock
         assert kept is not None
         balancer.proxy.reload()
-        assert select.select([kept], [], [], 1.0)[0] == [], "the old process closed it"
+        assert select.select([kept], [], [], 1.0)[0] == [], "the old process closed the connection"
         after = loaded()
     assert (after.status, after.headers["Connection"]) == (before.status, "close")
 
@@ -271,7 +271,7 @@ def test_fake_oned_crashes_on_direct_client_aborts() -> None:
     oned = Busy("127.0.0.1", free_port(), "busy")
     assert abort(f"http://127.0.0.1:{oned.port}/RPC2", "", 20, 20, ["connect"]) == {"connect": 20}
     oned.make_room(20)
-    wait_until("it has ended", lambda: oned.ended)
+    wait_until("oned has crashed", lambda: oned.ended)
 
 
 def test_drained_server_is_removed_from_all_backends(balancer: Balancer) -> None:

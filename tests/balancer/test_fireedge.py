@@ -254,7 +254,7 @@ def test_upload_is_streamed_and_has_a_long_timeout(web: Web) -> None:
 
     def pieces() -> Iterator[bytes]:
         yield piece
-        wait_until("the web machine has the first piece", lambda: machine.bytes == len(piece))
+        wait_until("the web host has the first chunk", lambda: machine.bytes == len(piece))
         yield piece
 
     size = {"Content-Length": str(2 * len(piece))}

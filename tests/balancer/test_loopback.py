@@ -76,10 +76,10 @@ def test_local_oned_is_preferred_with_fallback_to_another(tmp_path: Path) -> Non
         assert {web.ask("oned") for _ in range(6)} == {(200, "fe2")}
         # Send no call during the switch: a connection reset before oned accepts it crashes oned (see reset_guard).
         web.zone["fe2"].agent.serves = False
-        wait_until("its own is out", lambda: "fe2" not in web.proxy.up("oned"))
+        wait_until("the local oned is down", lambda: "fe2" not in web.proxy.up("oned"))
         assert web.ask("oned") == (200, "fe1")
         web.zone["fe2"].agent.serves = True
-        wait_until("its own is back", lambda: "fe2" in web.proxy.up("oned"))
+        wait_until("the local oned is up", lambda: "fe2" in web.proxy.up("oned"))
         assert web.ask("oned") == (200, "fe2")
 
 
@@ -87,7 +87,7 @@ def test_dedicated_web_host_uses_the_first_available_frontend(tmp_path: Path) ->
     with serving(tmp_path, "web1") as web:
         assert web.ask("oned") == (200, "fe1")
         web.zone["fe1"].agent.close()
-        wait_until("another serves", lambda: web.ask("oned") == (200, "fe2"))
+        wait_until("another oned responds", lambda: web.ask("oned") == (200, "fe2"))
 
 
 def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
@@ -96,7 +96,7 @@ def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
         web.zone.lead("fe3")
         wait_until("the new leader's answers", lambda: web.ask("flow") == (200, "fe3"))
         web.zone.lead()
-        wait_until("nobody's answers", lambda: web.ask("flow")[0] == 503)
+        wait_until("no OneFlow responds", lambda: web.ask("flow")[0] == 503)
 
 
 @pytest.mark.parametrize("manner", ["close", "reset"])
@@ -115,7 +115,7 @@ def test_proxy_started_before_the_agents_serves_once_they_appear(tmp_path: Path)
     zone.close()
     web = Web(tmp_path, "fe1", zone)
     with web.proxy.running():
-        wait_until("nobody is up", lambda: web.proxy.up("oned") == web.proxy.up("flow") == [])
+        wait_until("all servers are down", lambda: web.proxy.up("oned") == web.proxy.up("flow") == [])
         assert web.ask("oned")[0] == web.ask("flow")[0] == 503
         there = Zone(ports)
         try:

@@ -1,4 +1,4 @@
-"""Run the client outside: `python -m tests.client --help`."""
+"""Run the load client from the command line: `python -m tests.client --help`."""
 
 from __future__ import annotations
 
@@ -14,16 +14,18 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.client", description=__doc__)
     parser.add_argument("--server", required=True, metavar="URL", help="endpoint of the API")
     parser.add_argument("--auth-file", type=Path, required=True, help="file with user:password (never an argument)")
-    parser.add_argument("--prefix", required=True, help="what the names of this run's documents begin with")
+    parser.add_argument("--prefix", required=True, help="name prefix of this run's documents")
     parser.add_argument("--log", type=Path, required=True, help="JSON lines, one per call; must not exist yet")
-    parser.add_argument("--seconds", type=float, default=120.0, help="end after this many seconds at the latest")
-    parser.add_argument("--stop-file", type=Path, help="file that will hold the epoch second at which to end")
-    parser.add_argument("--read-server", default="", metavar="URL", help="endpoint to read from, if it is another")
+    parser.add_argument("--seconds", type=float, default=120.0, help="maximum duration in seconds")
+    parser.add_argument("--stop-file", type=Path, help="file that will hold the Unix time at which to stop")
+    parser.add_argument("--read-server", default="", metavar="URL", help="endpoint for reads; default: --server")
     parser.add_argument("--interval", type=float, default=0.2, help="seconds between two writes")
-    parser.add_argument("--timeout", type=float, default=1.5, help="seconds after which a call is given up")
-    parser.add_argument("--read-interval", type=float, default=0.0, help="seconds between two reads; 0: as writes")
+    parser.add_argument("--timeout", type=float, default=1.5, help="timeout of a call in seconds")
+    parser.add_argument(
+        "--read-interval", type=float, default=0.0, help="seconds between two reads; 0: same as --interval"
+    )
     parser.add_argument("--web", default="", metavar="URL", help="address of the web interface, to log in there too")
-    parser.add_argument("--ca", default="", help="file with the certificate that vouches for https")
+    parser.add_argument("--ca", default="", help="CA certificate file for HTTPS")
     options = parser.parse_args()
     plan = Plan(
         server=options.server,

@@ -1,6 +1,6 @@
-"""Clients that give up in masses, each in the rudest way that TCP has: bounded in count, time and number at once.
+"""Abort many calls with a TCP reset, bounded in count, time and concurrency.
 
-python -m tests.client.abort --url https://ADDRESS:PORT/RPC2 --ca FILE    what it does is in KINDS
+python -m tests.client.abort --url https://ADDRESS:PORT/RPC2 --ca FILE    KINDS lists the points of abort
 """
 
 from __future__ import annotations
@@ -110,7 +110,7 @@ def abort(
 ) -> Counter[str]:
     """Abort `count` calls, or as many as fit in `seconds`. Return the counts by kind, with failures as `refused`."""
     if not 0 < count <= MOST or not 0 < seconds <= LONGEST:
-        raise ValueError(f"{count} aborts in {seconds:g} s: up to {MOST} in {LONGEST:g} s may be made")
+        raise ValueError(f"{count} aborts in {seconds:g} s: the limit is {MOST} in {LONGEST:g} s")
     target = Target(url, ca)
     end = time.monotonic() + seconds
     turns = itertools.islice(itertools.cycle(kinds), count)
@@ -140,10 +140,10 @@ def main() -> int:
     """Parse the arguments, run the aborts and print the counts."""
     parser = argparse.ArgumentParser(prog="python -m tests.client.abort", description=__doc__)
     parser.add_argument("--url", required=True, help="endpoint of the API, at a lab's address")
-    parser.add_argument("--ca", default="", help="file with the certificate that vouches for https")
-    parser.add_argument("--count", type=int, default=600, help=f"how many, at most {MOST}")
-    parser.add_argument("--seconds", type=float, default=20.0, help=f"end after this time, at most {LONGEST:g}")
-    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS), help="which ways, in turn")
+    parser.add_argument("--ca", default="", help="CA certificate file for HTTPS")
+    parser.add_argument("--count", type=int, default=600, help=f"number of aborts, at most {MOST}")
+    parser.add_argument("--seconds", type=float, default=20.0, help=f"maximum duration in seconds, at most {LONGEST:g}")
+    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS), help="kinds of abort, used in turn")
     options = parser.parse_args()
     print(dict(abort(options.url, options.ca, options.count, options.seconds, options.kinds)))
     return 0

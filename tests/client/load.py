@@ -32,7 +32,7 @@ class Load:
     def __init__(self, url: str, ca: str, per_second: int, timeout: float) -> None:
         """Reject a rate outside the limit for tests."""
         if not 0 < per_second <= MOST_PER_SECOND:
-            raise ValueError(f"{per_second} requests a second: from 1 to {MOST_PER_SECOND} may be asked")
+            raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MOST_PER_SECOND}")
         self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
         self._stop = threading.Event()
         self._under_way: list[Future[Asked]] = []

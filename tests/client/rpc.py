@@ -88,7 +88,7 @@ def request(
             response = connection.getresponse()
             return Response(response.status, response.headers, response.read())
         except (OSError, http.client.HTTPException) as error:
-            raise NotAnsweredError(f"no whole answer: {type(error).__name__} {error}") from error
+            raise NotAnsweredError(f"incomplete response: {type(error).__name__} {error}") from error
     finally:
         connection.close()
 
@@ -106,7 +106,7 @@ def call(endpoint: str, method: str, arguments: tuple[object, ...], timeout: flo
     try:
         (answer,), _ = xmlrpc.client.loads(response.body)
     except (ExpatError, xmlrpc.client.Error) as error:
-        return Answer("unknown", None, f"no whole answer: HTTP {response.status}, {error}", *who)
+        return Answer("unknown", None, f"incomplete response: HTTP {response.status}, {error}", *who)
     if isinstance(answer, list) and len(answer) >= 2 and answer[0] is True:
         return Answer("acknowledged", answer[1], "", *who)
     return Answer("failed", None, f"refused: {answer!r}", *who)

@@ -14,20 +14,20 @@ from tests.pace import TIMEOUT_S
 
 @pytest.mark.parametrize(("count", "seconds"), [(0, 1), (5001, 1), (1, 0), (1, 61)])
 def test_count_or_duration_out_of_bounds_is_rejected(count: int, seconds: float) -> None:
-    with pytest.raises(ValueError, match="may be made"):
+    with pytest.raises(ValueError, match="the limit is"):
         abort("http://127.0.0.1:1/RPC2", count=count, seconds=seconds)
 
 
 def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
     """When a lab's bridge is gone, the default route would still carry its traffic."""
-    monkeypatch.setattr("socket.create_connection", lambda *_: pytest.fail("it was asked"))
+    monkeypatch.setattr("socket.create_connection", lambda *_: pytest.fail("a connection was attempted"))
     with pytest.raises(NotReachedError, match="the lab is gone"):
         abort("https://198.51.100.10:2633/RPC2")
 
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
-    """Observed on the server side, without TLS."""
+    """The server observes the resets, without TLS."""
     ends: list[str] = []
     with socket.create_server(("127.0.0.1", 0)) as server:
 

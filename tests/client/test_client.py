@@ -140,7 +140,7 @@ def test_write_to_a_dead_server_is_a_definite_failure(run: Run) -> None:
 
 def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
     """If a lab and its bridge are removed while the client runs, no packet may leave this host."""
-    monkeypatch.setattr("http.client.HTTPConnection.connect", lambda self: pytest.fail(f"{self.host} was asked"))
+    monkeypatch.setattr("http.client.HTTPConnection.connect", lambda self: pytest.fail(f"{self.host} was contacted"))
     assert call("http://198.51.100.10:2633/RPC2", "system.listMethods", (), 1).outcome == "failed"
 
 
@@ -194,5 +194,5 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
 )
 def test_unbounded_plan_is_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""
-    with pytest.raises(ValueError, match="wants a server"):
+    with pytest.raises(ValueError, match="needs a server"):
         Plan(**{"server": "x", "session": "s", "prefix": "p-", **broken})  # type: ignore[arg-type]

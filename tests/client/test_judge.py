@@ -142,7 +142,7 @@ def test_log_with_duplicate_names_is_rejected() -> None:
         judge_ledger([*TRIAL, make("write", 50.0, "acknowledged", name="p-9")], {"fe1": HELD}, "p-")
 
 
-def test_log_line_round_trip() -> None:
+def test_call_round_trips_through_its_log_line() -> None:
     """Empty lines are skipped. Any other line that is not a call is an error."""
     assert from_lines([TRIAL[3].to_line() + "\n", "\n"]) == [TRIAL[3]]
     with pytest.raises(TypeError):
@@ -150,11 +150,11 @@ def test_log_line_round_trip() -> None:
 
 
 def test_long_timeout_client_may_lose_only_calls_on_the_failed_server() -> None:
-    """It must not lose a call that reached no server, or one sent after the balancers detected the failure."""
+    """The client must not lose a call that reached no server, or one sent after the balancers detected the failure."""
     calls = [
         make("write", 9.0, "acknowledged"),
         make("write", 10.4, "unknown", took=1.0, name="had"),
-        dataclasses.replace(make("write", 10.6, "unknown", name="told"), reason="no whole answer: HTTP 503, x"),
+        dataclasses.replace(make("write", 10.6, "unknown", name="told"), reason="incomplete response: HTTP 503, x"),
         make("write", 13.0, "unknown", name="late"),
     ]
     assert [call.name for call in judge_patience(calls, FAULT)] == ["told", "late"]

@@ -47,5 +47,5 @@ def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
 
 @pytest.mark.parametrize("pace", [0, 51])
 def test_rate_out_of_bounds_is_rejected(pace: int) -> None:
-    with pytest.raises(ValueError, match="requests a second"):
+    with pytest.raises(ValueError, match="requests per second"):
         Load("http://127.0.0.1:1", "", pace, 1)

@@ -69,7 +69,7 @@ def test_lost_session_is_detected_and_login_starts_a_new_one() -> None:
 
 
 def test_wrong_password_error_page_and_dead_server_are_failures() -> None:
-    """None of these is mistaken for a lost session."""
+    """None of these failures is mistaken for a lost session."""
     site = Site()
     with site.served() as base:
         assert Browser(base, "oneadmin:other", "", TIMEOUT_S).login().outcome == "failed"

@@ -69,7 +69,7 @@ class Running:
     def ended(self, seconds: float) -> list[Call]:
         """Wait for the client to exit successfully, and return all calls."""
         self._process.wait(seconds)
-        assert self._process.returncode == 0, f"the client ended with {self._process.returncode}"
+        assert self._process.returncode == 0, f"the client exited with {self._process.returncode}"
         return self.calls()
 
     def wait_until_warm(self, kinds: Sequence[str]) -> None:
@@ -82,7 +82,7 @@ class Running:
                 return
             time.sleep(0.1)
         last = [*map(str, self.calls()[-3:])]
-        raise AssertionError(f"the client had no {WARM} of each of {kinds} before the fault: {last}")
+        raise AssertionError(f"the client had fewer than {WARM} successes of {kinds} before the fault: {last}")
 
 
 @contextlib.contextmanager

@@ -81,13 +81,13 @@ def webs(machine: Callable[..., Web]) -> tuple[Web, Web]:
 def test_login_and_logout_apply_to_all_web_hosts(webs: tuple[Web, Web]) -> None:
     a, b = webs
     token = a.login("ada")
-    wait_until("b knows her", lambda: b.knows("ada", token))
-    assert b.login("ada") == token, "b gives her second browser a token of its own"
+    wait_until("b knows ada", lambda: b.knows("ada", token))
+    assert b.login("ada") == token, "b issued a different token for the same user"
     assert not b.knows("ada", "forged")
     other = b.login("bob")
-    wait_until("a knows him", lambda: a.knows("bob", other))
+    wait_until("a knows bob", lambda: a.knows("bob", other))
     b.ask("logout", token=token)
-    wait_until("she is out", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
+    wait_until("ada is logged out", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
     assert a.knows("bob", other) and b.knows("bob", other)
 
 
@@ -107,7 +107,7 @@ def test_logins_and_logouts_propagate_quickly(webs: tuple[Web, Web]) -> None:
 def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, Web], cache: Cache) -> None:
     a, b = webs
     token = a.login("ada")
-    wait_until("b knows her", lambda: b.knows("ada", token))
+    wait_until("b knows ada", lambda: b.knows("ada", token))
     a.kill()
     assert b.knows("ada", token)
     cache.stop()
@@ -118,13 +118,13 @@ def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, W
     a.kill()
     b.kill()
     b.start()
-    assert b.knows("ada", token) and b.knows("bob", other), "its first answer is as good as any"
+    assert b.knows("ada", token) and b.knows("bob", other), "b knows the logins from its first response on"
 
 
 def test_hung_cache_does_not_delay_requests(webs: tuple[Web, Web], cache: Cache) -> None:
     a, b = webs
     token = a.login("ada")
-    wait_until("b knows her", lambda: b.knows("ada", token))
+    wait_until("b knows ada", lambda: b.knows("ada", token))
     cache.freeze()
     timed_out = "cannot share logins with other web hosts: timed out"
     wait_until("a logs the timeout", lambda: a.ask("expire") and timed_out in a.log.read_text())
@@ -133,41 +133,41 @@ def test_hung_cache_does_not_delay_requests(webs: tuple[Web, Web], cache: Cache)
     assert a.knows("ada", token) and a.knows("bob", other)
     assert a.ask("pending") == "true"
     cache.thaw()
-    wait_until("b knows him", lambda: b.knows("bob", other))
-    wait_until("a says so", lambda: a.log.read_text().endswith("logins are shared again\n"))
+    wait_until("b knows bob", lambda: b.knows("bob", other))
+    wait_until("a logs the recovery", lambda: a.log.read_text().endswith("logins are shared again\n"))
     assert len(a.log.read_text().splitlines()) == 2
 
 
 def test_host_frozen_during_a_logout_learns_of_it(webs: tuple[Web, Web], cache: Cache) -> None:
-    """This holds even after the token has left the cache, because the other hosts remember it."""
+    """The other hosts remember the logout even after the token has left the cache."""
     a, b = webs
     token = a.login("ada")
-    wait_until("b knows her", lambda: b.knows("ada", token))
+    wait_until("b knows ada", lambda: b.knows("ada", token))
     a.process.send_signal(signal.SIGSTOP)
     b.ask("logout", token=token)
-    wait_until("b knows her no more", lambda: not b.knows("ada", token))
+    wait_until("b no longer knows ada", lambda: not b.knows("ada", token))
     b.ask("later", seconds=100)
     before = held(cache)
     b.login("bob")
-    wait_until("the cache names him, and her no more", lambda: held(cache) != before)
+    wait_until("the cache has bob's login and not ada's", lambda: held(cache) != before)
     a.process.send_signal(signal.SIGCONT)
-    wait_until("a knows her no more", lambda: not a.knows("ada", token))
+    wait_until("a no longer knows ada", lambda: not a.knows("ada", token))
     assert not b.knows("ada", token)
 
 
 def test_login_expires_on_all_hosts(webs: tuple[Web, Web]) -> None:
     a, b = webs
     token = a.login("ada")
-    wait_until("b knows her", lambda: b.knows("ada", token))
+    wait_until("b knows ada", lambda: b.knows("ada", token))
     for web in webs:
         web.ask("later", seconds=3601)
-    wait_until("it ends", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
+    wait_until("the login expires", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
     assert a.login("ada", 7200) != token
 
 
 def test_cache_contents_are_not_plaintext(webs: tuple[Web, Web], cache: Cache) -> None:
     token = webs[0].login("ada")
-    wait_until("b knows her", lambda: webs[1].knows("ada", token))
+    wait_until("b knows ada", lambda: webs[1].knows("ada", token))
     assert len(held(cache)) > 40
     assert b"ada" not in held(cache)
 
@@ -175,7 +175,7 @@ def test_cache_contents_are_not_plaintext(webs: tuple[Web, Web], cache: Cache) -
 def test_host_with_another_key_shares_no_logins(webs: tuple[Web, Web], machine: Callable[..., Web]) -> None:
     other = machine("c", key="o" * 32)
     token = webs[0].login("ada")
-    wait_until("b knows her", lambda: webs[1].knows("ada", token))
+    wait_until("b knows ada", lambda: webs[1].knows("ada", token))
     assert not other.knows("ada", token)
 
 

@@ -80,11 +80,11 @@ def test_logins_and_logouts_survive_the_loss_of_either_cache(webs: tuple[Web, We
     caches[0].freeze()
     b.ask("logout", token=ada)
     eve = b.login("eve")
-    wait_until("a heard of it by the second", lambda: a.knows("eve", eve) and not a.knows("ada", ada))
+    wait_until("a gets the changes from the second cache", lambda: a.knows("eve", eve) and not a.knows("ada", ada))
     caches[0].thaw()
     caches[1].stop()
     zoe = a.login("zoe")
-    wait_until("b hears of her by the first", lambda: b.knows("zoe", zoe))
+    wait_until("b gets zoe's login from the first cache", lambda: b.knows("zoe", zoe))
     for web in webs:
         assert [web.knows(user, token) for user, token in (("ada", ada), ("bob", bob), ("eve", eve))] == [
             False,

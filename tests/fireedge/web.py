@@ -48,7 +48,7 @@ class Web:
 
     def start(self) -> None:
         self.begin()
-        wait_until("it answers", self._answers)
+        wait_until("the web host responds", self._answers)
 
     def begin(self) -> None:
         with self.log.open("a") as log:

@@ -136,7 +136,7 @@ def test_the_configuration_has_no_private_key():
 
 @pytest.mark.parametrize("path", ["/status/", "/status/status.js", "/status/graphs/hour", "/status/../probes"])
 @pytest.mark.parametrize("session", ["", "oneadmin:wrong", "oneadmin:"])
-def test_the_page_needs_a_login(config, server, path, session):
+def test_status_page_requires_a_login(config, server, path, session):
     assert status(config, "/status/status.js", SESSION) == 200
     assert status(config, path, session) == 401
 

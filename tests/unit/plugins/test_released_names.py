@@ -19,7 +19,7 @@ from lab.molecule.earlier import read_formats
 
 ROOT = Path(__file__).resolve().parents[3]
 PACKAGE = "ansible_collections.nebula.ha.plugins"
-# test_redirects.py checks that Ansible follows these.
+# test_redirects.py checks that Ansible follows these redirects.
 REDIRECTS = yaml.safe_load((ROOT / "meta/runtime.yml").read_text(encoding="utf-8"))["import_redirection"]
 
 # Names without an alias, by released module. The changelog lists them as removed.
@@ -28,7 +28,7 @@ REMOVED = {
     "module_utils.bootstrap": "AGAIN ANEW NEW",
     # The check reads Alertmanager's metrics with other queries.
     "module_utils.cloud.checks.monitoring": "UNDELIVERED",
-    # These tables were split among cloud/checks.
+    # These tables were split among the modules of cloud/checks.
     "module_utils.cloud.judge": "CODES CONSEQUENCES DEAD LOGIN_STEPS UNREACHABLE",
     # The probes moved to cloud/checks, which imports this module, and most now take one mapping of options.
     "module_utils.cloud.looks": (

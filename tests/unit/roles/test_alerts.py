@@ -14,7 +14,7 @@ PLAY = """
 """
 
 
-def test_mail_and_a_chat_behind_a_proxy(tmp_path):
+def test_mail_chat_and_proxy_settings_reach_alertmanager(tmp_path):
     variables = {
         "one_alert_email": "ops@example.org",
         "one_smtp_server": "mail.example.org",

@@ -107,7 +107,7 @@ def test_request_leaves_out_a_fenced_host_and_its_vms():
         ({"zone": "<NEBULA_HA_PAUSED>YES</NEBULA_HA_PAUSED>"}, []),
     ],
 )
-def test_plan_is_checked_against_the_current_state(now, moved):
+def test_drs_plan_is_checked_against_the_current_state(now, moved):
     documents = {
         "one.system.config": f"<C><MAX_ACTIONS_PER_HOST>{now.get('per_host', 1)}</MAX_ACTIONS_PER_HOST>"
         "<MAX_ACTIONS_PER_CLUSTER>30</MAX_ACTIONS_PER_CLUSTER></C>",

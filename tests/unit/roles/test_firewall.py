@@ -17,7 +17,7 @@ from tests.balancer.proxy import rendered
 CHECK = "mount --bind /dev/null /etc/protocols && exec nft --check --file"
 
 
-@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="wants root and nftables")
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nftables")
 def test_balancer_rules_load_without_etc_protocols(tmp_path: Path) -> None:
     """The file is in the package netbase, which minimal Debian images lack."""
     hosts = {"lb1": {"one_address": "192.0.2.11"}, "lb2": {"one_address": "192.0.2.12"}}

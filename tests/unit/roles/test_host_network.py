@@ -68,12 +68,12 @@ def play(folder: Path, role_variables: dict[str, Any] | None = None, **variables
     return done.returncode, log.read_text().splitlines()
 
 
-def test_hosts_take_turns_between_the_gates_while_ha_is_paused(tmp_path: Path) -> None:
+def test_hosts_change_one_at_a_time_between_health_checks_while_ha_is_paused(tmp_path: Path) -> None:
     steps = [f"{host} {step}" for host in "ac" for step in ("gate", "pause", "change", "gate", "resume")]
     assert play(tmp_path) == (0, steps)
 
 
-def test_a_new_cloud_has_no_gates(tmp_path: Path) -> None:
+def test_new_cloud_skips_the_health_checks_around_a_network_change(tmp_path: Path) -> None:
     assert play(tmp_path, running=False) == (0, ["a change", "c change"])
 
 

@@ -4,7 +4,7 @@
 from .pretended import played, role
 
 
-def test_own_addresses_are_exceptions(tmp_path):
+def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
     hosts = {"fe1": {"one_address": "192.0.2.11"}, "fe2": {"ansible_host": "198.51.100.12"}}
     variables = {
         "one_http_proxy": "proxy.test:3128",

@@ -100,7 +100,7 @@ def test_empty_marker_file_means_leader() -> None:
     assert plan("", units(), None) == [Command("start", name) for name in STARTED]
 
 
-def test_units_are_read() -> None:
+def test_unit_states_are_parsed_from_systemctl() -> None:
     text = (
         "Id=a.service\nLoadState=loaded\nActiveState=active\n\nId=b.timer\nLoadState=not-found\nActiveState=inactive\n"
     )
@@ -168,7 +168,7 @@ def test_failure_of_one_unit_does_not_block_the_others(machine: Machine) -> None
         f"<3>systemctl --no-block start {name}: Failed to start {name}: no" for name in (FLOW, HOOKS)
     ]
     assert machine.told() == orders("start", *STARTED)
-    assert not machine.memory.exists(), "hooks that were not started are not known"
+    assert not machine.memory.exists(), "a failed start must not be recorded"
 
 
 @pytest.mark.parametrize("led", [True, False])

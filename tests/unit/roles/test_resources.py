@@ -27,7 +27,7 @@ def test_virtual_ip_comes_before_image_downloads():
     assert list(SITE).index("Install the load balancers") < list(SITE).index(RESOURCES)
 
 
-def test_site_continues_and_fails_at_the_end(tmp_path):
+def test_site_continues_after_a_failed_resource_and_fails_at_the_end(tmp_path):
     modules, output = run_site(tmp_path, FAILED, 2, "--skip-tags=health")
     assert modules == ["resources", "rebalancing", "ping", "ping"]
     assert FAILURE in output.partition("the next run retries")[2]
@@ -41,6 +41,6 @@ def test_only_failures_of_single_resources_are_deferred(tmp_path, result, status
     assert ("ping" in modules) is later
 
 
-def test_role_alone_fails_at_once(tmp_path):
+def test_role_run_alone_fails_at_once_on_a_failed_resource(tmp_path):
     calls = played(tmp_path, role("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
     assert [module for _host, module, _arguments in calls] == ["resources"]

@@ -76,7 +76,7 @@ def test_only_changed_logs_are_sent(folders: tuple[Path, Path]) -> None:
     assert json.loads((web / "vms/.fe1.json").read_text()) == scan(front)
     (web / "vms/7.log").unlink()
     assert sender.send(front) == machine().send(front) == ""
-    assert not (web / "vms/7.log").exists(), "what did not change was sent again"
+    assert not (web / "vms/7.log").exists(), "an unchanged log was sent again"
     with (front / "7.log").open("a") as log:
         log.write("\n" + line(3))
     assert sender.send(front) == ""
@@ -105,7 +105,7 @@ def test_forwarder_keeps_running_and_sends_new_logs(folders: tuple[Path, Path]) 
             sender.kill()
 
 
-def test_front_ends_send_to_every_web_host(tmp_path: Path) -> None:
+def test_front_ends_send_vm_logs_to_every_web_host(tmp_path: Path) -> None:
     answers: dict[str, Any] = {"all": {"service": [{"restart": []}]}}
 
     def service(*web_servers: str) -> Any:

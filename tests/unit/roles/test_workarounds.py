@@ -92,7 +92,7 @@ class Told:
             "logs": ("nebula-logs.timer" in self.runs, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY
-        assert [name for name, signs in found.items() if len(set(signs)) > 1] == [], "switched off by half"
+        assert [name for name, signs in found.items() if len(set(signs)) > 1] == [], "only partly disabled"
         return {name for name, signs in found.items() if all(signs)}
 
 

@@ -107,7 +107,7 @@ def test_installed_packages_are_added_to_the_facts(monkeypatch: pytest.MonkeyPat
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
-def test_the_policy_applies_to_this_apt_only(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
+def test_policy_rc_d_applies_only_to_this_apt_run(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
     proxy = [{"http_proxy": "http://proxy.example.com"}]
     calls = []
 

@@ -33,7 +33,9 @@ def test_a_renamed_disk_is_found_by_its_label(tmp_path: Path, commands: list[lis
 
 
 @pytest.mark.parametrize("uuid", ["gone", "", None])
-def test_no_other_disk_is_used(tmp_path: Path, commands: list[list[str]], uuid: str | None) -> None:
+def test_osd_activation_fails_instead_of_using_another_disk(
+    tmp_path: Path, commands: list[list[str]], uuid: str | None
+) -> None:
     if uuid is not None:
         (tmp_path / "fsid").write_text(uuid)
     assert (activate.main([str(tmp_path)]), commands) == (1, [])

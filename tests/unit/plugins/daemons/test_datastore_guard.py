@@ -80,11 +80,11 @@ def test_rsync_backup_has_shorter_ids():
     assert admits(Policy(), "STAT", stat("rsync://100//0:0a1b2c/disk.0.0", "rsync"))
 
 
-def test_grant_expires(restoring):
+def test_restore_grant_expires(restoring):
     assert not admits(restoring, "CP", copy(), GRANT_LIFETIME_S + 1)
 
 
-def test_administrator_needs_no_grant():
+def test_administrator_copies_a_backup_without_a_restore_grant():
     assert admits(Policy(), "CP", copy(user="admin", gid=0))
 
 
@@ -133,7 +133,7 @@ def test_malformed_path_is_refused_before_the_driver_measures_it(path, driver):
 
 
 @pytest.mark.parametrize("job", ["3'", "3\n", "3</BACKUP_JOB_ID><SIZE>1</SIZE><BACKUP_JOB_ID>3"])
-def test_job_id_must_be_a_number(job):
+def test_backup_job_id_must_be_a_number(job):
     assert not admits(Policy(), "STAT", stat(URL, job=job))
 
 

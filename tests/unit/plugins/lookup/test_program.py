@@ -24,7 +24,7 @@ ENTRIES = {
     "leader_services": ["reconcile", "lost_uploads"],
     "vm_logs": ["forwarder"],
 }
-# These have no role of the same name.
+# These programs have no role of the same name.
 ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor"]}
 
 

@@ -19,7 +19,15 @@ FRONTENDS = ["fe1", "fe2", "fe3"]
 @pytest.mark.parametrize(
     "run",
     [list(CLOUD), FRONTENDS, [*FRONTENDS, "n1"], ["web1"], ["cache1", "lb1"], ["lb1"], []],
-    ids=["all", "front-ends", "a node with them", "the web tier", "a cache and a balancer", "a balancer", "nothing"],
+    ids=[
+        "all",
+        "front-ends",
+        "front-ends and a node",
+        "the web tier",
+        "a cache and a balancer",
+        "a balancer",
+        "nothing",
+    ],
 )
 def test_valid_limits_pass(run: list[str]) -> None:
     assert limit_faults(CLOUD, run) == []

@@ -132,7 +132,7 @@ def test_any_input_is_parsed_or_rejected(variable: str, typed: Any) -> None:
     if isinstance(found, InvalidSetting):
         assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()
     else:
-        assert read(variable, found) == found, "what was read is read as itself"
+        assert read(variable, found) == found, "parsing is idempotent"
 
 
 def test_unknown_variable_warning_suggests_the_closest_name() -> None:

@@ -135,7 +135,7 @@ class Oned(Answering):
         return 0
 
     def _zone_rename(self, _zone_id: int, name: str) -> int:
-        assert self.enabled, "a disabled zone refuses it"
+        assert self.enabled, "a disabled zone refuses the rename"
         self.zone_name = name
         return 0
 
@@ -163,7 +163,7 @@ class Oned(Answering):
         return f"<USER><ID>0</ID><NAME>oneadmin</NAME><PASSWORD>{self.password}</PASSWORD></USER>"
 
     def _user_login(self, user: str, token: str, seconds: int, _group: int) -> str:
-        assert seconds == -1, "it would end while the servers use it"
+        assert seconds == -1, "the token would expire while the servers use it"
         self._everywhere(lambda server: server.sessions.add(f"{user}:{token}"))
         return token
 

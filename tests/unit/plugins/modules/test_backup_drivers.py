@@ -64,7 +64,7 @@ def correct(run, tmp_path):
     return runner
 
 
-def test_correction_is_written_before_the_driver_loads_it(correct, tmp_path):
+def test_backup_driver_patch_is_written_before_the_line_that_loads_it(correct, tmp_path):
     fix, driver = tmp_path / "tm/lib/fix.rb", tmp_path / DRIVER
     lines = LOAD, {**LOAD, "line": "load more"}
     predicted = correct(*lines, check=True)

@@ -54,7 +54,7 @@ def running(ceph: FakeCeph) -> list[str]:
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_the_cluster_gets_what_is_missing(run: Run, ceph: FakeCeph, check: bool) -> None:
+def test_missing_cluster_resources_are_created(run: Run, ceph: FakeCeph, check: bool) -> None:
     users = {"client.one": {"mon": "allow r"}}
     result = run("ceph_cluster", check=check, settings={"mon_lease": 5}, secret=SECRET, users=users)
     assert result["commands"] == ["ceph config set global mon_lease 5", "ceph auth import -i - # client.one"]
@@ -72,7 +72,7 @@ def test_existing_pools_are_unchanged_but_must_be_active(run: Run, ceph: FakeCep
     assert "145 placement groups are not active" in run("ceph_cluster", pools=pools, wait=0)["msg"]
 
 
-def test_users_need_the_secret(run: Run, ceph: FakeCeph) -> None:
+def test_ceph_users_cannot_be_created_without_the_secret(run: Run, ceph: FakeCeph) -> None:
     assert run("ceph_cluster", users={"client.one": {}})["failed"]
     assert ceph.changes == []
 

@@ -110,7 +110,7 @@ def test_copies_are_serialized_and_stale_dumps_removed(
         second = threads.submit(run, "database_clone", **machine.arguments(servers[1]))
         with pytest.raises(TimeoutError):
             second.result(timeout=2)
-        assert not machine.seen.exists(), "the peer was asked while another copy was under way"
+        assert not machine.seen.exists(), "the peer was contacted during another copy"
         fcntl.flock(turn, fcntl.LOCK_UN)
         assert second.result(timeout=TIMEOUT_S)["index"] == 42
     assert list(machine.scratch.iterdir()) == []

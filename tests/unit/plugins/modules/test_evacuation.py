@@ -78,7 +78,7 @@ class Cloud(Pools):
 
     def _vm_migrate(self, number: int, target: int, live: bool, enforce: bool, datastore: int, kind: int) -> int:
         assert (live, enforce, datastore, kind) == (True, True, -1, 0)
-        assert target == 1 or self.nodes[0].probes == [DISABLED], "others may still come"
+        assert target == 1 or self.nodes[0].probes == [DISABLED], "the node must be disabled before its VMs migrate"
         guest = next(guest for guest in self.guests if guest.id == number)
         ((_state, node),) = guest.looks
         guest.past = str(node)
@@ -166,7 +166,7 @@ def test_a_migration_of_a_killed_run_is_awaited(run: Run, auth: str) -> None:
         assert guest.looks == [(RUNNING, 2)]
 
 
-def test_the_recorded_vms_return(run: Run, auth: str) -> None:
+def test_evacuated_vms_return_to_their_node(run: Run, auth: str) -> None:
     with Cloud(guests=[*(Guest(number, [(RUNNING, 1)]) for number in (5, 6, 7)), Guest(8, [(RUNNING, 2)])]) as cloud:
         go(run, cloud, auth, remember=True)
         assert go(run, cloud, auth, remember=True)["changed"] is False
@@ -183,7 +183,7 @@ def test_the_recorded_vms_return(run: Run, auth: str) -> None:
         assert go(run, cloud, auth, state="returned")["changed"] is False
 
 
-def test_a_repeated_evacuation_adds_to_the_record(run: Run, auth: str) -> None:
+def test_repeated_evacuation_extends_the_list_of_vms_to_return(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 2)]), Guest(6, [(RUNNING, 1)])], record="5:0:2 6:0:3") as cloud:
         go(run, cloud, auth, remember=True)
         assert cloud.record == "5:0:2 6:0:2"

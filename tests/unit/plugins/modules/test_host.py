@@ -51,7 +51,7 @@ def test_a_host_that_is_not_monitored_is_probed_at_once(run: Run, auth: str, sta
     with Pools(nodes=[Node(0, "kvm1", probes=[state])]) as oned:
         result = go(run, oned.port, auth)
         assert (result["failed"], result["changed"], result["host"]["state"]) == (False, True, "MONITORED"), result
-        assert oned.writes == ["host.status"] * 2, "offline first: only then oned probes it at once"
+        assert oned.writes == ["host.status"] * 2, "offline first: only then does oned probe the host at once"
         assert go(run, oned.port, auth)["changed"] is False
 
 
@@ -63,7 +63,7 @@ def test_host_that_stays_in_error_is_reported_with_cause_and_fix(run: Run, auth:
         assert oned.writes == ["host.status"] * 2
     with Pools(probes=[INIT, ERROR]) as oned:
         assert MESSAGE.strip() in go(run, oned.port, auth, wait=30)["msg"]
-        assert oned.writes == ["host.allocate"] + ["host.status"] * 2, "a new one has a second chance"
+        assert oned.writes == ["host.allocate"] + ["host.status"] * 2, "a new host is probed a second time"
 
 
 def test_check_mode_predicts_changes_and_writes_nothing(run: Run, auth: str) -> None:
@@ -72,7 +72,7 @@ def test_check_mode_predicts_changes_and_writes_nothing(run: Run, auth: str) -> 
         assert added["changed"] and added["host"]["cluster"] == "other"
         moved = go(run, oned.port, auth, check=True, name="kvm2", vm_mad="qemu", state="disabled")
         assert moved["changed"] and "vm_mad qemu, cluster default, disabled" in moved["diff"]["after"]
-        assert go(run, oned.port, auth, check=True, name="kvm3")["changed"], "it would be probed again"
+        assert go(run, oned.port, auth, check=True, name="kvm3")["changed"], "the host would be probed again"
         assert go(run, oned.port, auth, check=True, name="kvm3", state="absent")["changed"]
         assert "kvm2 still has VMs (5)" in go(run, oned.port, auth, check=True, name="kvm2", state="absent")["msg"]
         assert oned.writes == []
@@ -94,7 +94,9 @@ def test_host_is_disabled_and_enabled_only_on_request(run: Run, auth: str) -> No
         assert (result["changed"], result["host"]["state"]) == (True, "DISABLED")
         assert go(run, oned.port, auth, state="disabled")["changed"] is False
         left = go(run, oned.port, auth)
-        assert (left["changed"], left["host"]["state"]) == (False, "DISABLED"), "present leaves a person's decision"
+        assert (left["changed"], left["host"]["state"]) == (False, "DISABLED"), (
+            "state=present keeps a disabled host disabled"
+        )
         assert "kvm1 is DISABLED: no VMs are scheduled on it until it is enabled." in left["warnings"]
         result = go(run, oned.port, auth, state="enabled")
         assert (result["changed"], result["host"]["state"]) == (True, "MONITORED")

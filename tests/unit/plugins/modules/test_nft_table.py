@@ -153,7 +153,7 @@ def test_missing_namespace_support_is_reported(run: Run, kernel: Path) -> None:
     assert result["failed"] and "not permitted. Try 'unshare" in result["msg"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="wants root and nftables")
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nftables")
 def test_table_is_compared_with_the_real_kernel(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The table briefly exists in this host's own namespace, but its chain has no hook."""
 

@@ -40,7 +40,7 @@ def go(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
     return dict(result["facts"])
 
 
-def test_facts_of_a_fresh_host(run: Run, root: Path) -> None:
+def test_facts_describe_a_fresh_host(run: Run, root: Path) -> None:
     facts = go(run, root)
     assert (facts["system"], facts["release"], facts["init"]) == ("debian", "12", "")
     assert facts["database"] == {"names": [], "ours": False, "populated": False}
@@ -49,7 +49,7 @@ def test_facts_of_a_fresh_host(run: Run, root: Path) -> None:
     assert facts["addresses"] is None or "127.0.0.1" in facts["addresses"]
 
 
-def test_facts_of_a_deployed_front_end(run: Run, root: Path) -> None:
+def test_facts_describe_a_deployed_front_end(run: Run, root: Path) -> None:
     for name in (preflight_facts.DATABASE_MARK, preflight_facts.NEBULA_MARK, "var/lib/mysql/opennebula/zone_pool.ibd"):
         put(root, name)
     for name in ("mysql", "sys", "notes", "performance_schema", "#innodb_redo"):
@@ -66,7 +66,7 @@ def test_facts_of_a_deployed_front_end(run: Run, root: Path) -> None:
     assert go(run, root, oneadmin_password=None)["opennebula"]["oneadmin_password_fits"] is None
 
 
-def test_facts_of_a_manually_installed_zone(run: Run, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     put(root, "var/lib/mysql/opennebula/zone_pool.ibd")
     put(
         root,
@@ -264,7 +264,7 @@ def reply(sender: bytes, address: str, operation: int = 2) -> bytes:
         ([reply(OWN, "192.0.2.100")], []),
         ([reply(OTHERS[0], "192.0.2.100", operation=1)], ["52:54:00:00:00:02"]),
     ],
-    ids=["silence", "one", "two at once", "another address", "ourselves", "one that announces itself"],
+    ids=["no reply", "one reply", "two replies", "other address", "own reply", "gratuitous ARP"],
 )
 def test_arp_probe_returns_the_macs_that_claim_an_address(
     frames: list[bytes], answers: list[str], monkeypatch: pytest.MonkeyPatch
@@ -275,7 +275,7 @@ def test_arp_probe_returns_the_macs_that_claim_an_address(
     assert preflight_facts.arp_answers("eth1", "192.0.2.100") == answers
     (question,) = wire.sent
     assert question[:6] == b"\xff" * 6 and question[6:12] == OWN
-    assert question[28:32] == bytes(4), "a question that names a sender changes what others remember"
+    assert question[28:32] == bytes(4), "a sender address would change other hosts' ARP caches"
     assert question[38:42] == socket.inet_aton("192.0.2.100")
 
 

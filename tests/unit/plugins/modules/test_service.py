@@ -190,7 +190,7 @@ def test_changed_unit_files_trigger_daemon_reload(
     machine.runs("mount@.service", NeedDaemonReload="no")
     assert run("service", files=files)["changed"] is False
     assert machine.orders == ["daemon-reload"]
-    assert service.find_affected_units(files, ["oned", "own.path"]) == [], "each is asked for once"
+    assert service.find_affected_units(files, ["oned", "own.path"]) == [], "each unit is queried once"
 
 
 def test_boot_time_configuration_is_applied_at_once(

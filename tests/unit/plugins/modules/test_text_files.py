@@ -42,7 +42,7 @@ def test_file_is_made_world_readable(run: Run, tmp_path: Path) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o644
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
 def test_file_owner_is_reset_to_root(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "one"
     path.write_text("text")
@@ -94,7 +94,7 @@ def test_directories_files_links_and_removals_converge(run, tmp_path):
 
 
 @as_root
-def test_secret_is_neither_returned_nor_logged_and_masks_nothing(run, tmp_path, monkeypatch):
+def test_secret_file_is_neither_returned_nor_logged_and_the_result_is_not_masked(run, tmp_path, monkeypatch):
     logged = []
     monkeypatch.setattr(AnsibleModule, "log", lambda _self, *args, **kwargs: logged.append((args, kwargs)))
     long, short = tmp_path / "nobody-0640", tmp_path / "short"

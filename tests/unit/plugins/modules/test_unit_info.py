@@ -58,7 +58,9 @@ def test_unit_is_stale_if_a_file_is_newer_than_its_process(
     assert look(run, old, other, tmp_path / "missing") == ("active", seconds > 0, False)
 
 
-def test_reload_clears_behind_but_not_stale(run: Run, systemd: dict[str, str], tmp_path: Path) -> None:
+def test_reload_clears_the_flag_behind_but_not_the_flag_stale(
+    run: Run, systemd: dict[str, str], tmp_path: Path
+) -> None:
     path = tmp_path / "conf"
     path.touch()
     now = time.monotonic()
@@ -88,7 +90,7 @@ def test_systemctl_failure_is_reported(run: Run, systemd: dict[str, str], monkey
     )
 
 
-def test_units_in_beside_are_included(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_units_of_the_option_beside_are_included(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     told = {
         "one": "ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n",
         "two": "ActiveState=inactive\nUnitFileState=enabled\nNeedDaemonReload=yes\n",

@@ -171,7 +171,7 @@ def test_check_mode_polls_once_and_never_fails(run: Run, auth: str, tmp_path: Pa
     assert go(run, str(tmp_path / "no"), free_port())["failed"]
 
 
-def test_two_black_holes_cost_one_timeout(run: Run, auth: str, clock: Clock) -> None:
+def test_two_unresponsive_servers_cost_one_timeout(run: Run, auth: str, clock: Clock) -> None:
     with Three() as three, Fake(clock.hang) as one, Fake(clock.hang) as two:
         entries = [*three.servers[0].servers, (3, "fe4", one.url), (4, "fe5", two.url)]
         for server in three.servers:

@@ -42,7 +42,7 @@ class Old(Oned):
         return super()._zone_raftstatus()
 
     def _user_update(self, user: int, template: str, merge: int) -> int:
-        assert (user, template, merge) == (1, "", 1), "it would write what it applied last"
+        assert (user, template, merge) == (1, "", 1), "the write must change nothing"
         self.apply()
         return 0
 
@@ -109,5 +109,5 @@ def test_record_that_fails_for_another_reason_is_not_skipped(
     result = run("zone_log", **where)
     assert result["failed"] and "record 2 cannot be applied for a reason other than its contents" in result["msg"]
     oned.version = "6.10.5"
-    assert not run("zone_log", **where)["changed"], "this release goes on by itself"
+    assert not run("zone_log", **where)["changed"], "this release skips a rejected record by itself"
     assert local.sql("SELECT * FROM opennebula.logdb") == before

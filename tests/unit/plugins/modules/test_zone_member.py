@@ -97,7 +97,7 @@ def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, machin
         ("INSERT INTO user_pool VALUES (2, 'me', '')", {"used": True}),
         ("UPDATE user_pool SET body = '<USER><PASSWORD>older</PASSWORD></USER>'", {"admits": False}),
     ],
-    ids=["a load that was interrupted", "no such zone", "never had a leader", "a document", "a user", "a password"],
+    ids=["interrupted import", "no such zone", "never had a leader", "a document", "a user", "a password"],
 )
 def test_database_state_is_classified(
     run: Run, machine: Path, database: Server, change: str, expected: dict[str, bool]
@@ -149,7 +149,9 @@ def test_enabled_and_closed_are_read_from_units(run: Run, machine: Path, monkeyp
 
 
 @pytest.mark.parametrize(("given", "stale"), [("stale", True), ("outdated", True), ("database_stale", False)], ids=str)
-def test_staleness_arguments_are_passed_through(run: Run, machine: Path, given: str, stale: bool) -> None:
+def test_staleness_options_are_reported_and_can_mark_the_server_stale(
+    run: Run, machine: Path, given: str, stale: bool
+) -> None:
     member = go(run, machine, **{given: True})
     assert (member[given], member["stale"]) == (True, stale)
     assert not go(run, machine)[given]

@@ -43,7 +43,7 @@ def test_rename_without_a_response_fails(run: Run, auth: str) -> None:
         oned.trouble["zone.rename"] = "lose"
         result = go(run, oned.port, auth, name="Lisbon")
         assert oned.calls == ["zone.info", "zone.rename"]
-        assert result["failed"], "nobody said that it was applied"
+        assert result["failed"], "no response confirmed the rename"
         assert "Cannot update zone Lisbon" in result["msg"]
 
 

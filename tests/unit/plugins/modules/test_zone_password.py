@@ -41,7 +41,7 @@ def test_state_known_adds_the_new_password_on_every_server(run: Run, auth: Path,
     leader, follower = zone
     result = go(run, leader.port, auth, "known")
     assert (result["failed"], result["changed"], result["servers"]) == (False, True, ["fe1", "fe2"]), result
-    assert follower.sessions == {SESSION, f"oneadmin:{NEXT}"}, "the old one counts, too"
+    assert follower.sessions == {SESSION, f"oneadmin:{NEXT}"}, "the old password is still valid"
     assert not go(run, leader.port, auth, "known")["changed"]
     assert leader.calls.count("user.login") == 1
 
@@ -70,7 +70,7 @@ def test_no_password_is_in_a_result(run: Run, auth: Path, zone: tuple[Oned, Oned
 
 
 def test_unreachable_server_blocks_the_password_change(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
-    """That server would keep the old password."""
+    """The unreachable server would keep the old password."""
     leader, _follower = zone
     leader.servers.append((2, "fe3", f"http://127.0.0.1:{free_port()}/RPC2"))
     result = go(run, leader.port, auth, "known", wait=1)

@@ -13,7 +13,7 @@ from .conftest import Run
 from .oned import SESSION, Oned
 
 FE1 = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2"}
-# Nothing listens there, so connections are refused at once.
+# Nothing listens at the other servers' address, so connections are refused at once.
 GONE = f"http://127.0.0.1:{free_port()}/RPC2"
 
 
@@ -189,7 +189,7 @@ def test_unreachable_oned_is_reported(run: Run, auth: str) -> None:
     assert result["failed"] and "connection refused" in result["msg"] and "systemctl start" in result["msg"]
 
 
-def test_check_mode_before_the_first_deploy(run: Run, tmp_path: Path) -> None:
+def test_check_mode_succeeds_before_the_first_deployment(run: Run, tmp_path: Path) -> None:
     arguments = {"host": "127.0.0.1", "port": free_port(), "auth_file": str(tmp_path / "no"), **FE1}
     result = run("zone_server", check=True, **arguments)
     assert (result["failed"], result["changed"], result["server"]["id"]) == (False, True, None)

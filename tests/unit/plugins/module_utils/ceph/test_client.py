@@ -47,7 +47,7 @@ def test_state_is_read_in_one_session_without_the_command(tmp_path: Path, monkey
 
 
 @pytest.mark.parametrize("library", [True, False], ids=["librados", "command"])
-def test_library_and_command_agree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: bool) -> None:
+def test_librados_and_the_ceph_command_agree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: bool) -> None:
     ceph = FakeCeph(tmp_path, monkeypatch)
     if not library:
         monkeypatch.setitem(sys.modules, "rados", None)

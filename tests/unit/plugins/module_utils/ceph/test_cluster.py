@@ -76,7 +76,7 @@ def test_the_file_system_is_created_once() -> None:
         (["active+clean"], "up:replay", "no metadata server is active"),
     ],
 )
-def test_an_outage_is_described(states: list[str], mds: str, outage: str) -> None:
+def test_cluster_outage_is_described(states: list[str], mds: str, outage: str) -> None:
     status = load()["status"]
     status["pgmap"] = {"pgs_by_state": [{"state_name": name, "count": 2} for name in states]} if states else {}
     status["fsmap"]["by_rank"][0]["status"] = mds

@@ -48,7 +48,7 @@ def host(tmp_path, monkeypatch):
     return found
 
 
-def test_volume_group_of_an_earlier_osd(host):
+def test_volume_group_of_an_earlier_osd_is_refused_with_a_release_command(host):
     host.stack("sdb", "dm-0", VOLUME, "LVM-abc")
     assert host.refusal() == (
         f"it is held by the LVM volume group {GROUP}; if that data is obsolete, run `vgchange -an {GROUP}` as root on "
@@ -56,7 +56,7 @@ def test_volume_group_of_an_earlier_osd(host):
     )
 
 
-def test_stack_is_released_from_the_top(host):
+def test_stacked_devices_are_released_from_the_top(host):
     host.partition("sdb", "sdb1")
     host.stack("sdb1", "md127")
     host.stack("md127", "dm-0", "data-plain", "LVM-abc")
@@ -65,7 +65,7 @@ def test_stack_is_released_from_the_top(host):
     assert "`cryptsetup close 'old vault' && vgchange -an data && mdadm --stop /dev/md127`" in host.refusal()
 
 
-def test_path_of_a_multipath_device(host):
+def test_path_of_a_multipath_device_is_refused_in_favour_of_that_device(host):
     host.stack("sdb", "dm-0", "mpatha", "mpath-3600a")
     host.stack("dm-0", "dm-1", VOLUME, "LVM-abc")
     assert host.refusal().endswith("multipath device mpatha; name that device instead, as in /dev/mapper/mpatha")

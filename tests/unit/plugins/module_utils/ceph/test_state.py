@@ -44,7 +44,7 @@ def test_a_hosts_missing_daemons_exclude_osds_that_are_out() -> None:
     ("monitors", "quorum", "kept"),
     [("abc", "abc", True), ("abc", "ab", False), ("abc", "bc", True), ("abcd", "abc", False)],
 )
-def test_the_quorum_without_a_host(monitors: str, quorum: str, kept: bool) -> None:
+def test_monitor_quorum_is_computed_without_a_given_host(monitors: str, quorum: str, kept: bool) -> None:
     state = ClusterState(dict.fromkeys(monitors, ""), tuple(quorum))
     assert (state.describe_quorum_without(["a"]) == "") is kept
 
@@ -90,5 +90,5 @@ FULL = "the remaining OSDs would be more than 85% full"
         (cluster(("a", 900, 90), ("b", 900, 100), ("c", 900, 100), ("d", 100, 10)), FULL),
     ],
 )
-def test_the_removal_of_the_first_osd(state: ClusterState, refusal: str) -> None:
+def test_osd_removal_is_allowed_or_refused_by_cluster_state(state: ClusterState, refusal: str) -> None:
     assert refuse_removal(state, [0]) == refusal

@@ -252,9 +252,9 @@ def check_texts(recorded: Path, faults: Mapping[str, Fault], codes: Iterable[str
     text = "\n".join(_told(name, breaks) for name, (breaks, *_expected) in faults.items())
     if os.environ.get("WRITE_VERDICTS"):
         recorded.write_text(text)
-    assert text.splitlines() == recorded.read_text().splitlines(), "if this is meant: WRITE_VERDICTS=1 pytest ..."
+    assert text.splitlines() == recorded.read_text().splitlines(), "if this is intended: WRITE_VERDICTS=1 pytest ..."
     unseen = set(codes) - {code for _breaks, given, *_expected in faults.values() for code in given}
-    assert not unseen, "a code of the table that no fault gives"
+    assert not unseen, "no fault produces these codes"
 
 
 def _told(fault: str, breaks: Break) -> str:

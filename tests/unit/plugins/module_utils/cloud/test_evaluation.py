@@ -56,7 +56,7 @@ def test_dead_host_is_reported_once() -> None:
     ]
 
 
-def test_healthy_cloud_summary_and_urls() -> None:
+def test_healthy_cloud_has_a_summary_and_urls() -> None:
     verdict = Scene().verdict()
     assert verdict.sentence == "Cloud OpenNebula is healthy: 9 hosts, fe1 leads 3 of 3 servers, lb1 holds 10.0.0.100."
     assert (verdict.web, verdict.api) == ("https://10.0.0.100/", "https://10.0.0.100:2633/RPC2")

@@ -78,7 +78,7 @@ def test_login_is_omitted_when_the_cloud_is_out_of_service() -> None:
     assert "oneadmin" not in "\n".join(next_lines(scene.verdict().as_dict(), START, SECRETS))
 
 
-def test_filter_names_only_existing_files(tmp_path: Path) -> None:
+def test_next_steps_name_only_existing_files(tmp_path: Path) -> None:
     verdict = Scene().verdict().as_dict()
     nowhere = next_steps(verdict, None)
     assert commands(nowhere)[0].startswith("sudo cat ")
@@ -108,7 +108,14 @@ def test_filter_names_only_existing_files(tmp_path: Path) -> None:
             "ansible-playbook -i fe1,fe2, -i 'my own' --vault-id me@prompt --ask-vault-pass nebula.ha.site",
         ),
     ],
-    ids=["no environment", "of the system", "from elsewhere", "by its path", "a password file", "several inventories"],
+    ids=[
+        "no environment",
+        "system Ansible",
+        "other directory",
+        "full program path",
+        "a password file",
+        "several inventories",
+    ],
 )
 def test_commands_repeat_the_options_of_this_run(start: Start, command: str) -> None:
     assert start.playbook("site") == command

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Server
 from ..zone.zones import down, expected, up, zone
 
 
-def test_degraded_zone_report_text() -> None:
+def test_degraded_zone_report_has_the_expected_text() -> None:
     of = zone(3)
     answers = [up(0, ServerState.LEADER, of, index=1000), up(1, ServerState.FOLLOWER, of, index=998), down(2), down(3)]
     verdict = judge(answers, expected(4)).as_dict()

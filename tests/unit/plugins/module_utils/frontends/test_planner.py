@@ -155,7 +155,7 @@ def test_additional_frontends_join() -> None:
     assert joins(result) == [("fe4", "join", None), ("fe5", "join", None)]
     assert result.seed == "fe2"
     assert result.credentials_from == "fe2"
-    assert not result.credentials, "a joining server gets them while it joins"
+    assert not result.credentials, "a joining server gets the credentials while it joins"
 
 
 def test_first_server_without_database_rejoins_instead_of_bootstrapping() -> None:

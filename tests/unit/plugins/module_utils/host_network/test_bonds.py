@@ -136,14 +136,14 @@ def test_new_mode_drops_only_the_options_that_it_lacks(bonded: FakeHost) -> None
     )
 
 
-def test_option_needs_a_mode_that_has_it(fresh: FakeHost) -> None:
+def test_bond_option_requires_a_mode_that_supports_it(fresh: FakeHost) -> None:
     (error,) = fresh.plan(declared=declare("lacp_rate: fast")).problems
     assert error.problem == "bond0 has lacp_rate, which has no effect in the mode active-backup"
     assert error.fix == "set mode to 802.3ad, or remove lacp_rate"
 
 
 @pytest.mark.parametrize(("mode", "rate"), [("802.3ad", {"lacp_rate": "fast"}), ("balance-xor", {})])
-def test_options_are_read_from_the_kernel(mode: str, rate: dict[str, str]) -> None:
+def test_bond_options_are_read_from_the_kernel(mode: str, rate: dict[str, str]) -> None:
     data = {"mode": mode, "ad_lacp_rate": "fast", "xmit_hash_policy": "layer3+4"}
     item = {"ifname": "b", "mtu": 1500, "flags": [], "linkinfo": {"info_kind": "bond", "info_data": data}}
     assert parse_links([item])["b"].bond_options == {**rate, "xmit_hash_policy": "layer3+4"}

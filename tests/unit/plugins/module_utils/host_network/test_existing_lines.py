@@ -215,7 +215,7 @@ def test_started_alias_follows_the_address(start: str) -> None:
         ),
     ],
 )
-def test_line_whose_meaning_would_change_is_quoted(text: str, declared: str, line: str) -> None:
+def test_config_line_whose_meaning_would_change_is_quoted_in_the_refusal(text: str, declared: str, line: str) -> None:
     assert f"`{line}` in {MAIN}" in refusal(FakeHost({MAIN: STATIC + text}), "br0", declared)
 
 

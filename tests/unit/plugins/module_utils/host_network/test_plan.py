@@ -232,7 +232,9 @@ def test_keepalived_follows_the_address_and_the_vip_is_not_persisted(host: FakeH
         ("br0", "", {"eno1": Link(), "eno2": NICS["eno1"]}, "neither ifupdown nor systemd-networkd configures eno2"),
     ],
 )
-def test_refusals(host: FakeHost, bridge: str, declared: str, links: dict[str, Link], message: str) -> None:
+def test_declaration_that_does_not_fit_the_host_is_refused(
+    host: FakeHost, bridge: str, declared: str, links: dict[str, Link], message: str
+) -> None:
     host.links.update(links)
     plan = host.plan(bridge, declared)
     assert message in " ".join(f"{item.problem}; {item.fix}" for item in plan.problems)

@@ -53,7 +53,7 @@ def test_release_is_read_from_a_package_version(version: str, found: str) -> Non
     assert str(packaged(version)) == found
 
 
-def test_upstream_repository_directories_for_a_release() -> None:
+def test_release_maps_to_its_upstream_repository_directories() -> None:
     assert list_directories(None) == [NEWEST.name]
     assert (
         list_directories(release("6.10"))
@@ -74,7 +74,7 @@ def test_running_release_is_the_newest_among_zone_members() -> None:
     assert outdated({"opennebula": "6.10.4-1", "opennebula-flow": "6.10.5-1", "ruby": "3"}, new) == ["opennebula"]
 
 
-def test_selection_of_hosts_that_query_the_repository() -> None:
+def test_only_hosts_that_may_need_packages_query_the_repository() -> None:
     cloud = {
         "fe1": machine("6.10.5", frontend=True),
         "old": machine("6.10.5", sunstone="6.10.4"),
@@ -98,7 +98,7 @@ CLOUDS = st.dictionaries(
 def test_all_hosts_get_one_release_and_never_a_downgrade(
     cloud: dict[str, tuple[Release | None, list[Release]]], wanted: str
 ) -> None:
-    """This holds for any installed, offered and declared releases."""
+    """Hypothesis generates the installed, offered and declared releases."""
     machines = {
         name: machine(str(installed or ""), frontend=name.startswith("fe"))
         for name, (installed, _offer) in cloud.items()

@@ -36,7 +36,7 @@ def test_text_gives_the_same_result_as_yaml(typed):
     assert declared({"web": typed}) == declared({"web": {"CPU": 1, "MEMORY": 2048, "DISK": {"IMAGE": "debian"}}})
 
 
-def test_vm_group_as_text():
+def test_vm_group_can_be_declared_in_template_syntax():
     groups = declared_groups({"web": 'ROLE = [ NAME = "app" ]\nROLE = [ NAME = "db" ]\nAFFINED = "app,db"'})
     assert groups == {"web": {"ROLE": [{"NAME": "app"}, {"NAME": "db"}], "AFFINED": ["app, db"]}}
 

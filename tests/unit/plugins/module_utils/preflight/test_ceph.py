@@ -29,7 +29,7 @@ def check(members: tuple[str, ...] = NAMES, first: dict[str, Any] | None = None,
     return [one.sentence for one in check_inventory({"frontends": NAMES, "ceph_hosts": members}, found)]
 
 
-def test_valid_inventories() -> None:
+def test_valid_ceph_inventories_pass() -> None:
     assert check() == check(one_ceph_wipe="fe1:sdb", one_ceph_osd_memory_mb=896) == []
     assert check((*NAMES, "4th"), {"one_ceph_disks": []}) == []
     assert check((), one_ceph_disks=[], one_ceph_secret="") == []

@@ -59,9 +59,19 @@ OTHER = pair("cloud.example.org")
         (CERTIFICATE, KEY, ""),
         (CERTIFICATE + OTHER[0], KEY, ""),
     ],
-    ids=["no certificate", "no key", "two certificates", "not a pair", "locked", "old", "early", "good", "chain"],
+    ids=[
+        "no certificate",
+        "no key",
+        "two certificates",
+        "mismatch",
+        "encrypted",
+        "expired",
+        "future",
+        "valid",
+        "chain",
+    ],
 )
-def test_key_pair_validation(certificate: bytes, key: bytes, words: str) -> None:
+def test_unusable_certificate_or_key_is_reported(certificate: bytes, key: bytes, words: str) -> None:
     problem = validate_key_pair(certificate, key, NOW)
     assert words in problem and bool(words) == bool(problem)
     found = given({"/tls/cloud.pem": certificate, "/tls/cloud.key": key})
@@ -79,7 +89,9 @@ def test_key_pair_validation(certificate: bytes, key: bytes, words: str) -> None
         ((), "cloud.example.org", False),
     ],
 )
-def test_certificate_name_matching(names: tuple[str, ...], wanted: str, fits: bool) -> None:
+def test_certificate_names_are_matched_against_the_service_name(
+    names: tuple[str, ...], wanted: str, fits: bool
+) -> None:
     assert names_host(get_subject_names(pair(*names)[0]), wanted) is fits
 
 

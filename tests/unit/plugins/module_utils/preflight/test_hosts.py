@@ -424,7 +424,7 @@ def test_new_cloud_without_shared_storage_requires_opt_in() -> None:
     assert "set it to storage" in fault.fix and "one_images_without_share: true" in fault.fix
     assert cloud(replace(alone, images_without_share=True)) == []
     without_nodes = {name: [part for part in parts if part != "nodes"] for name, parts in CLOUD.parts.items()}
-    assert cloud(replace(alone, parts=without_nodes)) == [], "no virtual machine is made from an image"
+    assert cloud(replace(alone, parts=without_nodes)) == [], "a cloud without nodes uses no images"
 
 
 def test_deployed_cloud_without_shared_storage_passes() -> None:

@@ -77,7 +77,7 @@ def test_a_refusal_names_the_fix_and_no_secret(changed, variable, words):
 @pytest.mark.parametrize("variable", ["one_alert_email", "one_smtp_from", "one_smtp_server", "one_alert_webhook"])
 @settings(max_examples=150)
 @given(parts=st.lists(st.sampled_from([*'@<>"[]:/,; .{%ä\n', "a", "b.org", "25", "a@b.org", "https://", "smtps://"])))
-def test_a_value_is_refused_or_stable(variable, parts):
+def test_any_value_is_refused_or_normalized_idempotently(variable, parts):
     value = read(variable, "".join(parts))
     assert isinstance(value, InvalidSetting) or read(variable, value) == value
 
@@ -100,7 +100,7 @@ def test_a_login_on_port_465_needs_no_starttls():
 
 
 @pytest.mark.parametrize(("typed", "meant"), [("host", "server"), ("login", "user"), ("ssl", "tls"), ("prot", "port")])
-def test_another_programs_variable_name_leads_to_ours(typed, meant):
+def test_another_programs_variable_name_gets_ours_as_a_suggestion(typed, meant):
     assert warn_about_variables([f"one_smtp_{typed}"], SETTINGS)[0].endswith(f"did you mean one_smtp_{meant}?")
 
 

@@ -14,7 +14,7 @@ ABLE = {"one_version": "7.4", "one_datastore_source": "nas:/one", "one_rebalance
 @pytest.mark.parametrize(
     ("typed", "policy"), [(False, "off"), ("Off", "off"), ("", "off"), (True, "balance"), (" PACK", "pack")]
 )
-def test_policy_is_read(typed, policy):
+def test_rebalancing_policy_is_parsed(typed, policy):
     assert read("one_rebalance", typed) == policy
     assert faults(hosts(**{**ABLE, "one_rebalance": typed})) == []
 

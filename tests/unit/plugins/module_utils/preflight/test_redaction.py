@@ -28,7 +28,7 @@ def test_a_secret_in_a_value_is_hidden(name, value):
     assert WORD not in format_value(name, value)
 
 
-def test_the_rest_of_the_value_is_shown():
+def test_redaction_keeps_the_rest_of_the_value():
     fault = one(hosts(one_datastore_source="s:/one", one_datastore_options=f"name=one,secret={WORD},soft"))
     assert fault.value == fault.redacted([]).value == "'name=one,secret=********,soft'"
 

@@ -22,7 +22,7 @@ MON_HOST = "[v2:192.0.2.71:3300/0,v1:192.0.2.71:6789/0] [v2:192.0.2.72:3300/0,v1
         [vector.strip("[]").split(",") for vector in MON_HOST.split()],
     ],
 )
-def test_monitors_from_ceph_conf(typed):
+def test_monitors_are_accepted_as_copied_from_ceph_conf(typed):
     assert read("one_ceph_monitors", typed) == ["192.0.2.71", "192.0.2.72"]
 
 
@@ -54,5 +54,5 @@ def test_an_nfs_export_may_contain_spaces(space):
     ("source", "fstype"),
     [("nas: /one", "nfs"), ("nas:/one /mnt nfs", "nfs"), ("nas:/a\u00a0b", "nfs"), ("s1:/a b", "glusterfs")],
 )
-def test_other_whitespace_is_named_as_the_cause(source, fstype):
+def test_invalid_whitespace_in_a_storage_source_is_named_as_the_cause(source, fstype):
     assert "whitespace" in one(hosts(one_datastore_source=source, one_datastore_fstype=fstype)).problem

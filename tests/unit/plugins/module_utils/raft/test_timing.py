@@ -28,7 +28,7 @@ EMPTY = dict.fromkeys(OWN, "")
         ("upstream", [5000] * 5, 500, 1000),
     ],
 )
-def test_profile_timers_by_rank(profile: str, elections: list[int], broadcast: int, call: int) -> None:
+def test_profile_gives_each_rank_its_timers(profile: str, elections: list[int], broadcast: int, call: int) -> None:
     of = [timers(profile, rank, EMPTY) for rank in range(5)]
     assert [each["election_timeout_ms"] for each in of] == elections
     assert {(each["broadcast_timeout_ms"], each["xmlrpc_timeout_ms"]) for each in of} == {(broadcast, call)}
@@ -67,7 +67,7 @@ def test_raft_timers_filter_parses_and_validates_input() -> None:
         raft_timers("fast", "first")
 
 
-def test_is_set_and_parse_integer() -> None:
+def test_timer_values_are_detected_as_set_and_parsed_as_integers() -> None:
     assert [is_set(value) for value in (None, "", " ", 0, "0", False)] == [False, False, False, True, True, True]
     assert [parse_integer(value) for value in (5, "5", " 5 ", -5, "-5", "5.0", 5.0, True, "", None)] == [
         *(5, 5, 5, -5, -5),

@@ -202,7 +202,7 @@ def test_proxies_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
         assert Client(server.url, SESSION, TIMEOUT_S).version() == "6.10.5"
 
 
-def test_endpoint_url() -> None:
+def test_endpoint_url_is_built_from_host_and_port() -> None:
     assert endpoint_url("fe1", 2633) == "http://fe1:2633/RPC2"
     assert endpoint_url("::1", 2633) == "http://[::1]:2633/RPC2"
 

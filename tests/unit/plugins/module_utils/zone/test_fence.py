@@ -54,8 +54,8 @@ def test_only_an_unresponsive_leader_is_fenced(seen: PeerState, expected: dict[s
 @pytest.mark.parametrize(
     "other",
     [
-        pytest.param(another(heard=9.2), id="cut off from both a moment ago"),
-        pytest.param(another(since=9.9), id="back, and only one of them has been heard yet"),
+        pytest.param(another(heard=9.2), id="just partitioned from both peers"),
+        pytest.param(another(since=9.9), id="reconnected, but only one peer has responded"),
         pytest.param(another(heard=2.0), id="alone"),
     ],
 )

@@ -44,7 +44,7 @@ DOUBLE = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endp
 
 # name: (answers, expected servers, state, leader, codes)
 SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | None, list[str]]] = {
-    "three and all well": (
+    "three healthy servers": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(3),
         Health.HEALTHY,
@@ -58,7 +58,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe2",
         ["server_unreachable"],
     ),
-    "the leader alone": (
+    "only the leader responds": (
         [up(0, LEADER, Z3), down(1, FailureKind.TIMEOUT), down(2)],
         [],
         Health.NO_SERVICE,
@@ -86,21 +86,21 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         None,
         ["no_leader", "two_leaders", "server_unreachable"],
     ),
-    "nobody leads": (
+    "no leader": (
         [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), up(2, FOLLOWER, Z3, version=None)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "candidate"],
     ),
-    "a leader that nobody follows any more": (
+    "a leader without followers": (
         [up(0, LEADER, Z3, term=5), up(1, CANDIDATE, Z3, term=6), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "candidate"],
     ),
-    "a cut-off candidate with a higher term beside a leader with its majority": (
+    "a partitioned candidate in a higher term than a leader with quorum": (
         [up(0, LEADER, Z3, term=5), up(1, FOLLOWER, Z3, term=5), up(2, CANDIDATE, Z3, term=9)],
         [],
         Health.DEGRADED,
@@ -118,7 +118,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["credentials_refused"],
     ),
-    "something else listens": (
+    "another service has the port": (
         [
             up(0, LEADER, Z3),
             up(1, FOLLOWER, Z3),
@@ -129,14 +129,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["server_unreachable"],
     ),
-    "an upgrade half done": (
+    "a partial upgrade": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.4")],
         [],
         Health.DEGRADED,
         "fe1",
         ["version_differs"],
     ),
-    "the leader's version is the one to have": (
+    "both followers differ from the leader's version": (
         [up(0, LEADER, Z3, version="6.10.5"), *(up(i, FOLLOWER, Z3, version="6.10.4") for i in (1, 2))],
         [],
         Health.DEGRADED,
@@ -157,14 +157,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["duplicate_server_id", "wrong_server_id"],
     ),
-    "solo beside a zone that works": (
+    "a solo server in a working zone": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
         [],
         Health.DEGRADED,
         "fe1",
         ["diverged"],
     ),
-    "a bootstrap that stopped half way": (
+    "an interrupted bootstrap": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
         expected(3),
         Health.NO_SERVICE,
@@ -185,14 +185,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["even_servers"],
     ),
-    "two of four": (
+    "two of four servers are up": (
         [up(0, LEADER, Z4), up(1, FOLLOWER, Z4), down(2), down(3)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_quorum", "server_unreachable", "even_servers"],
     ),
-    "three of five": (
+    "three of five servers are up": (
         [up(0, LEADER, Z5), up(1, FOLLOWER, Z5), up(2, FOLLOWER, Z5), down(3), down(4)],
         [],
         Health.DEGRADED,
@@ -206,14 +206,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["zone_disabled"],
     ),
-    "a server that no inventory host is": (
+    "a server that is not in the inventory": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(2),
         Health.DEGRADED,
         "fe1",
         ["endpoint_unknown"],
     ),
-    "a host that is no server": (
+    "an inventory host that is not in the zone": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3), down(3)],
         expected(4),
         Health.DEGRADED,
@@ -227,14 +227,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["server_missing", "even_servers"],
     ),
-    "one server entered twice": (
+    "a duplicate server entry": (
         [up(0, LEADER, DOUBLE), up(1, FOLLOWER, DOUBLE), up(2, FOLLOWER, DOUBLE)],
         [],
         Health.DEGRADED,
         "fe1",
         ["duplicate_entry", "even_servers"],
     ),
-    "an entry twice does not vote twice": (
+    "a duplicate entry has no second vote": (
         [up(0, LEADER, DOUBLE), down(1), up(2, FOLLOWER, DOUBLE)],
         [],
         Health.NO_SERVICE,
@@ -248,30 +248,30 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "localhost",
         ["single"],
     ),
-    "solo where three are wanted": (
+    "solo with three hosts in the inventory": (
         [Answer(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
         expected(3),
         Health.DEGRADED,
         "fe1",
         ["server_missing", "single"],
     ),
-    "a zone of one with Raft": ([up(0, LEADER, Z1)], [], Health.DEGRADED, "fe1", ["single"]),
-    "a zone of one that is solo": ([up(0, SOLO, Z1, server_id=-1)], [], Health.DEGRADED, "fe1", ["single"]),
-    "a zone of one in its warm-up": (
+    "a single server with Raft": ([up(0, LEADER, Z1)], [], Health.DEGRADED, "fe1", ["single"]),
+    "a single server in solo mode": ([up(0, SOLO, Z1, server_id=-1)], [], Health.DEGRADED, "fe1", ["single"]),
+    "a single server in its warm-up": (
         [up(0, FOLLOWER, Z1, version=None)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "single"],
     ),
-    "nobody answers": (
+    "no server responds": (
         [down(0), down(1), Answer(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "no", 256))],
         expected(3),
         Health.NO_SERVICE,
         None,
         ["no_zone", "server_unreachable", "credentials_refused"],
     ),
-    "upgrades of every kind at once": (
+    "several versions at once": (
         [
             up(0, FOLLOWER, Z5, version="6.10.3"),
             up(1, FOLLOWER, Z5, version="6.10.4"),
@@ -284,7 +284,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe3",
         ["version_differs", "server_unreachable"],
     ),
-    "solo beside one other": (
+    "solo with an unresponsive peer": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
         [],
         Health.NO_SERVICE,
@@ -303,28 +303,28 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe3",
         ["two_leaders"],
     ),
-    "two that claim and none that is followed": (
+    "two leaders without followers": (
         [up(0, LEADER, Z3, term=4), up(1, LEADER, Z3, term=5), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "two_leaders", "candidate"],
     ),
-    "hosts with names that nobody expects": (
+    "unexpected hosts and no zone document": (
         [down(0, FailureKind.UNREACHABLE), Answer(endpoint(1), raft(1, FOLLOWER))],
         [ExpectedServer("fe1", endpoint(0))],
         Health.NO_SERVICE,
         None,
         ["no_zone", "server_unreachable"],
     ),
-    "an entry that was never asked": (
+    "a listed server was not polled": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
         ["server_unreachable"],
     ),
-    "all wrong at once": (
+    "many problems at once": (
         [
             up(0, LEADER, Z5, index=900),
             up(1, FOLLOWER, Z5, index=700, server_id=7),
@@ -344,7 +344,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
             "endpoint_unknown",
         ],
     ),
-    "nobody was asked": ([], [], Health.NO_SERVICE, None, ["no_zone"]),
+    "no server was polled": ([], [], Health.NO_SERVICE, None, ["no_zone"]),
     "solo, and the others stopped with their records": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
         [],
@@ -384,7 +384,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         None,
         ["no_leader", "diverged", "server_unreachable"],
     ),
-    "a new machine beside the seed of a bootstrap": (
+    "a new host and the seed of a bootstrap": (
         [
             up(0, SOLO, Z2, server_id=-1, term=0, index=-1),
             Answer(endpoint(1), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"),
@@ -394,21 +394,21 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         None,
         ["no_leader", "unfinished_bootstrap", "even_servers"],
     ),
-    "a candidate in two looks": (
+    "a candidate in both polls": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=9)],
         [],
         Health.DEGRADED,
         "fe1",
         ["candidate"],
     ),
-    "a candidate that was none a moment ago": (
+    "a candidate only in the second poll": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.HEALTHY,
         "fe1",
         [],
     ),
-    "a log that stands still": (
+    "a stalled log": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
@@ -422,14 +422,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         [],
     ),
-    "a log that stands still where nobody writes": (
+    "a lagging log in an idle zone": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.HEALTHY,
         "fe1",
         [],
     ),
-    "a log that the leader still reaches back to, and that stands still": (
+    "a stalled log within the leader's log window": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
@@ -450,7 +450,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["out_of_window", "server_unreachable"],
     ),
-    "a majority's logs stand still": (
+    "both followers' logs are stalled": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
         [],
         Health.NO_SERVICE,
@@ -464,21 +464,21 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["leader_unable", "database_dead"],
     ),
-    "a follower's database takes no writes": (
+    "a follower's database rejects writes": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
         ["database_dead"],
     ),
-    "the databases of a majority are dead": (
+    "both followers' databases are dead": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.NO_SERVICE,
         "fe1",
         ["no_quorum", "database_dead"],
     ),
-    "a zone of one without its database": (
+    "a newly installed server with a dead database": (
         [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.NO_SERVICE,
@@ -548,14 +548,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["credentials_differ"],
     ),
-    "other credentials on the only other one": (
+    "other credentials on the only running follower": (
         [up(1, LEADER, Z3), up(0, FOLLOWER, Z3), down(2)],
         [],
         Health.DEGRADED,
         "fe2",
         ["credentials_differ", "server_unreachable"],
     ),
-    "two that claim, the newer one with company": (
+    "two leaders, the newer one with a follower": (
         [
             up(0, LEADER, Z5, term=4),
             up(1, LEADER, Z5, term=5),
@@ -567,35 +567,35 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         None,
         ["no_leader", "two_leaders", "candidate"],
     ),
-    "a leader of a newer term that nobody knows of": (
+    "a leader in a newer term without followers": (
         [up(0, LEADER, Z3, term=9), up(1, LEADER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe2",
         ["two_leaders"],
     ),
-    "a zone of one whose server is down, told by another": (
+    "a single server is down, and another host has the zone document": (
         [down(0), Answer(endpoint(1), raft(-1, SOLO, 0, -1), Z1)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_quorum", "no_leader", "server_unreachable", "single"],
     ),
-    "a zone of one that is solo, without its database": (
+    "a single solo server with a dead database": (
         [up(0, SOLO, Z1, server_id=-1)],
         [],
         Health.NO_SERVICE,
         "fe1",
         ["leader_unable", "database_dead", "single"],
     ),
-    "a zone of one with Raft, without its database": (
+    "a single Raft server with a dead database": (
         [up(0, LEADER, Z1)],
         [],
         Health.NO_SERVICE,
         "fe1",
         ["leader_unable", "database_dead", "single"],
     ),
-    "a zone of one with its machine well": (
+    "a single server on a healthy host": (
         [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.DEGRADED,
@@ -609,42 +609,42 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         "fe1",
         ["no_quorum", "database_dead", "even_servers"],
     ),
-    "one that said nothing at all": (
+    "a server without any response": (
         [Answer(endpoint(0)), down(1)],
         expected(3),
         Health.NO_SERVICE,
         None,
         ["no_zone", "server_unreachable"],
     ),
-    "a machine does not know its credentials": (
+    "a host reports no credentials": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.HEALTHY,
         "fe1",
         [],
     ),
-    "a host that was not asked": (
+    "an inventory host was not polled": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(4),
         Health.DEGRADED,
         "fe1",
         ["server_missing"],
     ),
-    "of two servers the leader's database is dead": (
+    "the leader of two servers has a dead database": (
         [up(0, LEADER, Z2), up(1, FOLLOWER, Z2)],
         [],
         Health.NO_SERVICE,
         "fe1",
         ["leader_unable", "database_dead", "even_servers"],
     ),
-    "one that asks for votes has a dead database": (
+    "a candidate has a dead database": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
         ["database_dead", "candidate"],
     ),
-    "a log that stands still because its database is dead": (
+    "a log stalled by a dead database": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
@@ -658,49 +658,49 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         None,
         ["no_quorum", "no_leader", "solo_with_others", "database_dead", "server_unreachable", "even_servers"],
     ),
-    "solo, and another said nothing at all": (
+    "solo, and a peer without any response": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), Answer(endpoint(1))],
         [],
         Health.NO_SERVICE,
         None,
         ["no_quorum", "no_leader", "solo_with_others", "server_unreachable", "even_servers"],
     ),
-    "solo, and others that do not say": (
+    "solo with two unresponsive peers": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), *(down(n, FailureKind.TIMEOUT) for n in (1, 2))],
         [],
         Health.NO_SERVICE,
         None,
         ["no_quorum", "no_leader", "solo_with_others", "server_unreachable"],
     ),
-    "solo beside one that was elected": (
+    "solo with an elected peer": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, LEADER, Z3, term=1, index=0), down(2)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "diverged", "server_unreachable"],
     ),
-    "a solo server whose log the leader's no longer reaches": (
+    "a solo server outside the leader's log window": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
         [],
         Health.DEGRADED,
         "fe1",
         ["diverged"],
     ),
-    "an agent does not answer": (
+    "an agent does not respond": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), down(2)],
         [],
         Health.DEGRADED,
         "fe1",
         ["agent_silent", "server_unreachable"],
     ),
-    "one is held back until the others have a leader": (
+    "the start guard waits for a leader": (
         [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), down(2)],
         [],
         Health.NO_SERVICE,
         None,
         ["no_leader", "held_back", "candidate"],
     ),
-    "one is held back for want of a majority": (
+    "the start guard waits for a quorum": (
         [down(0), down(1, FailureKind.TIMEOUT)],
         expected(3),
         Health.NO_SERVICE,
@@ -728,22 +728,22 @@ def machines(*found: MachineFacts | None) -> dict[str, MachineFacts]:
 # Extra inputs for some situations: the previous poll, and the host facts from the health agents.
 BESIDE: dict[str, dict[str, Any]] = {
     "solo, and the others stopped with their records": {"machines": machines(FINE, FINE)},
-    "a candidate in two looks": {
+    "a candidate in both polls": {
         "earlier": [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=8)],
     },
-    "a candidate that was none a moment ago": {
+    "a candidate only in the second poll": {
         "earlier": [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
     },
-    "a log that stands still": {
+    "a stalled log": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
     },
     "a log that catches up": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
     },
-    "a log that stands still where nobody writes": {
+    "a lagging log in an idle zone": {
         "earlier": [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
     },
-    "a log that the leader still reaches back to, and that stands still": {
+    "a stalled log within the leader's log window": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
         "machines": machines(FINE, FINE, FINE),
     },
@@ -753,30 +753,30 @@ BESIDE: dict[str, dict[str, Any]] = {
     "a stopped server whose log ends before the leader's begins": {
         "machines": machines(replace(FINE, log=LogFacts(101, 900, 900)), FINE, FINE),
     },
-    "a majority's logs stand still": {
+    "both followers' logs are stalled": {
         "earlier": [up(0, LEADER, Z3, index=126), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
     },
-    "a zone of one that is solo, without its database": {"machines": machines(REFUSES)},
-    "a zone of one with Raft, without its database": {"machines": machines(REFUSES)},
-    "a zone of one with its machine well": {"machines": {LOCAL: FINE}},
+    "a single solo server with a dead database": {"machines": machines(REFUSES)},
+    "a single Raft server with a dead database": {"machines": machines(REFUSES)},
+    "a single server on a healthy host": {"machines": {LOCAL: FINE}},
     "the only follower's database is dead": {"machines": machines(FINE, DEAD)},
-    "a machine does not know its credentials": {"machines": machines(FINE, FINE, replace(FINE, credentials=None))},
-    "of two servers the leader's database is dead": {"machines": machines(DEAD, FINE)},
-    "one that asks for votes has a dead database": {"machines": machines(FINE, FINE, DEAD)},
-    "a log that stands still because its database is dead": {
+    "a host reports no credentials": {"machines": machines(FINE, FINE, replace(FINE, credentials=None))},
+    "the leader of two servers has a dead database": {"machines": machines(DEAD, FINE)},
+    "a candidate has a dead database": {"machines": machines(FINE, FINE, DEAD)},
+    "a log stalled by a dead database": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
         "machines": machines(None, None, replace(DEAD, log=None)),
     },
     "solo, and the log of another cannot be read": {
         "machines": machines(replace(FINE, log=None), replace(DEAD, log=None)),
     },
-    "a solo server whose log the leader's no longer reaches": {
+    "a solo server outside the leader's log window": {
         "machines": machines(FINE, FINE, replace(FINE, log=LogFacts(0, 0, 0))),
     },
     "the leader's database is dead": {"machines": machines(DEAD, FINE, FINE)},
-    "a follower's database takes no writes": {"machines": machines(FINE, REFUSES, FINE)},
-    "the databases of a majority are dead": {"machines": machines(FINE, DEAD, REFUSES)},
-    "a zone of one without its database": {"machines": {LOCAL: DEAD}},
+    "a follower's database rejects writes": {"machines": machines(FINE, REFUSES, FINE)},
+    "both followers' databases are dead": {"machines": machines(FINE, DEAD, REFUSES)},
+    "a newly installed server with a dead database": {"machines": {LOCAL: DEAD}},
     "all databases are dead": {"machines": machines(DEAD, replace(DEAD, disk_free=0))},
     "a full disk": {"machines": machines(FINE, FULL, FINE)},
     "a skipped record on a follower": {"machines": machines(FINE, FINE, SKIPPED)},
@@ -788,10 +788,10 @@ BESIDE: dict[str, dict[str, Any]] = {
     "a follower's database alone refuses a record": {"machines": machines(FINE, FINE, STANDS)},
     "other credentials on one server": {"machines": machines(OTHER, OTHER, FINE)},
     "other credentials on the leader": {"machines": machines(OTHER, FINE, FINE)},
-    "other credentials on the only other one": {"machines": machines(FINE, OTHER)},
-    "an agent does not answer": {"machines": machines(FINE)},
-    "one is held back until the others have a leader": {"machines": machines(FINE, FINE, replace(FINE, held=ELECTION))},
-    "one is held back for want of a majority": {"machines": machines(replace(FINE, held=LONELY))},
+    "other credentials on the only running follower": {"machines": machines(FINE, OTHER)},
+    "an agent does not respond": {"machines": machines(FINE)},
+    "the start guard waits for a leader": {"machines": machines(FINE, FINE, replace(FINE, held=ELECTION))},
+    "the start guard waits for a quorum": {"machines": machines(replace(FINE, held=LONELY))},
 }
 
 
@@ -874,8 +874,8 @@ def test_two_leaders_problem_names_the_stale_leader() -> None:
     assert "fe1 is a stale leader from term 5: fe2 is the leader in term 6." in problem.sentence
 
 
-def test_healthy_zone_summary() -> None:
-    verdict = judge(SITUATIONS["three and all well"][0])
+def test_healthy_zone_has_the_expected_summary() -> None:
+    verdict = judge(SITUATIONS["three healthy servers"][0])
     assert verdict.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
 
 
@@ -934,7 +934,7 @@ def test_first_polled_server_wins_among_equal_zone_documents() -> None:
     assert judge(fresh[::-1], expected(3)).leader == "fe3"
 
 
-def test_recorded_leader_partition_and_recovery(fixtures: Path) -> None:
+def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) -> None:
     def read(name: str) -> str:
         return (fixtures / "zone" / name).read_text()
 
@@ -963,7 +963,7 @@ def test_recorded_leader_partition_and_recovery(fixtures: Path) -> None:
         ("mismatch-server-id.-1", "diverged"),
     ],
 )
-def test_recorded_server_id_mismatches(fixtures: Path, recording: str, code: str) -> None:
+def test_recorded_server_id_mismatches_are_reported(fixtures: Path, recording: str, code: str) -> None:
     status = parse_raft((fixtures / "zone" / f"{recording}.raftstatus.payload.xml").read_text())
     verdict = judge(
         [
@@ -984,7 +984,7 @@ def recorded_zone(fixtures: Path, *names: str) -> list[Answer]:
     ]
 
 
-def test_recorded_partitioned_follower_that_lags(fixtures: Path) -> None:
+def test_recorded_partitioned_follower_is_reported_as_a_candidate(fixtures: Path) -> None:
     end = [f"ha3-lag.raftstatus.end.fe{n}" for n in (1, 2, 3)]
     assert judge(recorded_zone(fixtures, *end)).healthy
     answers = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
@@ -995,7 +995,7 @@ def test_recorded_partitioned_follower_that_lags(fixtures: Path) -> None:
     assert "out_of_window" in judge(answers, earlier=answers, machines=facts).codes()
 
 
-def test_recorded_follower_outside_the_log_window(fixtures: Path) -> None:
+def test_recorded_follower_outside_the_log_window_is_reported(fixtures: Path) -> None:
     (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
     lost = replace(follower, endpoint=endpoint(2))
 
@@ -1007,7 +1007,7 @@ def test_recorded_follower_outside_the_log_window(fixtures: Path) -> None:
     assert judge(zone_at(731)).codes() == ("lagging",)
 
 
-def test_recorded_candidate_with_zero_commit_index(fixtures: Path) -> None:
+def test_recorded_candidate_with_zero_commit_index_causes_no_extra_problem(fixtures: Path) -> None:
     """The candidate has a long log but reports COMMIT 0, which must not cause a problem of its own."""
     (candidate,) = recorded_zone(fixtures, "ha3-noleader.zone.raftstatus")
     assert candidate.raft is not None and candidate.raft.commit == 0
@@ -1015,7 +1015,7 @@ def test_recorded_candidate_with_zero_commit_index(fixtures: Path) -> None:
     assert verdict.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
 
 
-def test_recorded_leader_without_quorum(fixtures: Path) -> None:
+def test_recorded_leader_without_quorum_is_reported(fixtures: Path) -> None:
     (leader,) = recorded_zone(fixtures, "ha3-down2.zone.raftstatus.leader-alone")
     verdict = judge([leader, down(1), down(2)])
     assert (verdict.state, verdict.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
@@ -1028,7 +1028,7 @@ def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None
         assert "unfinished_bootstrap" in judge([solo, down(1), down(2)]).codes()
 
 
-def test_recorded_follower_with_different_credentials(fixtures: Path) -> None:
+def test_recorded_follower_with_different_credentials_is_reported(fixtures: Path) -> None:
     """The follower's oned still accepts the zone's password. Only the credential files differ."""
     (follower,) = recorded_zone(fixtures, "mismatch-one_auth.raftstatus-good-pw")
     answers = [
@@ -1118,14 +1118,14 @@ def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
 
 
 @pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
-def test_log_window_boundary(oldest: int, code: str) -> None:
+def test_follower_is_outside_the_log_window_once_its_last_record_is_purged(oldest: int, code: str) -> None:
     """To replicate a record, the leader must still have the preceding one to compare."""
     answers = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
     facts = machines(replace(FINE, log=LogFacts(oldest, 900, 900)), FINE, FINE)
     assert judge(answers, machines=facts).codes() == (code,)
 
 
-def test_default_lag_limit() -> None:
+def test_lag_is_reported_above_the_default_limit() -> None:
     for index, codes in ((100, ()), (99, ("lagging",))):
         answers = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
         assert judge(answers).codes() == codes
@@ -1139,7 +1139,7 @@ def test_skipped_records_are_counted_and_first_five_listed(count: int, said: str
     assert problem.server == "fe3" and said in problem.sentence
 
 
-def test_authoritative_zone_document_selection() -> None:
+def test_zone_document_of_the_newest_leader_or_log_is_authoritative() -> None:
     old, new = zone(2), zone(3)
     # The newest leader wins, even if a stale leader's log is longer and ends in a later term.
     stale = Answer(endpoint(0), replace(raft(0, LEADER, 5, 900), log_term=5), old)
@@ -1158,12 +1158,12 @@ def test_authoritative_zone_document_selection() -> None:
 
 
 def test_health_result_is_immutable() -> None:
-    verdict = judge(SITUATIONS["three and all well"][0])
+    verdict = judge(SITUATIONS["three healthy servers"][0])
     with pytest.raises(AttributeError):
         verdict.serving = False
     with pytest.raises(AttributeError):
         verdict.servers[0].name = "fe9"
-    assert judged("nobody leads").as_dict()["leader"] is None
+    assert judged("no leader").as_dict()["leader"] is None
 
 
 def test_never_healthy_without_a_leader_backed_by_a_quorum() -> None:

@@ -176,7 +176,7 @@ def test_neither_of_two_leaders_in_one_term_leads() -> None:
 
 
 def test_stale_higher_term_does_not_override_current_quorum() -> None:
-    """Such a term comes from a dead server after the zone was redeployed or restored from a dump."""
+    """A stale higher term comes from a dead server after the zone was redeployed or restored from a dump."""
     assert role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=10.1)).leads
     assert not role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=9.9)).leads
 
@@ -193,7 +193,7 @@ def test_non_member_neither_leads_nor_confirms() -> None:
     word = leadership(seen(0, LEADER), [seen(1, None), seen(2, FOLLOWER)], inside, NOW, LIMITS)
     assert word.role is Role.UNCONFIRMED
     higher = leadership(seen(0, LEADER), [seen(1, FOLLOWER), seen(2, LEADER, 9)], inside, NOW, LIMITS)
-    assert higher.leads, "a server that was deleted leads on for itself"
+    assert higher.leads, "a removed server that still leads is ignored"
 
 
 def test_self_and_duplicate_confirmations_do_not_count() -> None:
@@ -208,7 +208,7 @@ def test_endpoints_match_despite_case_and_trailing_slash() -> None:
     assert role(own, seen(1, FOLLOWER), seen(2, None)).leads
 
 
-def test_single_server_zone_leadership() -> None:
+def test_server_of_a_single_server_zone_leads_without_peers() -> None:
     for state in (SOLO, LEADER):
         assert role(seen(0, state, 0), size=1).leads
         assert role(seen(0, state, 0, age=2.5), size=1).role is Role.UNCONFIRMED
@@ -294,7 +294,7 @@ def contradicts(peer: Observation) -> bool:
     return (status.state in (LEADER, FOLLOWER) and status.term == 6) or (status.state, status.term) == (LEADER, 5)
 
 
-def test_leadership_in_all_three_server_states() -> None:
+def test_leadership_is_correct_in_every_state_of_three_servers() -> None:
     """Compare the result with an independent, plain statement of the rules."""
     counts = dict.fromkeys(Role, 0)
     members = of(3)
@@ -415,7 +415,7 @@ def test_reads_require_a_working_local_oned() -> None:
     assert "last successful read from oned on one1: 6.1 s ago" in reads(own, peer, readable=6.1)
     assert "runs in solo mode" in reads(seen(0, SOLO), peer)
     assert reads(seen(0, SOLO), size=1) == ""
-    assert "only 1 of 3" in reads(own, own, own), "it does not see itself"
+    assert "only 1 of 3" in reads(own, own, own), "a server does not count as its own peer"
 
 
 def test_zone_is_leaderless_without_a_recent_leader_response() -> None:

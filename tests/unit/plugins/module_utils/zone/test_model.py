@@ -217,7 +217,7 @@ def test_agent_status_with_invalid_field_is_rejected(path: str, value: Any, said
         model.parse_status(changed(path, value))
 
 
-def test_status_reader_sees_every_change() -> None:
+def test_reused_status_reader_returns_every_changed_field() -> None:
     read = model.StatusReader()
     for path, value in (
         ("age", 1),
@@ -241,7 +241,7 @@ def test_status_of_an_older_agent_is_parsed() -> None:
     assert (machine.held, machine.log) == (None, model.LogFacts(3, 900, 890, (17, 18), 40))
 
 
-def test_term_lookup_by_log_index() -> None:
+def test_term_is_looked_up_by_log_index() -> None:
     log = model.LogFacts(3, 900, 890, terms=((3, 4), (880, 6)))
     assert [log.term(index) for index in (2, 3, 879, 880, 900, 901)] == [None, 4, 4, 6, 6, None]
     assert (log.last_term, model.LogFacts(3, 900, 890).last_term) == (6, 0)
@@ -267,5 +267,5 @@ def test_status_that_is_not_a_json_object_is_rejected(text: str) -> None:
         (2**30, None, False),
     ],
 )
-def test_disk_full_threshold(free: int | None, total: int | None, full: bool) -> None:
+def test_disk_counts_as_full_below_the_threshold(free: int | None, total: int | None, full: bool) -> None:
     assert model.MachineFacts(disk_free=free, disk_total=total).disk_full is full

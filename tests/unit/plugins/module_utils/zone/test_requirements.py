@@ -25,7 +25,7 @@ SEEDED = settings(max_examples=150)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        # As FireEdge, the marketplaces and oned write them.
+        # Requirements as FireEdge, the marketplaces and oned write them.
         ("HYPERVISOR=kvm", True),
         ("HYPERVISOR=kvm & ID = 1 | ID = 2", True),
         ("HYPERVISOR=kvm & CLUSTER_ID = 0", False),
@@ -67,7 +67,7 @@ SEEDED = settings(max_examples=150)
         pytest.param("(" * 5000 + "ID = 2" + ")" * 5000, True, id="nested"),
     ],
 )
-def test_an_expression_is_evaluated(text: str, expected: bool) -> None:
+def test_placement_requirement_is_evaluated(text: str, expected: bool) -> None:
     assert HOST.satisfies(text) is expected
 
 
@@ -105,7 +105,7 @@ EXPRESSIONS = st.recursive(
 
 @SEEDED
 @given(EXPRESSIONS)
-def test_operators_group_from_the_left(expression: tuple[str, bool]) -> None:
+def test_requirement_operators_are_left_associative(expression: tuple[str, bool]) -> None:
     text, expected = expression
     assert (HOST.satisfies(text), HOST.satisfies(f"!({text})")) == (expected, not expected)
 

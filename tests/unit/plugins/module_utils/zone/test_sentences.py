@@ -54,5 +54,5 @@ def test_nebula_backup_prints_the_key_as_it_must_be_pasted(monkeypatch, capsys):
     assert capsys.readouterr().err == f"{KEY}\n"
 
 
-def test_the_key_follows_the_other_errors_of_a_run():
+def test_ssh_key_to_copy_is_printed_after_the_other_errors():
     assert State(control_error=KEY, vms_error="VM 5 failed").error == f"VM 5 failed. {KEY}"

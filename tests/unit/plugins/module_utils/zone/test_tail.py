@@ -139,9 +139,11 @@ LED = RaftStatus(0, LEADER, 5, 0, 3, 5, 5, -1)
 def test_leader_with_unapplied_records_detects_quorum_loss() -> None:
     own = Observation("one1", "", LED, 90.0)
     assert outlived(own, OWN, 97.0, 100.1, 3.0)
-    assert not outlived(own, OWN, 97.0, 100.0, 3.0), "in time"
-    assert not outlived(own, log(1, 1, applied=2), 0.0, 100.0, 3.0), "it holds nothing"
-    assert not outlived(own, None, 0.0, 100.0, 3.0), "its log is not known"
+    assert not outlived(own, OWN, 97.0, 100.0, 3.0), "within the limit"
+    assert not outlived(own, log(1, 1, applied=2), 0.0, 100.0, 3.0), "no unapplied records"
+    assert not outlived(own, None, 0.0, 100.0, 3.0), "the log is unknown"
     assert not outlived(replace(own, raft=replace(LED, state=FOLLOWER)), OWN, NEVER, 100.0, 3.0)
     assert not outlived(replace(own, raft=None), OWN, NEVER, 100.0, 3.0)
-    assert not outlived(replace(own, failure=Failure(FailureKind.REFUSED, "")), OWN, NEVER, 100.0, 3.0), "it has ended"
+    assert not outlived(replace(own, failure=Failure(FailureKind.REFUSED, "")), OWN, NEVER, 100.0, 3.0), (
+        "oned has exited"
+    )

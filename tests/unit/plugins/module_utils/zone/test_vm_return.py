@@ -44,7 +44,7 @@ def test_vm_returns_unless_moved_locked_busy_or_unplaceable(change: dict[str, An
 
 
 @pytest.mark.parametrize(("policy", "returning"), [("AFFINED", [5, 6]), ("ANTI_AFFINED", [5])])
-def test_a_return_breaks_no_group_rule(policy: str, returning: list[int]) -> None:
+def test_returning_vm_breaks_no_vm_group_rule(policy: str, returning: list[int]) -> None:
     groups = [VmGroup(0, "shop", (Role("web", frozenset({5, 6}), policy),))]
     plan = plan_return(HOME, [WEB, replace(WEB, id=6, node=3)], groups, {5: Departure(0, 2), 6: Departure(0, 3)})
     assert [guest.id for guest, _node in plan.moves] == returning

@@ -41,14 +41,14 @@ def holds(*names: str) -> Break:
 
 
 FAULTS: dict[str, Fault] = {
-    "all well": (all_of(), [], "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
-    "nobody holds the address": (
+    "no fault": (all_of(), [], "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
+    "no balancer holds the VIP": (
         holds(),
         ["no_holder"],
         "no_service",
         ("lb1", "healthy", "standby, 7 of 7 up"),
     ),
-    "both hold it": (
+    "both balancers hold the VIP": (
         holds("lb1", "lb2"),
         ["two_holders"],
         "degraded",
@@ -72,61 +72,61 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("lb2", "degraded", "keepalived not running"),
     ),
-    "a server is down for both": (
+    "a server is down on both balancers": (
         all_of(*(servers(lb, server("web", "fe2", "down", "L4CON")) for lb in ("lb1", "lb2"))),
         ["server_down"],
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
     ),
-    "an agent is down for the holder": (
+    "an agent is down on the active balancer": (
         servers("lb1", server("api_read", "fe2", "down", "L4CON")),
         ["server_down"],
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
     ),
-    "nobody gets calls": (
+    "the active balancer sees no leader": (
         leads(),
         ["api_closed"],
         "no_service",
         ("lb1", "degraded", "no API route to the leader"),
     ),
-    "nobody would get calls": (
+    "the standby balancer sees no leader": (
         leads(of="lb2"),
         ["standby_closed"],
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
     ),
-    "two say that they lead": (
+    "the active balancer sees two leaders": (
         leads("fe1", "fe3"),
         ["api_double"],
         "no_service",
         ("lb1", "degraded", "two leaders, API traffic blocked"),
     ),
-    "two say so to the one that stands by": (
+    "the standby balancer sees two leaders": (
         leads("fe1", "fe3", of="lb2"),
         ["standby_closed"],
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
     ),
-    "another gets the calls": (
+    "the active balancer sees the wrong leader": (
         leads("fe2"),
         ["api_misled"],
         "degraded",
         ("lb1", "degraded", "routes API calls to a non-leader"),
     ),
-    "another would get them": (
+    "the standby balancer sees the wrong leader": (
         leads("fe2", of="lb2"),
         ["api_misled"],
         "degraded",
         ("lb2", "degraded", "routes API calls to a non-leader"),
     ),
-    "nobody's OneFlow gets any": (
+    "no OneFlow server is up": (
         leads(ways=("flow",)),
         ["service_closed"],
         "degraded",
         ("lb1", "degraded", "no route to the leader's services"),
     ),
-    "the leader is taken out at once": (
+    "the leader is in maintenance mode": (
         servers("lb1", *(server(way, "fe1", "maint", "") for way in (*balancer.LEADER_BACKENDS, "api_read"))),
         ["api_closed", "server_drained"],
         "no_service",
@@ -138,7 +138,7 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
-    "a server that nobody knows is down": (
+    "a server outside the inventory is down": (
         servers("lb1", server("mine", "x", "down", ""), server("mine", "y")),
         ["server_down"],
         "degraded",
@@ -150,7 +150,7 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
-    "no server is left": (
+    "all web servers are down": (
         servers("lb1", *(server("web", f"fe{n}", "down") for n in (1, 2, 3))),
         ["backend_down", "server_down"],
         "no_service",

@@ -34,7 +34,7 @@ FAULTS: dict[str, Fault] = {
         "no_service",
         ("cache2", "down", "unreachable"),
     ),
-    "no cache answers over ssh, and the web machines reach one": (
+    "the caches are unreachable by SSH but serve the web hosts": (
         lambda scene: scene.unreachable("cache1", "cache2"),
         ["machine_unreachable"],
         "degraded",

@@ -39,7 +39,7 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("node2", "degraded", "Ceph pool full"),
     ),
-    "a pool with little left": (
+    "a pool at the free-space limit": (
         says("node2", "ceph", pool="one", used=95, free=5),
         [],
         "healthy",

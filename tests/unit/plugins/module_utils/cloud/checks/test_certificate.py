@@ -30,19 +30,19 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("lb1", "degraded", "certificate expires within a week"),
     ),
-    "none left": (
+    "an expired certificate": (
         has(not_after=NOW - 1),
         ["certificate_expired"],
         "no_service",
         ("lb1", "degraded", "certificate has expired"),
     ),
-    "a stranger's certificate": (
+    "a certificate for another name": (
         has(names=["other.example.org"]),
         ["certificate_names"],
         "degraded",
         ("lb1", "degraded", "certificate name mismatch"),
     ),
-    "a certificate for nobody": (
+    "a certificate without names": (
         has(names=[]),
         ["certificate_names"],
         "degraded",

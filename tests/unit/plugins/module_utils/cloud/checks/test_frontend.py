@@ -30,13 +30,13 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("fe1", "degraded", "leader services not running"),
     ),
-    "the leader has none": (
+    "the leader runs no service": (
         all_of(*(service("fe1", name, runs=False, serves=False) for name in SERVICES)),
         ["services_missing"],
         "degraded",
         ("fe1", "degraded", "leader services not running"),
     ),
-    "a follower has all": (
+    "a follower runs all services": (
         all_of(*(service("fe2", name, runs=True, serves=True) for name in SERVICES)),
         ["services_elsewhere"],
         "degraded",
@@ -100,7 +100,7 @@ def test_systemd_is_not_queried_without_expected_services(monkeypatch: pytest.Mo
     """Without unit names, systemd would list all units."""
 
     def asked(_names: object) -> dict[str, str]:
-        raise probes.ProbeError("systemd was asked")
+        raise probes.ProbeError("systemd was queried")
 
     monkeypatch.setattr(probes, "units", asked)
     wanted = [{"name": "OneFlow", "unit": "a.service", "package": "no-such-package", "address": HERE, "port": 1}]

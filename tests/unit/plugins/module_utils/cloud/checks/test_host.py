@@ -17,13 +17,13 @@ def not_a_word(scene: Scene) -> None:
 
 
 FAULTS: dict[str, Fault] = {
-    "a machine is gone": (
+    "a host is unreachable": (
         lambda scene: scene.unreachable("node2"),
         ["machine_unreachable"],
         "degraded",
         ("node2", "down", "unreachable"),
     ),
-    "a machine cannot be looked at": (
+    "a host cannot be probed": (
         not_a_word,
         ["machine_unknown"],
         "degraded",
@@ -33,7 +33,7 @@ FAULTS: dict[str, Fault] = {
 
 
 FAULTS |= {
-    f"a machine does not tell its {question}": (
+    f"a host does not report its {question}": (
         fails(name, question, "no response within 10.5 s"),
         ["machine_unknown"],
         "degraded",

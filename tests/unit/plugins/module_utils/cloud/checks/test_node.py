@@ -27,43 +27,43 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
     ),
-    "a node waits": (
+    "a node is in INIT": (
         hosts(NODES[0], host("node2", 1, "INIT")),
         ["node_unmonitored"],
         "degraded",
         ("node2", "degraded", "not MONITORED"),
     ),
-    "a dead node has no board": (
+    "a dead node has no BMC": (
         says("fe1", "failover", waits=["node2 is unresponsive and cannot be fenced automatically"]),
         ["failover_waits"],
         "degraded",
         ("fe1", "healthy", "VM failover needs attention"),
     ),
-    "a node is taken out": (
+    "a node is OFFLINE": (
         hosts(NODES[0], host("node2", 1, "OFFLINE")),
         ["node_unmonitored"],
         "degraded",
         ("node2", "degraded", "not MONITORED"),
     ),
-    "a node is in ERROR without a word": (
+    "a node is in ERROR without a message": (
         hosts(NODES[0], host("node2", 1, "MONITORING_ERROR")),
         ["node_error"],
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
     ),
-    "a node is being looked at": (
+    "a node is being probed": (
         hosts(NODES[0], host("node2", 1, "MONITORING_MONITORED")),
         [],
         "healthy",
         ("node2", "healthy", "MONITORING_MONITORED, 0 VMs"),
     ),
-    "a node goes by its address": (
+    "a node is registered by address": (
         hosts(NODES[0], host(ADDRESS["node2"], 1)),
         [],
         "healthy",
         ("node2", "healthy", "MONITORED, 0 VMs"),
     ),
-    "a node of somebody else": (
+    "a node outside the inventory": (
         hosts(*NODES, host("other", 7, "ERROR")),
         ["host_unknown"],
         "healthy",
@@ -75,13 +75,13 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("node1", "down", "libvirt unresponsive"),
     ),
-    "names are lost": (
+    "host names do not resolve": (
         says("fe2", "names", lost=["node1", "node2"]),
         ["names_lost"],
         "degraded",
         ("fe2", "degraded", "cannot resolve node names"),
     ),
-    "no name server answers": (
+    "no name server responds": (
         fails("node2", "names", "no answer"),
         ["names_lost"],
         "degraded",

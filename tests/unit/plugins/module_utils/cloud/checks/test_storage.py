@@ -23,35 +23,35 @@ def has(**values: object) -> Break:
 
 
 FAULTS: dict[str, Fault] = {
-    "images are on no share": (
+    "images are not on shared storage": (
         lambda scene: setattr(scene, "cloud", replace(scene.cloud, share="")),
         ["images_unshared"],
         "healthy",
         ("fe1", "healthy", "leader"),
     ),
-    "a share is not mounted": (
+    "storage is not mounted": (
         has(path="/x", mounted=False),
         ["share_missing"],
         "degraded",
         ("node2", "degraded", "shared storage not mounted"),
     ),
-    "another share": (
+    "storage of another cloud": (
         has(sentinel="another's"),
         ["share_strange"],
         "degraded",
         ("node2", "degraded", "wrong shared storage mounted"),
     ),
-    "a share without a sentinel": (has(sentinel=None), ["share_strange"], "degraded", ("node2", "degraded", "")),
-    "a full share": (has(free=4 << 30), ["share_full"], "degraded", ("node2", "degraded", "shared storage full")),
-    "a share with little left": (has(free=5 << 30), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
-    "a share of unknown size": (has(size=0, free=0), [], "healthy", ("node2", "healthy", "")),
-    "a share by NFS 3": (
+    "storage without a sentinel": (has(sentinel=None), ["share_strange"], "degraded", ("node2", "degraded", "")),
+    "full storage": (has(free=4 << 30), ["share_full"], "degraded", ("node2", "degraded", "shared storage full")),
+    "storage at the free-space limit": (has(free=5 << 30), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
+    "storage of unknown size": (has(size=0, free=0), [], "healthy", ("node2", "healthy", "")),
+    "NFS 3": (
         has(fstype="nfs", path="/x"),
         ["share_nfs3"],
         "healthy",
         ("node2", "healthy", "MONITORED, 0 VMs"),
     ),
-    "a share by NFS 4": (has(fstype="nfs4"), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
+    "NFS 4": (has(fstype="nfs4"), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
     "write-behind": (has(write_behind="one"), ["share_write_behind"], "healthy", ("node2", "healthy", "")),
     "CephFS without recovery": (has(recovers=False), ["share_no_recovery"], "healthy", ("node2", "healthy", "")),
     "storage that oneadmin cannot read": (
@@ -60,13 +60,13 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("node2", "degraded", ""),
     ),
-    "a share that refuses": (
+    "unwritable storage": (
         has(writable=False, reason="permission denied"),
         ["share_unwritable"],
         "degraded",
         ("node2", "degraded", "shared storage not writable"),
     ),
-    "a share that hangs": (
+    "unresponsive storage": (
         fails("node2", "share", "no response within 5 s"),
         ["share_silent"],
         "degraded",

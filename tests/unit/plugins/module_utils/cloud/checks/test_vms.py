@@ -59,7 +59,7 @@ def report(change, scene=None):
         (all_of(RUNS, says("fe1", "protection", outdated=True)), ["ha_status_unknown"], True),
     ],
 )
-def test_codes_and_severities(change, codes, healthy):
+def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healthy):
     found = report(change)
     assert (found["codes"], found["healthy"]) == (codes, healthy)
 

@@ -27,7 +27,7 @@ from ..clouds import Fault, Scene, all_of, check, check_texts, fails, login, say
 FIREEDGE = says("fe3", "web_interface", name="fireedge")
 
 FAULTS: dict[str, Fault] = {
-    "a web machine is dead": (
+    "a web host is dead": (
         all_of(
             fails("fe3", "web"),
             servers("lb1", server("web", "fe3", "down")),
@@ -36,37 +36,37 @@ FAULTS: dict[str, Fault] = {
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive"),
     ),
-    "a web machine opens no console": (
+    "a web host opens no console": (
         fails("fe3", "consoles"),
         ["consoles_closed"],
         "degraded",
         ("fe3", "degraded", "VM consoles unavailable"),
     ),
-    "a web machine with FireEdge is dead": (
+    "a web host with FireEdge is dead": (
         all_of(FIREEDGE, fails("fe3", "web"), fails("fe3", "consoles")),
         ["web_down", "consoles_closed"],
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive, VM consoles unavailable"),
     ),
-    "a release of FireEdge that nobody tried": (
+    "an untested release of FireEdge": (
         says("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
         ["logins_apart"],
         "healthy",
         ("fe3", "healthy", "serves the web UI"),
     ),
-    "a web machine has lost its caches": (
+    "a web host reaches no cache": (
         fails("fe3", "web_cache"),
         ["web_without_cache"],
         "degraded",
         ("fe3", "degraded", "session caches unreachable"),
     ),
-    "a web machine has lost the zone": (
+    "a web host cannot reach the zone": (
         fails("fe3", "web_zone"),
         ["web_without_zone"],
         "degraded",
         ("fe3", "degraded", "oned unreachable"),
     ),
-    "the web address is dead": (
+    "the web URL is unreachable": (
         login("connect"),
         ["web_unreachable"],
         "no_service",
@@ -80,15 +80,15 @@ FAULTS: dict[str, Fault] = {
         "no_service",
         ("fe1", "healthy", ""),
     ),
-    "the session does not hold": (login("page"), ["web_session_lost"], "no_service", ("fe1", "healthy", "")),
-    "nobody gets out": (login("logout"), ["web_logout_failed"], "healthy", ("fe1", "healthy", "")),
-    "FireEdge refuses the login from one": (
+    "the session is lost": (login("page"), ["web_session_lost"], "no_service", ("fe1", "healthy", "")),
+    "the logout fails": (login("logout"), ["web_logout_failed"], "healthy", ("fe1", "healthy", "")),
+    "FireEdge refuses the login from one front-end": (
         login("login", "fe3", interface="fireedge"),
         ["web_unsteady"],
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
     ),
-    "the login fails from one": (
+    "the login fails from one front-end": (
         login("page", "fe3"),
         ["web_unsteady"],
         "degraded",
@@ -235,7 +235,7 @@ def test_fireedge_login_probe_reports_the_failed_step(
     ca = certificate.read_text()
     said: list[tuple[str, str, str]] = []
     assert log_in(sunstone(like=FireEdge, said=said), ca, auth) == {"step": "done", "failure": None}
-    assert [path for path, _kind, _body in said] == ["/fireedge/api/auth"], "a logout ends other logins, too"
+    assert [path for path, _kind, _body in said] == ["/fireedge/api/auth"], "a logout would also end other sessions"
     (tmp_path / "wrong").write_text("oneadmin:wrong\n")
     assert log_in(sunstone(like=FireEdge), ca, str(tmp_path / "wrong")) == {
         "step": "login",
