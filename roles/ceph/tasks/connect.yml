@@ -4,7 +4,7 @@
     packages: "{{ ceph_packages + (ceph_node_packages if __ceph_is_node else []) }}"
     files: "{{ {__one_ceph_conf: lookup('nebula.ha.template', 'nebula-ha.conf.j2')} }}"
     secret_files: >-
-      {{ {__ceph_keyring: {'content': lookup('nebula.ha.template', 'nebula-ha.keyring.j2'), 'group': 'oneadmin', 'mode': '0640'} } }}
+      {{ {__ceph_keyring: {'content': lookup('nebula.ha.template', 'nebula-ha.keyring.j2'), 'group': 'oneadmin', 'mode': '0640'}} }}
   tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
 
 - name: Store the Ceph key as a libvirt secret
