@@ -1,7 +1,7 @@
 ---
 # The one place that lists versions. Files that must repeat one (galaxy.yml, requirements.yml, requirements.in,
 # meta/runtime.yml, lab/standin/packages) are compared with it by tests/lint/test_versions.py. What holds for a release series of OpenNebula
-# stands in plugins/module_utils/opennebula/series.py.
+# stands in plugins/module_utils/_opennebula/series.py.
 
 standin: 6.10.5-1+standin1
 

@@ -21,17 +21,17 @@ from testinfra.host import Host
 from lab.hosts import access
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import USER, Lab
-from plugins.module_utils.network.ports import Port
-from plugins.module_utils.opennebula.series import NEWEST, Series, series_of
-from tests.backup.server import BackupServer
-from tests.client.browser import Visitor
-from tests.client.rpc import must_be_next_door
-from tests.drift.play import ROOT
-from tests.guests.cloud import Site
-from tests.members.by_hand import Frontend
-from tests.members.steps import Zone
-from tests.monitoring.mailbox import Mailbox
-from tests.zone import ask
+from plugins.module_utils._network.ports import Port
+from plugins.module_utils._opennebula.series import NEWEST, Series, series_of
+from tests.support.backup.sftp_server import BackupServer
+from tests.support.client.browser import Visitor
+from tests.support.client.rpc import must_be_next_door
+from tests.support.doubles.mailbox import Mailbox
+from tests.support.drift.play import ROOT
+from tests.support.guests.cloud import Site
+from tests.support.members.by_hand import Frontend
+from tests.support.members.steps import Zone
+from tests.support.zone import api as ask
 
 INVENTORY = ROOT / "molecule" / "inventory"
 FIGURES: list[str] = []

@@ -14,8 +14,9 @@
 Each round of ROUNDS clones this checkout's last commit, and starts without base images or our built packages. It uses
 the server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
 
-DRILL_PROFILES selects the trials of leader faults (tests/faults/drill.py). The scenario's own limits apply: if one is
-exceeded, this script fails after printing all figures. Each trial's figures are in tests/output/bench-drill.json.
+DRILL_PROFILES selects the trials of leader faults (tests/support/faults/drill.py). The scenario's own limits apply:
+if one is exceeded, this script fails after printing all figures. Each trial's figures are in
+tests/output/bench-drill.json.
 """
 
 from __future__ import annotations
@@ -199,8 +200,17 @@ def hyperconverged() -> bool:
 
 def scale() -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
-    script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m tests.failover.scale'
-    command = ["unshare", "--map-root-user", "--net", "sh", "-c", script, sys.executable]
+    script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
+    command = [
+        "unshare",
+        "--map-root-user",
+        "--net",
+        "sh",
+        "-c",
+        script,
+        sys.executable,
+        "tests.support.ha_manager.scale",
+    ]
     return subprocess.run(command, cwd=ROOT, check=False).returncode
 
 

@@ -19,18 +19,20 @@ import yaml
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
-from plugins.module_utils.ceph import layout as ceph
-from plugins.module_utils.cloud import checks
-from plugins.module_utils.cloud.diagram import render_diagram
-from plugins.module_utils.cloud.evaluation import evaluate_cloud
-from plugins.module_utils.cloud.model import PARTS, build_host, cloud_from
-from plugins.module_utils.monitoring import settings as monitoring
-from plugins.module_utils.network import ports
-from plugins.module_utils.opennebula.series import NEWEST, SERIES, of_every
-from plugins.module_utils.opennebula.workarounds import TABLE
-from plugins.module_utils.preflight.hosts import DISK_MB, MEMORY_MB
-from plugins.module_utils.zone import problems
-from plugins.plugin_utils.role_specs import load_entry_points, load_options
+# plugin_utils imports module_utils by the collection's name.
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / ".cache" / "collections"))
+
+from plugins.module_utils._ceph import layout as ceph
+from plugins.module_utils._health import checks, problems
+from plugins.module_utils._health.cloud_evaluation import evaluate_cloud
+from plugins.module_utils._health.model import PARTS, build_host, cloud_from
+from plugins.module_utils._health.reports.diagram import render_diagram
+from plugins.module_utils._monitoring import settings as monitoring
+from plugins.module_utils._network import ports
+from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
+from plugins.module_utils._opennebula.workarounds import TABLE
+from plugins.plugin_utils._preflight.hosts import DISK_MB, MEMORY_MB
+from plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 from tools import role_defaults
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -12,19 +12,14 @@ from lab.molecule.earlier import read_formats
 ROOT = Path(__file__).resolve().parent.parent
 # pytest's marker expressions for the scenarios' tests. molecule/conftest.py defines the markers.
 QUICK, ONCE, EVERY = "not slow and not soak", "not soak", "soak or not soak"
-UNIT_DIRECTORIES = (
-    "unit",
-    "backup",
-    "contract",
-    "drift",
-    "failover",
-    "faults",
-    "guests",
-    "interrupt",
-    "monitoring",
-    "simulator",
-    "zone",
-)
+UNIT_DIRECTORIES = ("tests/unit", "tests/support", "tests/contract")
+# These directories of UNIT_DIRECTORIES have time limits, so each is a step of its own at normal priority.
+TIMED_DIRECTORIES = {
+    "fireedge": "tests/unit/roles/fireedge",
+    "clients": "tests/support/client",
+    "agent": "tests/unit/plugins/daemons/health_agent",
+    "balancer": "tests/unit/roles/balancer",
+}
 DEBIAN_12, DEBIAN_13 = "LAB_DEBIAN=12", "LAB_DEBIAN=13"
 
 
@@ -48,6 +43,10 @@ def pytest(*arguments: str) -> list[str]:
 
 def background(name: str, command: list[str]) -> Step:
     return Step(name, ["nice", "-n", "19", *command], yields=True)
+
+
+def timed(name: str) -> Step:
+    return Step(name, pytest(TIMED_DIRECTORIES[name]), waits=True)
 
 
 def scenario(name: str, *environment: str, suffix: str = "", markers: str = ONCE, needs: str = "") -> Step:
@@ -74,11 +73,14 @@ LINT = [
     background("build", python("tools/build.py")),
 ]
 UNIT = [
-    Step("fireedge", pytest("tests/fireedge"), waits=True),
-    Step("clients", pytest("tests/client"), waits=True),
-    background("unit-tests", pytest(*(f"tests/{name}" for name in UNIT_DIRECTORIES))),
+    timed("fireedge"),
+    timed("clients"),
+    background("unit-tests", pytest(*UNIT_DIRECTORIES, *(f"--ignore={path}" for path in TIMED_DIRECTORIES.values()))),
 ]
-DAEMONS = [Step("agent", pytest("tests/agent"), waits=True), Step("balancer", pytest("tests/balancer"), waits=True)]
+DAEMONS = [
+    timed("agent"),
+    timed("balancer"),
+]
 STANDIN = [
     Step("standin", pytest("lab/standin", "--ignore=lab/standin/tests/simulated"), waits=True),
     # Use one process: on all CPUs, this would break other steps' time limits even at the lowest priority.

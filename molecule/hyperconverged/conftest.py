@@ -11,8 +11,8 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.drift.play import run
-from tests.guests.cloud import Site, hyperconverged_resources, provide
+from tests.support.drift.play import run
+from tests.support.guests.cloud import Site, hyperconverged_resources, provide
 
 
 @pytest.fixture(scope="session")

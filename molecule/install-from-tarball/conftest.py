@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.drift.play import ROOT, Run, run
+from tests.support.drift.play import ROOT, Run, run
 
 
 @pytest.fixture(scope="session")

@@ -7,9 +7,9 @@ import pytest
 
 from lab.hosts.inventory import read_lab
 from lab.hosts.machines import create
-from tests.drift.play import run
-from tests.guests.cloud import Site
-from tests.kernel import guest, scenario
+from tests.support.drift.play import run
+from tests.support.guests.cloud import Site
+from tests.support.kernel import guest, scenario
 
 ADDITION = Path(__file__).with_name("node.yml")
 

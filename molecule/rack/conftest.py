@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.inventory import read_lab
-from tests.client.rpc import must_be_next_door
+from tests.support.client.rpc import must_be_next_door
 
 
 @pytest.fixture(scope="session")

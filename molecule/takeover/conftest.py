@@ -9,8 +9,8 @@ import pytest
 
 from lab.hosts.plan import Lab
 from lab.molecule import earlier
-from tests.drift.play import run
-from tests.guests.cloud import Site, hyperconverged_resources, provide, resources
+from tests.support.drift.play import run
+from tests.support.guests.cloud import Site, hyperconverged_resources, provide, resources
 
 
 @pytest.fixture(scope="session")

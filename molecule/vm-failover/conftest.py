@@ -5,8 +5,8 @@ import secrets
 
 import pytest
 
-from tests.guests import board, scenario
-from tests.guests.cloud import Site, boards_of
+from tests.support.guests import redfish, scenario
+from tests.support.guests.cloud import Site, boards_of
 
 USER = "operator"
 
@@ -26,7 +26,7 @@ def real_opennebula(frontends):
 def deployed(play, lab, cloud, session, endpoints, machines):
     """The cloud, which may still have the faults and VMs of an aborted run."""
     password = secrets.token_hex(16)
-    with board.serving(lab, USER, password, play.variables.parent) as boards:
+    with redfish.serving(lab, USER, password, play.variables.parent) as boards:
         site = Site(lab, cloud.api, cloud.ca, session, endpoints, machines, boards)
         scenario.reset(site)
         scenario.provide(site)

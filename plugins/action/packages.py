@@ -10,8 +10,8 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.nebula.ha.plugins.module_utils.system import service_policy
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import (
+from ansible_collections.nebula.ha.plugins.module_utils._system import service_policy
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_errors import (
     HOLD_ADVICE,
     find_lock_message,
     is_on_hold,

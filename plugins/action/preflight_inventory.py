@@ -11,28 +11,28 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.preflight import bmc, watchdog
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import bmc_settings, watchdog
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import (
     OLD_PASSWORDS,
     SECRETS,
     Unrenderable,
     report,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.inventory import (
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
     build_cloud,
     check_inventory,
     collect_inventory_warnings,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.limit import limit_faults
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.spelling import (
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import limit_faults
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
     warn_about_groups,
     warn_about_variables,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.timers import check_host_timers
-from ansible_collections.nebula.ha.plugins.plugin_utils.role_options import check_role_variables, role_numbers
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.timers import check_host_timers
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import check_role_variables, role_numbers
 
 
 class ActionModule(ActionBase):
@@ -54,13 +54,15 @@ class ActionModule(ActionBase):
         faults = check_inventory(groups, hosts, self._files(hosts))
         for name in hosts:
             faults += [
-                one for one in check_role_variables(name, variables["hostvars"][name]) if one.variable != bmc.VARIABLE
+                one
+                for one in check_role_variables(name, variables["hostvars"][name])
+                if one.variable != bmc_settings.VARIABLE
             ]
         numbers = {name: role_numbers(name, variables["hostvars"][name]) for name in groups.get("frontends", ())}
         faults += check_host_timers(build_cloud(groups, hosts)[0], numbers)
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
-        faults += bmc.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
+        faults += bmc_settings.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
         members = dict.fromkeys((*groups.get("frontends", ()), *nodes))
         shared = build_cloud(groups, hosts)[0].has_shared_storage
         watchdogs = {
@@ -93,7 +95,7 @@ class ActionModule(ActionBase):
     def _read_bmc(self, node: str, variables: dict[str, Any]) -> object:
         """Render a node's BMC settings completely. Ansible's error is dropped because it may quote the password."""
         try:
-            return self._templar.template(variables["hostvars"][node].get(bmc.VARIABLE))
+            return self._templar.template(variables["hostvars"][node].get(bmc_settings.VARIABLE))
         except AnsibleError:
             return Unrenderable("")
 

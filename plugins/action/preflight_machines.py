@@ -11,16 +11,17 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import CEPHFS_SOURCE
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import EXPORTER_SWITCHES
-from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS, map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import inventory_address
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
-from ansible_collections.nebula.ha.plugins.module_utils.preflight import host_network
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.ceph import CephSettings, check_ceph_hosts
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import Finding, InvalidSetting, report
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import inventory_address
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import EXPORTER_SWITCHES
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, STORAGE, address_on
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import host_network
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
     DISK_MB,
     MEMORY_MB,
     Limits,
@@ -28,18 +29,17 @@ from ansible_collections.nebula.ha.plugins.module_utils.preflight.hosts import (
     check_hosts,
     collect_host_warnings,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.monitoring import check_alertmanager_release
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.rebalancing import check_rebalancing_series
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.redaction import redact
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.releases import (
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.monitoring import check_alertmanager_release
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.rebalancing import check_rebalancing_series
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases import (
     Choice,
     Offer,
     PackageSettings,
     select_package_hosts,
     select_release,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.resources import check_networks
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 
 class ActionModule(ActionBase):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """The options in module_utils/system/declared_files.py."""
+    """The options in module_utils/_system/declared_files.py."""
 
     DOCUMENTATION = r"""
 options:

@@ -47,8 +47,8 @@ _value:
 
 from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.preflight import releases
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import releases
 
 
 def asked_folders(

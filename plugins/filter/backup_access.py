@@ -44,7 +44,7 @@ from dataclasses import asdict
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.backup.location import SFTP, parse_location
+from ansible_collections.nebula.ha.plugins.module_utils._backup.location import SFTP, parse_location
 
 try:
     from cryptography.hazmat.primitives import serialization

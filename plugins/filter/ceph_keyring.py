@@ -41,7 +41,7 @@ _value:
 
 from typing import Any, Callable
 
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import render_keyring
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import render_keyring
 
 
 def ceph_keyring(entity: str, secret: str) -> str:

@@ -38,17 +38,17 @@ from typing import Any, Callable
 
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.filter.staying import staying
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import reserve_memory, select_monitors
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import MEMORY_MB as MONITORING_MB
-from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import (
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import reserve_memory, select_monitors
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import MEMORY_MB as MONITORING_MB
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     CEPH_HOSTS,
     map_host_groups,
     reserve_console_ports,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import STORAGE, address_on
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from jinja2 import pass_context
 
 

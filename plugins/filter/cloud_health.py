@@ -74,10 +74,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.evaluation import best_zone, evaluate_cloud
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import PARTS, build_host, cloud_from
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation import best_zone, evaluate_cloud
+from ansible_collections.nebula.ha.plugins.module_utils._health.model import PARTS, build_host, cloud_from
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
 
 def cloud_health(

@@ -48,8 +48,8 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.diagram import render_diagram
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.page import cloud_page
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.diagram import render_diagram
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page
 
 
 def _render_json(verdict: Mapping[str, Any]) -> str:

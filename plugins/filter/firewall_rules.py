@@ -71,11 +71,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, address_on
-from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import networks, rules
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import of_every, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every, series_of
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, address_on
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import networks, rules
 
 
 def firewall_rules(

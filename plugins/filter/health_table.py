@@ -47,7 +47,7 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.report import cloud_lines, health_lines
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines, health_lines
 
 
 def health_table(verdict: Mapping[str, Any]) -> list[str]:

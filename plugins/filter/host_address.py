@@ -44,8 +44,8 @@ _value:
 
 from typing import Any, Callable, Dict, Mapping
 
-from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import address_on
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula import connection
+from ansible_collections.nebula.ha.plugins.module_utils._api import connection
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import address_on
 
 
 def host_address(name: str, hostvars: Mapping[str, Mapping[str, Any]], network: str = "") -> str:

@@ -44,13 +44,13 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.host_network.declaration import MANAGEMENT
-from ansible_collections.nebula.ha.plugins.module_utils.network.dedicated import NETWORKS, address_on, subnet_of
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
-from ansible_collections.nebula.ha.plugins.module_utils.variables import empty
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import read
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.declaration import MANAGEMENT
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import empty
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, address_on, subnet_of
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 
 def _list_addresses(name: str, variables: Mapping[str, Any]) -> dict[str, str]:

@@ -36,7 +36,7 @@ _value:
 
 from typing import Any, Callable, Dict
 
-from ansible_collections.nebula.ha.plugins.plugin_utils.leaving import leaving_units
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import leaving_units
 
 
 class FilterModule:

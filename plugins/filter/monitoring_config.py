@@ -48,13 +48,13 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.nebula.ha.plugins.filter.proxy_for import read_proxy
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.filter.staying import staying
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.model import PARTS
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.options import spec
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring import config
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.variables import nested
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import endpoint_url
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import endpoint_url
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._health.model import PARTS
+from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import nested
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring import config
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from jinja2 import pass_context
 
 CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n?", re.DOTALL)

@@ -52,7 +52,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
 from ansible import context
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.next_steps import Secrets, Start, next_lines
+from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import Secrets, Start, next_lines
 
 
 def next_steps(

@@ -12,7 +12,7 @@ version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Reads a field of the table of series, C(plugins/module_utils/opennebula/series.py).
+  - Reads a field of the table of series, C(plugins/module_utils/_opennebula/series.py).
   - The series is taken from the release that preflight selected, or else from C(one_version). If neither is available
     and the field differs between series, the filter fails instead of risking the wrong series.
 options:
@@ -48,7 +48,7 @@ from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import NEWEST, SERIES, of_every, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every, series_of
 from jinja2 import is_undefined, pass_context
 
 

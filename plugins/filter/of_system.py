@@ -12,7 +12,7 @@ version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Reads a field of the table in C(plugins/module_utils/system/distributions.py).
+  - Reads a field of the table in C(plugins/plugin_utils/_settings/distributions.py).
   - The facts C(distribution) and C(distribution_version) select the system. Without them, and on a system that the
     table lacks, the result is the value for Debian 12.
 options:
@@ -38,7 +38,7 @@ from dataclasses import asdict
 from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.system.distributions import find_system
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.distributions import find_system
 from jinja2 import is_undefined, pass_context
 
 

@@ -40,9 +40,9 @@ _value:
 from typing import Any, Callable
 
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import Proxy
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import Proxy
 from jinja2 import pass_context
 
 OWN = ("one_subnet", "one_storage_subnet", "one_migration_subnet", "one_floating_address", "one_service_name")

@@ -54,7 +54,7 @@ _value:
 from typing import Any, Callable, Dict, Mapping, Optional
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.raft.timing import timers
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft.timing import timers
 
 
 def raft_timers(profile: Any, rank: Any = 0, own: Optional[Mapping[str, Any]] = None) -> Dict[str, int]:

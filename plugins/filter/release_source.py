@@ -40,8 +40,8 @@ _value:
 
 from typing import Any, Callable, Dict
 
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import declared, list_directories, parse
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import NEWEST
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import declared, list_directories, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 
 
 def release_source(version: Any, chosen: str = "") -> Dict[str, str]:

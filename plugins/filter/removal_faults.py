@@ -44,7 +44,7 @@ _value:
 
 from typing import Any, Callable, Dict, List, Mapping, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.removal import check_removal
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.removal import check_removal
 
 
 def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[str]:

@@ -39,7 +39,7 @@ _value:
 from collections.abc import Mapping
 from typing import Any, Callable
 
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.repairs import repair_lines
+from ansible_collections.nebula.ha.plugins.plugin_utils._health.repairs import repair_lines
 
 
 def repair_plan(verdict: Mapping[str, Any]) -> list[str]:

@@ -39,12 +39,12 @@ _value:
 from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import IMPLIED
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import SERVER_SWITCHES
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import CEPH_HOSTS
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.findings import InvalidSetting
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS, read, read_implied
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import SERVER_SWITCHES
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read, read_implied
 from jinja2 import is_undefined, pass_context
 
 

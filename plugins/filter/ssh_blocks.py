@@ -44,7 +44,7 @@ _value:
 
 from typing import Any, Callable, Dict, Iterable, Mapping
 
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 
 KEY_TYPES = ("ed25519", "ecdsa", "rsa")
 

@@ -13,7 +13,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - True unless C(one_workarounds_off) names the workaround. The names are those of the table in
-    C(plugins/module_utils/opennebula/workarounds.py), which C(docs/upstream.md) shows.
+    C(plugins/module_utils/_opennebula/workarounds.py), which C(docs/upstream.md) shows.
 options:
   _input:
     description: The name of the workaround.
@@ -37,7 +37,7 @@ from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.workarounds import NAMES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES
 from jinja2 import is_undefined, pass_context
 
 

@@ -44,8 +44,8 @@ _value:
 
 from typing import Any, Callable, Dict, Iterable, List, Mapping
 
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import endpoint_url
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import endpoint_url
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 
 
 def zone_endpoints(

@@ -63,16 +63,16 @@ RETURN = r"""
 _value:
   description: >-
     The plan, whose lists are empty if there is nothing to do. C(steps) has the ordered steps and their parameters,
-    documented in C(module_utils/frontends/steps.py). The other fields are documented in
-    C(module_utils/frontends/needs.py). C(refuse) and C(why) are lists of messages.
+    documented in C(plugin_utils/_raft/steps.py). The other fields are documented in
+    C(plugin_utils/_raft/needs.py). C(refuse) and C(why) are lists of messages.
   type: dict
 """
 
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, Sequence, Union
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils.frontends.planner import member_from, plan_zone
-from ansible_collections.nebula.ha.plugins.module_utils.variables import empty, texts
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import empty, texts
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft.planner import member_from, plan_zone
 
 # A list of names, or a string that stands for one.
 Names = Union[str, Sequence[str], None]

@@ -55,7 +55,7 @@ _value:
 
 from typing import Any, Callable, Dict, Mapping, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils.frontends.recovery import plan_recovery
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft.recovery import plan_recovery
 
 
 def zone_recovery(

@@ -58,12 +58,12 @@ silenced:
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager import (
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.alertmanager import (
     Alertmanager,
     AlertmanagerError,
     format_time,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import ALERTMANAGER_PORT
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import ALERTMANAGER_PORT
 
 
 def silence(server: Alertmanager, module: AnsibleModule) -> bool:

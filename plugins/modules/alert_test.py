@@ -62,12 +62,12 @@ import time
 import uuid
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.alertmanager import (
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.alertmanager import (
     Alertmanager,
     AlertmanagerError,
     find_last_failure,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.monitoring.settings import ALERTMANAGER_PORT
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import ALERTMANAGER_PORT
 
 UNIT = "nebula-alertmanager.service"
 INTEGRATIONS = ["email", "webhook", "slack", "discord", "telegram", "msteams", "msteamsv2"]

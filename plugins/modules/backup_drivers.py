@@ -93,9 +93,9 @@ import re
 from typing import Any, Dict, List, Mapping, Sequence
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import Entry
-from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import Access, read_file
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import Entry
+from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import Access, read_file
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     MODE,
     Changes,
     TextFile,

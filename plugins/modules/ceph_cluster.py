@@ -62,8 +62,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph import cluster
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError, ceph, query, wait_until
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import cluster
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import CephError, ceph, query, wait_until
 
 
 def plan(params: Mapping[str, Any]) -> Iterator[cluster.Change]:

@@ -57,7 +57,7 @@ labelled:
 from dataclasses import asdict
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph import devices, monitor
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, monitor
 
 
 def main() -> None:

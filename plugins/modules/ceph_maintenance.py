@@ -49,7 +49,7 @@ noout:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     CephError,
     ceph,
     find_objection,

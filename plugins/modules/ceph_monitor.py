@@ -58,9 +58,9 @@ from collections.abc import Collection
 from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph import monitor
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError, ceph, query, run, wait_until
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import enable_unit, start_unit, unit_states
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import monitor
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import CephError, ceph, query, run, wait_until
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import enable_unit, start_unit, unit_states
 
 MONITOR_PORT = 3300
 CONNECT_TIMEOUT_S = 3.0

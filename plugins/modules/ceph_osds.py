@@ -68,8 +68,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph import devices
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     ADMIN_KEYRING,
     CephError,
     ceph,
@@ -78,7 +78,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
     run,
     wait_until,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import (
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import (
     GIB,
     Cluster,
     Device,
@@ -86,7 +86,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import (
     plan_disks,
     select_wipes,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     enable_unit,
     expand_patterns,
     needs_daemon_reload,
@@ -95,7 +96,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
     stop_unit,
     unit_states,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
 
 DATA = Path("/var/lib/ceph/osd")
 PREPARE_TIMEOUT_S = 600.0

@@ -61,7 +61,7 @@ commands:
 from collections.abc import Iterator, Sequence
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     CephError,
     ceph,
     find_objection,
@@ -69,7 +69,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import (
     read_state,
     wait_until,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.state import ClusterState, Osd, refuse_removal
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.state import ClusterState, Osd, refuse_removal
 
 Command = Sequence[str]
 

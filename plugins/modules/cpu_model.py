@@ -94,19 +94,19 @@ from typing import Any, Dict, List, Optional, Sequence, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes import get_string
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.clusters import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.clusters import (
     diff_vector,
     get_vector,
     read_clusters,
     update_vector,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.cpu_model import Cluster, Node, plan_cluster
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import Resource
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import ALL_OWNERS, Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Host
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.cpu_model import Cluster, Node, plan_cluster
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import get_string
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import Resource
 
 ATTRIBUTE = "CPU_MODEL"
 DRIVER_CONF = "/etc/one/vmm_exec/vmm_exec_kvm.conf"

@@ -66,7 +66,7 @@ import os
 from typing import List, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.libvirt_cpu import LibvirtError, probe_models
+from ansible_collections.nebula.ha.plugins.module_utils._system.libvirt_cpu import LibvirtError, probe_models
 
 KVM_DEVICE = "/dev/kvm"
 # libvirt probes QEMU during the first call after an installation or update.

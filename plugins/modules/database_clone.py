@@ -87,8 +87,8 @@ import time
 from typing import Any, Dict, List, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
-from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     PeerError,
     database_name,
     database_values,

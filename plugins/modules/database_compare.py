@@ -65,7 +65,7 @@ import shlex
 from typing import Any, Dict, Iterable, Iterator, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.database.divergence import (
+from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import (
     Row,
     find_difference,
     log_query,
@@ -73,8 +73,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.database.divergence impo
     rows_query,
     unescape,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
-from ansible_collections.nebula.ha.plugins.module_utils.database.peer import (
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     PeerError,
     database_name,
     database_values,

@@ -75,10 +75,10 @@ datastore:
 from typing import Any, Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Datastore, template_text
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Datastore, template_text
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, first_look
 
 
 class DatastoreTask:

@@ -94,10 +94,11 @@ from dataclasses import replace
 from typing import Dict, List, Mapping, Optional, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import DISABLE, Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Host
-from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import DISABLE, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     MOVES,
     Guest,
     Node,
@@ -111,7 +112,7 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.placement import (
     parse_guests,
     parse_nodes,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.vm_return import (
+from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_return import (
     RETURN_ATTRIBUTE,
     Departure,
     format_departures,
@@ -119,7 +120,6 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.vm_return import (
     parse_departures,
     plan_return,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import PAUSE, ChangeError, change
 
 # Seconds within which OpenNebula must start a requested action.
 START_TIMEOUT = 10.0

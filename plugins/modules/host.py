@@ -146,15 +146,15 @@ from typing import Any, Callable, Dict, List, Optional, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     DISABLE,
     ENABLE,
     OFFLINE,
     Client,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Host, HostState, host_dict
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import PAUSE, ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host, HostState, host_dict
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, first_look
 
 # Minimum time in seconds to wait for a change to become visible. `wait: 0` only skips the wait for monitoring.
 MIN_VISIBLE_TIMEOUT_S = 10.0

@@ -102,9 +102,9 @@ from pathlib import Path
 from typing import Any, Dict, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.host_network import ifupdown, networkd, sysctl
-from ansible_collections.nebula.ha.plugins.module_utils.host_network.links import Link, parse_links, strip_prefix
-from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import (
+from ansible_collections.nebula.ha.plugins.module_utils._host_network import ifupdown, networkd, sysctl
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import Link, parse_links, strip_prefix
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.plan import (
     DIRECTORY,
     KEEPALIVED,
     RECORD,
@@ -116,8 +116,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.host_network.plan import
     list_defects,
     make_plan,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.ping import PING_OVERHEAD, find_unresponsive
-from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
+from ansible_collections.nebula.ha.plugins.module_utils._system.ping import PING_OVERHEAD, find_unresponsive
 
 # The role installs this program, and describes these directories in it.
 PROGRAM = "/usr/local/lib/nebula-ha/network-change"

@@ -56,22 +56,22 @@ import pwd
 from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import RUNNER, Proxy
-from ansible_collections.nebula.ha.plugins.module_utils.system import proxy_clients as clients
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import (
+from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import RUNNER, Proxy
+from ansible_collections.nebula.ha.plugins.module_utils._system import proxy_clients as clients
+from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import (
     APT_CONF,
     CURLRC,
     MARKERS,
     RESTIC_DRIVER,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import (
     Access,
     read_linked_file,
     remove_file,
     replace_file,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import replace_block, reporting_errors
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import replace_block, reporting_errors
 
 
 class MaskingModule(UrlMasking, AnsibleModule):

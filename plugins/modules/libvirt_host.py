@@ -95,20 +95,20 @@ from functools import partial
 from typing import Collection, List
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     Declaration,
     apply_declaration,
     parse_file,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.marked_blocks import edit_file, set_blocks
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.marked_blocks import edit_file, set_blocks
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     STARTED,
     enable_unit,
     outdated,
     run_systemctl,
     unit_states,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     MODE,
     Changes,
     make_diff,

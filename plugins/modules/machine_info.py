@@ -270,9 +270,9 @@ looks:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.checks import probes
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.options import spec
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
+from ansible_collections.nebula.ha.plugins.module_utils._health.probes import run_probes
 
 
 def main() -> None:

@@ -84,9 +84,9 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
-from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import find_fstab_entries, read_mounts
-from ansible_collections.nebula.ha.plugins.module_utils.system.shared_storage import initialize, verify
+from ansible_collections.nebula.ha.plugins.module_utils._health.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import find_fstab_entries, read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils._system.shared_storage import initialize, verify
 
 CLONE_NEWNS = 0x20000
 MODE = 0o555

@@ -78,13 +78,13 @@ import tempfile
 from typing import Any, Dict, Iterable
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     enable_unit,
     needs_daemon_reload,
     run_systemctl,
     unit_states,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import write_files
 
 # Table and file names are passed as arguments, so the shell never interprets them.
 LOAD_AND_LIST = '"$1" --file "$2" && exec "$1" --stateless list table inet "$3"'

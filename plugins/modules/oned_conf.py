@@ -163,9 +163,9 @@ import os
 from typing import Any, Dict, Iterator, List, Mapping, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula import oned_conf, rebalancing
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import make_diff, read_text, replace_text
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf, rebalancing
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import make_diff, read_text, replace_text
 
 
 def secret_values(params: Mapping[str, Any]) -> Iterator[str]:

@@ -59,8 +59,8 @@ import time
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system import dpkg, service_policy
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import HOLD_ADVICE, is_on_hold
+from ansible_collections.nebula.ha.plugins.module_utils._system import dpkg, service_policy
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_errors import HOLD_ADVICE, is_on_hold
 
 LOCKS = ("var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/apt/lists/lock", "var/cache/apt/archives/lock")
 # Not /run/reboot-required: unattended-upgrades may be configured to reboot for that, on all hosts at once.

@@ -210,16 +210,16 @@ import time
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError, parse
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import outdated, own_packages
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import parse as parse_release
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.packet_filter import foreign_filters
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed, is_unfinished, was_interrupted
-from ansible_collections.nebula.ha.plugins.module_utils.system.facts import can_write, collect_facts, read
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import has_proxy_settings
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import foreign_filters
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import outdated, own_packages
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import parse as parse_release
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
+from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
 DATABASE_MARK = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"

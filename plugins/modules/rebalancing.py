@@ -63,22 +63,22 @@ updated:
 from typing import Dict, Set, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.clusters import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.clusters import (
     diff_vector,
     get_vector,
     read_clusters,
     update_vector,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import (
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.rebalancing import (
     OFF,
     POLICIES,
     build_one_drs,
     is_foreign,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import Resource
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import Resource
 
 
 def reconcile(module: AnsibleModule, client: Client) -> None:

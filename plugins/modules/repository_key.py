@@ -45,10 +45,10 @@ written:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import fetch_key
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import write_files
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import fetch_key
+from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import write_files
 
 
 class MaskingModule(UrlMasking, AnsibleModule):

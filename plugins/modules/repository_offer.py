@@ -93,12 +93,12 @@ key:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import (
     Source,
     query_versions,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
+from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
 
 
 class MaskingModule(UrlMasking, AnsibleModule):

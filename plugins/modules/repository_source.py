@@ -77,14 +77,14 @@ written:
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_query import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import (
     fetch_key,
     find_url_credentials,
     format_auth_line,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.masking import UrlMasking
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import proxy_from, proxy_spec
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     is_up_to_date,
     make_directory,
     read_or_empty,

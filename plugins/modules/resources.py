@@ -115,14 +115,14 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.attributes import get_string
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.networks import find_vlan_conflict
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.ranges import plan_ranges
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.redaction import MASK, redact_message
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.vm_groups import ROLE, declared_groups
-from ansible_collections.nebula.ha.plugins.module_utils.errors import InvalidValueError
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import MERGE, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
+from ansible_collections.nebula.ha.plugins.module_utils._resources.address_ranges import plan_ranges
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import get_string
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import (
     DATASTORE,
     ERROR,
     KINDS,
@@ -141,16 +141,16 @@ from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources imp
     select_updates,
     template,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.vm_groups import (
+from ansible_collections.nebula.ha.plugins.module_utils._resources.networks import find_vlan_conflict
+from ansible_collections.nebula.ha.plugins.module_utils._resources.secret_attributes import MASK, redact_message
+from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import (
     RoleChange,
     add_group_owner,
     has_role,
     plan_group,
     resolve_hosts,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import MERGE, Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import end_sentence
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_reader import ROLE, declared_groups
 
 ONEADMIN = 0
 DEFAULT_DATASTORE = "default"

@@ -136,14 +136,14 @@ import shutil
 from typing import Any, Collection, Dict, Iterable, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.service_conf import write_settings
-from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.service_conf import write_settings
+from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     ARGUMENT_SPEC,
     apply_declaration,
     read_declaration,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import installed
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     CHANGED,
     STARTED,
     UNITS,

@@ -76,7 +76,7 @@ changes:
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.service_conf import write_settings
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.service_conf import write_settings
 
 
 def main() -> None:

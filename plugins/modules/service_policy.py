@@ -52,7 +52,7 @@ path:
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system import service_policy
+from ansible_collections.nebula.ha.plugins.module_utils._system import service_policy
 
 
 def main() -> None:

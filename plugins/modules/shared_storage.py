@@ -80,9 +80,9 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.probes import run_probes
-from ansible_collections.nebula.ha.plugins.module_utils.system.mounts import read_mounts
-from ansible_collections.nebula.ha.plugins.module_utils.system.shared_storage import StorageError, initialize, verify
+from ansible_collections.nebula.ha.plugins.module_utils._health.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import read_mounts
+from ansible_collections.nebula.ha.plugins.module_utils._system.shared_storage import StorageError, initialize, verify
 
 
 def apply_state(params: Mapping[str, Any], check_mode: bool) -> dict[str, Any]:

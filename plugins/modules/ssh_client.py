@@ -67,15 +67,15 @@ import os
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     SECRET_MODE,
     Declaration,
     Entry,
     apply_declaration,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.system.marked_blocks import edit_file, set_blocks
-from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import read_file
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.marked_blocks import edit_file, set_blocks
+from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import read_file
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     MODE,
     TextFile,
     read_or_empty,

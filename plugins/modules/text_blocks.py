@@ -56,9 +56,9 @@ blocks:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.marked_blocks import set_blocks
-from ansible_collections.nebula.ha.plugins.module_utils.system.safe_paths import read_linked_file
-from ansible_collections.nebula.ha.plugins.module_utils.system.text_file import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.marked_blocks import set_blocks
+from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import read_linked_file
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     make_diff,
     replace_text,
     reporting_errors,

@@ -38,7 +38,7 @@ written:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.declared_files import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     ARGUMENT_SPEC,
     apply_declaration,
     read_declaration,

@@ -82,7 +82,7 @@ ready:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     CHANGED,
     STARTED,
     needs_daemon_reload,

@@ -75,7 +75,7 @@ from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     PAUSE,
     crashed,
     fail_with_journal,

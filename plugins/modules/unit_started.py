@@ -68,7 +68,7 @@ seconds:
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import (
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     enable_unit,
     needs_daemon_reload,
     run_systemctl,

@@ -92,7 +92,7 @@ import tempfile
 from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.credentials import DIRECTORIES, list_shared_files
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import DIRECTORIES, list_shared_files
 
 
 def read_files(home: str) -> Dict[str, Any]:

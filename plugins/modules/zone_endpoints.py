@@ -52,9 +52,9 @@ import traceback
 from typing import Any, Dict, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, open_offline, text
-from ansible_collections.nebula.ha.plugins.module_utils.raft.endpoints import with_endpoints
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, open_offline, text
+from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import with_endpoints
 
 try:
     import pymysql

@@ -250,26 +250,26 @@ from functools import partial
 from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import open_log
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
-    connection_spec,
-    expected_from,
-    expected_spec,
-    first_endpoint,
-    validate_connection,
-)
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CredentialsError,
     Poll,
     look,
     poll_again,
     read_session,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import Verdict, judge
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import Answer
-from ansible_collections.nebula.ha.plugins.module_utils.zone.problems import LASTING
-from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import Record
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
+    connection_spec,
+    expected_from,
+    expected_spec,
+    first_endpoint,
+    validate_connection,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Answer
+from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import open_log
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS
+from ansible_collections.nebula.ha.plugins.module_utils._health.problems import LASTING
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import Verdict, judge
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record
 
 try:
     import pymysql

@@ -96,16 +96,16 @@ answers:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CredentialsError, read_session, survey
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
     connection_spec,
     expected_from,
     expected_spec,
     first_endpoint,
     validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import CredentialsError, read_session, survey
-from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import authority
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import answer_dict, zone_dict
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import answer_dict, zone_dict
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import authority
 
 
 def main() -> None:

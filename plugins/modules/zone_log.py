@@ -69,21 +69,21 @@ from dataclasses import asdict
 from typing import Any, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import LogError, LogTable, open_log
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, validate_name
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
-    connection_spec,
-    first_endpoint,
-    validate_connection,
-)
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CallError,
     Client,
     CredentialsError,
     read_session,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import ServerState
-from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import Record, affected
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
+    connection_spec,
+    first_endpoint,
+    validate_connection,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import LogError, LogTable, open_log
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record, affected
 
 try:
     import pymysql

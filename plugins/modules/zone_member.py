@@ -168,24 +168,24 @@ import traceback
 from typing import Any, Callable, Dict, Optional, Sequence
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.database.divergence import pools, used_query
-from ansible_collections.nebula.ha.plugins.module_utils.database.log_table import ABOVE
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, text, validate_name
-from ansible_collections.nebula.ha.plugins.module_utils.frontends.member import SOLO
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
-    connection_spec,
-    first_endpoint,
-    validate_connection,
-)
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.credentials import list_shared_files
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.oned_conf import ConfError, parse
-from ansible_collections.nebula.ha.plugins.module_utils.system.systemd import STARTED, older_than, unit_state
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CredentialsError,
     ask,
     read_session,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError, answer_dict, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
+    connection_spec,
+    first_endpoint,
+    validate_connection,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, answer_dict, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import pools, used_query
+from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import ABOVE
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, text, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import list_shared_files
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils._raft.member import SOLO
+from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import STARTED, older_than, unit_state
 
 try:
     import pymysql

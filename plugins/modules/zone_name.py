@@ -59,16 +59,16 @@ enabled:
 from typing import Any, Callable, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import (
-    connection_spec,
-    first_endpoint,
-    validate_connection,
-)
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CallError,
     Client,
     CredentialsError,
     read_session,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
+    connection_spec,
+    first_endpoint,
+    validate_connection,
 )
 
 

@@ -64,10 +64,10 @@ import hashlib
 from typing import Callable, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import CallError, Client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import FailureKind
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, first_look
 
 ONEADMIN = 0
 

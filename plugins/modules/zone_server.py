@@ -108,10 +108,9 @@ zone_id:
 from typing import Any, Callable, Dict, List, NoReturn, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils.zone.client import Client, survey
-from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import authority
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, survey
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     Answer,
     ServerState,
     Zone,
@@ -119,7 +118,8 @@ from ansible_collections.nebula.ha.plugins.module_utils.zone.model import (
     endpoint_key,
     zone_dict,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.writer import change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import authority
 
 
 def entry_dict(server: ZoneServer) -> Dict[str, Any]:

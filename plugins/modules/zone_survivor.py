@@ -84,15 +84,15 @@ from dataclasses import asdict
 from typing import Any, Dict, NamedTuple, Optional
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import OPTIONS, open_offline, text
-from ansible_collections.nebula.ha.plugins.module_utils.raft.survivor import (
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, open_offline, text
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import packed
+from ansible_collections.nebula.ha.plugins.module_utils._raft.survivor import (
     NOT_FEDERATED,
     RecoveryChanges,
     SurvivorError,
     reduce_zone,
 )
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import DocumentError
-from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import packed
 
 try:
     import pymysql

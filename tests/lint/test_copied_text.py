@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import yaml
-from ansible_collections.nebula.ha.plugins.module_utils.zone.sentences import COMMAND
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import COMMAND
 
 ROOT = Path(__file__).parents[2]
 # A semicolon may also separate two commands.

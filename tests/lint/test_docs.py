@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import hosts
 
-from plugins.module_utils.preflight import hosts
 from plugins.modules import preflight_machines
 from tools import role_docs
 

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from plugins.module_utils.zone.problems import CODES
+from plugins.module_utils._health.problems import CODES
 from tools import role_docs
 
 

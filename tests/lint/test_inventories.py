@@ -13,12 +13,11 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-
-from plugins.plugin_utils.role_specs import load_options
 
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 
 ROOT = Path(__file__).parents[2]
 RECORDED = ROOT / "lab/standin/packages/tests/recorded"

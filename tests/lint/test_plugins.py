@@ -21,9 +21,13 @@ HEADER = (
     "# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)",
     "# SPDX-License-Identifier: GPL-3.0-or-later",
 )
-PURE = ("module_utils",)
+PURE = (
+    "plugins/module_utils/",
+    "plugins/plugin_utils/_settings/distributions.py",
+    *(f"plugins/plugin_utils/{name}/" for name in ("_health", "_network", "_preflight", "_raft")),
+)
 # What pure controller code may import: netaddr is in requirements.in, and ansible-core depends on cryptography.
-CONTROLLER = {"netaddr", "cryptography"}
+CONTROLLER = {"ansible_collections", "netaddr", "cryptography"}
 MAJOR, MINOR = yaml.safe_load((ROOT / "versions.yml").read_text())["python_target"].split(".")
 RELATIVE = [str(path.relative_to(ROOT)) for path in PLUGINS]
 
@@ -50,7 +54,7 @@ def imported(source: str) -> set[str]:
     return names
 
 
-@pytest.mark.parametrize("name", [name for name in RELATIVE if name.split("/")[1] in PURE])
+@pytest.mark.parametrize("name", [name for name in RELATIVE if name.startswith(PURE)])
 def test_module_utils_import_only_allowed_libraries(name: str) -> None:
     foreign = imported((ROOT / name).read_text(encoding="utf-8")) - set(sys.stdlib_module_names) - CONTROLLER
     assert foreign == set(), f"{name} may import only the standard library and the controller's dependencies"

@@ -12,12 +12,12 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
-from ansible_collections.nebula.ha.plugins.module_utils.variables import keep_unchanged
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 
-from plugins.module_utils.opennebula.series import NEWEST, of_every
-from plugins.module_utils.preflight.redaction import is_sensitive
-from plugins.plugin_utils.role_specs import load_entry_points, load_options
+from plugins.module_utils._inventory.redaction import is_sensitive
+from plugins.module_utils._opennebula.series import NEWEST, of_every
 from tools import role_defaults, role_docs
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -4,7 +4,7 @@
 import re
 from pathlib import Path
 
-from plugins.module_utils.opennebula.series import SERIES
+from plugins.module_utils._opennebula.series import SERIES
 
 ROLES = Path(__file__).resolve().parents[2] / "roles"
 READ = re.compile(r"'(\w+)' \| nebula\.ha\.of_series")

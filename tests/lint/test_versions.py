@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from lab.standin.packages import RELEASES
-from plugins.module_utils.opennebula.series import SERIES
+from plugins.module_utils._opennebula.series import SERIES
 
 ROOT = Path(__file__).resolve().parents[2]
 

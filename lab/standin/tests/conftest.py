@@ -11,7 +11,7 @@ import pytest
 
 from lab.standin.tests import zone
 from lab.standin.tests.zone import NUMBERS, Database, Oned, copy_database, leader_of, server_text, wait_for
-from tests.pace import slowness
+from tests.support.pace import slowness
 
 
 @pytest.fixture(scope="session")

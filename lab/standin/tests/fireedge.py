@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from lab.standin.tests.zone import SHIPPED, Oned, wait_for
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 PAYLOAD = SHIPPED / "opennebula-fireedge"
 PROGRAM = PAYLOAD / "usr/lib/one/fireedge/dist/index.js"

@@ -12,7 +12,7 @@ import threading
 import zlib
 
 from lab.standin.tests.zone import SHIPPED, wait_for
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 PROGRAM = SHIPPED / "opennebula-guacd/usr/share/one/guacd/sbin/guacd"
 RED, BLUE, GREEN = (bytes(colour) for colour in ((0, 0, 255, 0), (255, 0, 0, 0), (0, 255, 0, 0)))  # in VNC's byte order

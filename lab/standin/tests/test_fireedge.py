@@ -12,7 +12,7 @@ import pytest
 
 from lab.standin.tests.fireedge import FireEdge, Reply
 from lab.standin.tests.zone import NUMBERS, SESSION, Database, Oned, wait_for
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 RECORDED = Path(__file__).parent / "recorded"
 # Headers that only the real FireEdge sends, or that differ between requests.

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from lab.standin.tests.zone import NUMBERS, Database, Oned
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 
 def test_grpc_has_its_own_listen_address(maria: Database, tmp_path: Path) -> None:

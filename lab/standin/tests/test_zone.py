@@ -23,7 +23,7 @@ import pytest
 from lab.standin.oned import wire
 from lab.standin.oned.server import post
 from lab.standin.tests.zone import NUMBERS, PATIENCE, SESSION, Database, Oned, leader_of, server_text, wait_for
-from tests.zone.database import SKIPPED
+from tests.support.zone.database import SKIPPED
 
 
 def document(server: Oned, name: str) -> list[Any]:

@@ -19,7 +19,7 @@ from xml.etree import ElementTree
 
 import pymysql
 
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 SESSION = "oneadmin:secret"

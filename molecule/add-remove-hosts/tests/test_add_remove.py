@@ -15,10 +15,10 @@ from testinfra.host import Host as Machine
 from lab.hosts import cgroups
 from lab.hosts import machines as hosts
 from lab.hosts.plan import Lab
-from tests.client.load import Load, load
-from tests.client.web import find_start_page
-from tests.drift.play import ROOT, Run, run
-from tests.zone import ask
+from tests.support.client.load import Load, load
+from tests.support.client.web import find_start_page
+from tests.support.drift.play import ROOT, Run, run
+from tests.support.zone import api
 
 WEB, NODE = "web1", "node3"
 # Additional inventory files, each of which adds one host.
@@ -32,8 +32,8 @@ UNITS = "opennebula mariadb opennebula-fireedge nebula-loopback memcached haprox
 
 def nodes(endpoints: Mapping[str, str], session: str) -> dict[str, str]:
     """Return the state of every host in the zone, as the first front-end reports it."""
-    pool = ask.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
-    return ask.states(str(pool))
+    pool = api.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
+    return api.states(str(pool))
 
 
 def processes(machines: Mapping[str, Machine]) -> dict[str, str]:
@@ -61,7 +61,7 @@ def under_load(cloud: Any, per_second: int, play: Any, look: Any) -> Step:
         time.sleep(1)
         done = play().must_succeed()
         after = time.time()
-        enough = ask.wait_for(lambda: [one for one in asking.asked if one.sent > after], lambda new: len(new) > 60, 30)
+        enough = api.wait_for(lambda: [one for one in asking.asked if one.sent > after], lambda new: len(new) > 60, 30)
         assert len(enough) > 60
     return Step(done, asking, asking.served(after), look())
 
@@ -135,7 +135,7 @@ def drained(
     hosts.power_on(lab, host)
     state("ready")
     with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 20) as afterwards:
-        ask.wait_for(afterwards.served, lambda served: DRAINED in served, 60)
+        api.wait_for(afterwards.served, lambda served: DRAINED in served, 60)
     return asking, quiet, off, afterwards
 
 
@@ -152,7 +152,7 @@ def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, f
 def test_the_drained_front_end_serves_again(drained: Any, endpoints: Mapping[str, str], session: str) -> None:
     """The front-end is ready at the balancers, and a follower again."""
     assert DRAINED in drained[3].served()
-    assert ask.wait_until_whole(list(endpoints.values()), session, 90) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 90) == []
 
 
 @pytest.fixture(scope="module")

@@ -13,13 +13,13 @@ import pytest
 
 from lab.hosts import disks, machines
 from lab.hosts.inventory import read_lab
-from tests.drift.play import ROOT, Run, run
-from tests.guests import hyperconverged, trial
-from tests.guests.client import Client, pause
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import ceph, health
-from tests.monitoring.mailbox import Mailbox
-from tests.zone.ask import wait_for
+from tests.support.doubles.mailbox import Mailbox
+from tests.support.drift.play import ROOT, Run, run
+from tests.support.guests import hyperconverged, trial
+from tests.support.guests.client import Client, pause
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import ceph, health
+from tests.support.zone.api import wait_for
 
 CEPH = "molecule/ceph-operations/ceph.yml"
 FIRST, SECOND = disks.path_of(1), disks.path_of(2)

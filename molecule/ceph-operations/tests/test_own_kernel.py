@@ -9,10 +9,10 @@ import pytest
 
 from lab.hosts import disks, machines
 from lab.hosts.inventory import read_lab
-from tests.drift.play import ROOT, run
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import ceph
-from tests.zone.ask import wait_for
+from tests.support.drift.play import ROOT, run
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import ceph
+from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
 NAME = "store5"

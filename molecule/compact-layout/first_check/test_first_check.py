@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from tests.drift.machine import differences, fingerprint
-from tests.drift.play import Run, run
+from tests.support.drift.fingerprints import differences, fingerprint
+from tests.support.drift.play import Run, run
 
 
 @pytest.fixture(scope="module")

@@ -10,11 +10,11 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.client import rpc, trial
-from tests.client.judge import judge_ledger, judge_service, turns
-from tests.client.web import Browser
-from tests.faults.strikes import kill_machine
-from tests.zone import ask, database
+from tests.support.client import rpc, trial
+from tests.support.client.evaluation import judge_ledger, judge_service, turns
+from tests.support.client.web import Browser
+from tests.support.faults.injectors import kill_machine
+from tests.support.zone import api, database
 
 # The session cache dies with the host, and a new login waits for the election like a write. Requests to the read port
 # wait only for the VIP to move.
@@ -22,7 +22,7 @@ LIMITS = {"write": 12.0, "read": 5.0, "page": 12.0}
 
 
 def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
-    assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
 
 
 def test_login_through_the_vip_succeeds(cloud: Any, session: str) -> None:
@@ -33,8 +33,8 @@ def test_login_through_the_vip_succeeds(cloud: Any, session: str) -> None:
 
 
 def test_both_nodes_are_monitored(endpoints: Mapping[str, str], session: str) -> None:
-    pool = ask.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
-    assert ask.states(str(pool)) == {"node1": "2", "node2": "2"}
+    pool = api.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
+    assert api.states(str(pool)) == {"node1": "2", "node2": "2"}
 
 
 @pytest.mark.parametrize("port", [2633, 9869, 11211])
@@ -75,7 +75,7 @@ def test_cloud_survives_the_loss_of_the_vip_holder(
     finally:
         strike.heal()
     assert (
-        ask.wait_for(lambda: ask.wait_until_whole(list(endpoints.values()), session, 30), lambda wrong: not wrong, 90)
+        api.wait_for(lambda: api.wait_until_whole(list(endpoints.values()), session, 30), lambda wrong: not wrong, 90)
         == []
     )
     for kind, limit in LIMITS.items():

@@ -15,14 +15,14 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.client import trial
-from tests.client.calls import Call
-from tests.client.judge import Fault, judge_ledger, judge_service, judge_sessions, turns
-from tests.client.web import FireEdgeBrowser, open_browser
-from tests.faults.site import Site, term
-from tests.faults.strikes import Strike, freeze_machine, kill_machine, kill_unit, stop_unit
-from tests.zone import ask, database
-from tests.zone.raft import Server, leader
+from tests.support.client import trial
+from tests.support.client.calls import Call
+from tests.support.client.evaluation import Fault, judge_ledger, judge_service, judge_sessions, turns
+from tests.support.client.web import FireEdgeBrowser, open_browser
+from tests.support.faults.injectors import Strike, freeze_machine, kill_machine, kill_unit, stop_unit
+from tests.support.faults.site import Site, term
+from tests.support.zone import api, database
+from tests.support.zone.raft import Server, leader
 
 FOLLOWER = "a follower's machine is killed"
 FROZEN = "a follower is frozen"
@@ -62,7 +62,7 @@ class Struck(Site):
 
         before = counts()
         assert browser.login().outcome == "acknowledged"
-        (name,) = [name for name, count in ask.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
+        (name,) = [name for name, count in api.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
         return name
 
     def _count(self, address: str, counter: str) -> int:
@@ -142,13 +142,13 @@ def trial_of(
     finally:
         strike.heal()
     healed = time.monotonic()
-    ask.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
+    api.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
     time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must have settled by this time
     holding = site.holders()
     # A lagging server catches up only with the next write, not in an idle zone.
     write(site.endpoints[leader(site.servers()) or leading], "settle")
     wrong_after = site.wrong(HEALS_WITHIN)
-    contents = ask.wait_for(
+    contents = api.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),
         20,

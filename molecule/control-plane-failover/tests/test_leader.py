@@ -13,9 +13,9 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.client import trial
-from tests.client.calls import Call
-from tests.client.judge import (
+from tests.support.client import trial
+from tests.support.client.calls import Call
+from tests.support.client.evaluation import (
     NO_TRAFFIC_AFTER,
     Pause,
     judge_ledger,
@@ -24,11 +24,11 @@ from tests.client.judge import (
     judge_service,
     turns,
 )
-from tests.drift.play import ROOT
-from tests.faults import drill, verdict
-from tests.faults.drill import ABORTS, CUT, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
-from tests.faults.site import Site, term
-from tests.zone.raft import leader
+from tests.support.drift.play import ROOT
+from tests.support.faults import drill, evaluation
+from tests.support.faults.drill import ABORTS, CUT, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
+from tests.support.faults.site import Site, term
+from tests.support.zone.raft import leader
 
 CASES = drill.chosen()
 # The measurements of every trial, one per line, for `make bench`.
@@ -76,7 +76,7 @@ def the_drill(
 
 
 @pytest.fixture(scope="module")
-def records() -> list[verdict.Record]:
+def records() -> list[evaluation.Record]:
     """The measurements of the trials so far, which are also written to disk."""
     RECORDS.parent.mkdir(parents=True, exist_ok=True)
     RECORDS.write_text("")
@@ -91,7 +91,7 @@ def records() -> list[verdict.Record]:
 def trial_of(
     request: pytest.FixtureRequest,
     the_drill: Drill,
-    records: list[verdict.Record],
+    records: list[evaluation.Record],
     figures: list[str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
@@ -112,15 +112,15 @@ def trial_of(
     return found
 
 
-def recorded(found: Trial) -> verdict.Record:
+def recorded(found: Trial) -> evaluation.Record:
     """Return the measurements of a trial."""
     assert found.elected
     name, at = found.elected
     writes = pause(found)
     ledger = judge_ledger([*found.calls, *found.patient], found.held, found.prefix)
-    since = verdict.holds_since(found.units[name], verdict.all_run)
+    since = evaluation.holds_since(found.units[name], evaluation.all_run)
     risen = term(found.during) - term(found.before.servers)
-    return verdict.Record(
+    return evaluation.Record(
         profile=found.case.profile,
         fault=found.case.fault,
         trial=found.case.number,
@@ -132,8 +132,8 @@ def recorded(found: Trial) -> verdict.Record:
         gap=writes.gap,
         read_gap=judge_pause(found.calls, "read", found.fault).gap,
         risen=risen,
-        lost=sum(log.count(verdict.LOST) for log in found.logs.values()),
-        collided=verdict.collided(found.logs),
+        lost=sum(log.count(evaluation.LOST) for log in found.logs.values()),
+        collided=evaluation.collided(found.logs),
         services=None if since is None else round(max(0.0, since - at), 1),
         skipped=len(found.unapplied[found.struck]),
         acknowledged=len(ledger.acknowledged),
@@ -205,7 +205,7 @@ def test_no_split_vote_or_second_election(trial_of: Trial) -> None:
     """The failed server's return must not cause another election."""
     assert term(trial_of.after) == term(trial_of.during)
     if trial_of.case.profile != COLLIDES:
-        assert not verdict.collided(trial_of.logs), trial_of.logs
+        assert not evaluation.collided(trial_of.logs), trial_of.logs
         assert trial_of.elected
         assert leader(trial_of.after) == trial_of.elected[0]
 
@@ -252,8 +252,8 @@ def test_failed_leader_gets_no_traffic(trial_of: Trial) -> None:
     assert len(looks) > 50
     for way in ("api", "flow", "gate"):
         server = f"{way}/{trial_of.struck}"
-        assert verdict.taken(trial_of.balanced[:1], server), f"{server} was not up before the fault"
-        assert verdict.taken(looks, server) == []
+        assert evaluation.taken(trial_of.balanced[:1], server), f"{server} was not up before the fault"
+        assert evaluation.taken(looks, server) == []
     answered = [call for call in trial_of.calls if call.kind == "write" and call.outcome == "acknowledged"]
     assert [call for call in answered if call.served_by == trial_of.struck and call.sent >= since] == []
     if trial_of.case.fault in (KILLED, STOPPED, CUT, HUNG):
@@ -276,18 +276,18 @@ def test_services_follow_the_leader(trial_of: Trial) -> None:
     assert trial_of.elected
     new, at = trial_of.elected
     until = at + drill.SERVICES_WITHIN + spare(trial_of.case)
-    running = verdict.holds_since(trial_of.units[new], verdict.all_run)
+    running = evaluation.holds_since(trial_of.units[new], evaluation.all_run)
     assert running is not None and running <= until, trial_of.units[new][-1:]
     for name in set(trial_of.reached) - {new}:
-        silent = verdict.holds_since(trial_of.units[name], verdict.none_runs)
+        silent = evaluation.holds_since(trial_of.units[name], evaluation.none_runs)
         assert silent is not None and silent <= until, (name, trial_of.units[name][-1:])
     for name in set(trial_of.survivors) - {new}:
         said = [look.saw for look in trial_of.units[name] if look.saw]
         assert len(said) > 10
-        assert all(map(verdict.none_runs, said)), f"{name} never led and ran services"
-    running_after = {name for name, units in trial_of.units_after.items() if not verdict.none_runs(units)}
+        assert all(map(evaluation.none_runs, said)), f"{name} never led and ran services"
+    running_after = {name for name, units in trial_of.units_after.items() if not evaluation.none_runs(units)}
     assert running_after == {new}
-    assert verdict.all_run(trial_of.units_after[new])
+    assert evaluation.all_run(trial_of.units_after[new])
 
 
 def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
@@ -295,7 +295,7 @@ def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
     if trial_of.case.fault != CUT:
         pytest.skip("only for a partitioned leader")
     looks = [look for look in trial_of.units[trial_of.struck] if look.at <= trial_of.healed]
-    silent = verdict.holds_since(looks, verdict.none_runs)
+    silent = evaluation.holds_since(looks, evaluation.none_runs)
     assert silent is not None, looks[-1:]
     assert silent - trial_of.fault.hit <= STOPS_ITS_OWN + spare(trial_of.case)
 
@@ -328,6 +328,6 @@ def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
 MEDIANS = {fault: bar for fault, bar in DEFAULT.items() if TRIALS["default", fault] >= ENOUGH}
 if MEDIANS:
 
-    def test_median_outage_with_default_timers_is_within_the_limit(records: list[verdict.Record]) -> None:
+    def test_median_outage_with_default_timers_is_within_the_limit(records: list[evaluation.Record]) -> None:
         """The outage is measured in election timeouts, over all trials."""
-        assert verdict.broken(records, "default", MEDIANS) == []
+        assert evaluation.broken(records, "default", MEDIANS) == []

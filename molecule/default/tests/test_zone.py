@@ -7,14 +7,14 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft import timing
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils.raft import timing
-from tests.drift.machine import started_after_write
-from tests.interrupt.trial import CLONES
-from tests.zone import ask, database
-from tests.zone.raft import leader
+from tests.support.drift.fingerprints import started_after_write
+from tests.support.interrupt.trial import CLONES
+from tests.support.zone import api, database
+from tests.support.zone.raft import leader
 
 RAFT = {
     "LIMIT_PURGE": "one_limit_purge",
@@ -56,7 +56,7 @@ def wanted(variables: Mapping[str, Any], rank: int) -> dict[str, int]:
 def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
     """Oned reports one leader, equal terms and indexes, and on each server the ID that the zone lists for it."""
     assert len(endpoints) == 3
-    assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
 
 
 def test_a_write_on_each_server_reaches_all_databases(
@@ -65,7 +65,7 @@ def test_a_write_on_each_server_reaches_all_databases(
     """Followers forward, the leader replicates, and each database holds the document once."""
     names = {write(endpoint) for endpoint in endpoints.values()}
     for name, host in frontends.items():
-        held = ask.wait_for(
+        held = api.wait_for(
             lambda host=host: [row for row in database.documents(host, "probe-") if row in names],  # type: ignore[misc]
             lambda rows: len(rows) >= len(names),
             60,
@@ -75,7 +75,7 @@ def test_a_write_on_each_server_reaches_all_databases(
 
 def test_databases_are_equal(frontends: Mapping[str, Host]) -> None:
     """The databases are compared table by table, including the Raft log."""
-    held = ask.wait_for(
+    held = api.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),
         60,
@@ -181,9 +181,9 @@ def test_leaders_running_raft_settings_match_its_file(
     files: Mapping[str, str], endpoints: Mapping[str, str], session: str
 ) -> None:
     """Followers forward one.system.config, so only the leader's settings can be read."""
-    leading = leader(ask.servers(list(endpoints.values()), session))
+    leading = leader(api.servers(list(endpoints.values()), session))
     name = next(name for name, endpoint in endpoints.items() if endpoint == leading)
-    running = str(ask.ask(endpoints[name], session, "one.system.config"))
+    running = str(api.ask(endpoints[name], session, "one.system.config"))
     block = re.findall(r"<RAFT>(.*?)</RAFT>", running, re.DOTALL)[0]
     values = {key: int(value) for key, value in re.findall(r"<(\w+)>(?:<!\[CDATA\[)?(\d+)", block)}
     assert values == raft_block(files[name])
@@ -261,7 +261,7 @@ def test_zone_endpoint_passes_certificate_verification(
     endpoints: Mapping[str, str], session: str, lab: Lab, machines: Mapping[str, Host]
 ) -> None:
     """On every front-end and web host, with the verification that OpenNebula's clients use."""
-    document = str(ask.ask(next(iter(endpoints.values())), session, "one.zone.info", 0, False))
+    document = str(api.ask(next(iter(endpoints.values())), session, "one.zone.info", 0, False))
     assert f"https://{lab.floating}:2633/RPC2" in document
     for host in {*lab.of("frontends"), *lab.of("sunstones")}:
         machines[host.name].check_output("python3 -c %s %s", HANDSHAKE, str(lab.floating))

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from tests.drift.argv import Watch
-from tests.drift.machine import differences, fingerprint
-from tests.drift.play import Run, only, run
-from tests.zone import ask, database
+from tests.support.drift.argv import Watch
+from tests.support.drift.fingerprints import differences, fingerprint
+from tests.support.drift.play import Run, only, run
+from tests.support.zone import api, database
 
 # One kind of drift per host, so that each change on a host can be attributed to it.
 EDITED, STOPPED, DROPPED = "fe1", "fe2", "fe3"
@@ -155,4 +155,4 @@ def test_no_password_appears_on_a_command_line(mended: Mended) -> None:
 
 
 def test_zone_is_healthy_after_the_repair(mended: Mended, endpoints: Mapping[str, str], session: str) -> None:
-    assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from plugins.module_utils.system import service_policy
-from tests.drift.play import run
+from plugins.module_utils._system import service_policy
+from tests.support.drift.play import run
 
 # jq needs libjq1, which needs libonig5. dpkg is killed when it starts to extract the second package.
 INTERRUPT = """

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from testinfra.host import Host
 
-from tests.drift.play import run
+from tests.support.drift.play import run
 
 SITE = "playbooks/site.yml"
 MEMCACHED, ONED = "/etc/memcached.conf", "/etc/one/oned.conf"

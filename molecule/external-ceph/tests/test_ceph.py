@@ -10,10 +10,10 @@ import pytest
 
 from lab.hosts import network
 from lab.hosts.plan import NODE
-from tests.guests import bench, qemu, trial
-from tests.guests.client import ask, parse
-from tests.guests.cloud import Guest, Site
-from tests.zone.ask import wait_for
+from tests.support.guests import bench, qemu, trial
+from tests.support.guests.client import ask, parse
+from tests.support.guests.cloud import Guest, Site
+from tests.support.zone.api import wait_for
 
 # Nothing fences the node by power in these faults, so it could write as soon as it is back.
 FAULTS = bench.faults("ceph", trial.FAULTS)

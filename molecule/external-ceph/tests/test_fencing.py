@@ -15,10 +15,11 @@ import pytest
 from lab.hosts import access, network
 from lab.hosts.plan import CEPH, NODE
 from lab.hosts.run import run as execute
-from tests.drift.play import run
-from tests.guests import board, client, ipmi, trial
-from tests.guests.cloud import boards_of
-from tests.zone.ask import wait_for
+from tests.support.drift.play import run
+from tests.support.guests import client, ipmi, trial
+from tests.support.guests import redfish as board
+from tests.support.guests.cloud import boards_of
+from tests.support.zone.api import wait_for
 
 GUARD = "nebula-vm-guard"
 # Long enough for the guard to miss the front-ends (6 s) and for both of its Ceph queries to time out (18 s).

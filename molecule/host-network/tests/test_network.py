@@ -13,8 +13,8 @@ import pytest
 
 from lab.hosts.access import close_masters
 from lab.hosts.machines import power_cut, power_on
-from tests.drift.play import ROOT, run
-from tests.interrupt import processes
+from tests.support.drift.play import ROOT, run
+from tests.support.interrupt import processes
 
 PLAYBOOK = "molecule/host-network/role.yml"
 BRIDGE = {"one_bridge": "br0"}

@@ -8,7 +8,7 @@ from pathlib import Path
 from testinfra.host import Host as Machine
 
 from lab.hosts import disks
-from tests.drift.play import run
+from tests.support.drift.play import run
 
 
 def test_check_mode_shows_the_plan_and_touches_nothing(inventory: Path, machines: Mapping[str, Machine]) -> None:

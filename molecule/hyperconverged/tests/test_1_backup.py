@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup.server import BackupServer
-from tests.backup.steps import back_up, edited_config, restore
-from tests.drift.play import run
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, spread
-from tests.zone.ask import wait_for
+from tests.support.backup.sftp_server import BackupServer
+from tests.support.backup.steps import back_up, edited_config, restore
+from tests.support.drift.play import run
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import health, spread
+from tests.support.zone.api import wait_for
 
 SETTINGS = "molecule/hyperconverged/backup.yml"
 

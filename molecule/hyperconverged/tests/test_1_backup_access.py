@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup.steps import back_up, real
-from tests.guests.cloud import ALL, EVERYBODYS, Guest, Site
-from tests.zone.ask import wait_for
+from tests.support.backup.steps import back_up, real
+from tests.support.guests.cloud import ALL, EVERYBODYS, Guest, Site
+from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
 READY, LOCKED, ERROR = "1", "4", "5"

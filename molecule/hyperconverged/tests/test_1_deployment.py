@@ -11,11 +11,11 @@ from testinfra.host import Host
 
 from lab.hosts.run import run
 from plugins.daemons.backup.vm_backups import CACHE_PROBE
-from plugins.module_utils.network import ports
-from tests.guests import hyperconverged
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import ceph
-from tests.listeners import fits, list_listeners
+from plugins.module_utils._network import ports
+from tests.support.guests import hyperconverged
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import ceph
+from tests.support.listeners import fits, list_listeners
 
 
 def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:

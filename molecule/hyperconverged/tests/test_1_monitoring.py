@@ -14,13 +14,13 @@ from urllib.parse import quote
 
 import pytest
 
-from tests.client.browser import Visitor
-from tests.drift.play import ROOT, run
-from tests.guests import qemu
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import health, spread
-from tests.monitoring.mailbox import Mailbox
-from tests.zone.ask import wait_for, wait_for_user
+from tests.support.client.browser import Visitor
+from tests.support.doubles.mailbox import Mailbox
+from tests.support.drift.play import ROOT, run
+from tests.support.guests import qemu
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import health, spread
+from tests.support.zone.api import wait_for, wait_for_user
 
 IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
 
@@ -76,7 +76,7 @@ def test_the_status_page_requires_an_administrator_login(site: Site) -> None:
 
 @pytest.mark.slow
 def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp_path: Path) -> None:
-    """oned rejects HTML in a VM name, so escaping is tested in tests/monitoring."""
+    """oned rejects HTML in a VM name, so escaping is tested in tests/unit/plugins/daemons/monitoring."""
     with contextlib.closing(Visitor(tmp_path, str(site.lab.floating), site.ca)) as visitor:
         visitor.driver.set_window_size(1200, 3000)
         visitor.driver.get(f"https://{quote(session, safe=':')}@{site.lab.floating}/status/")

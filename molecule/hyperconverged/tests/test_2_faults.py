@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.plan import Host
-from tests.drift.play import ROOT
-from tests.guests import hyperconverged
-from tests.guests.cloud import Site
-from tests.guests.hyperconverged import Outage, ceph, health
-from tests.monitoring.mailbox import Mail, Mailbox
-from tests.zone.ask import wait_for
+from tests.support.doubles.mailbox import Mail, Mailbox
+from tests.support.drift.play import ROOT
+from tests.support.guests import hyperconverged
+from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import Outage, ceph, health
+from tests.support.zone.api import wait_for
 
 # Generous limits, which Ceph's default timers would still exceed. make bench measures the actual times.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.plan import BRIDGE, NODE
-from tests.backup.steps import real
-from tests.faults.strikes import main_process
-from tests.guests import client
-from tests.guests.cloud import Guest, Site
-from tests.guests.hyperconverged import wait_until_healthy
-from tests.zone.ask import wait_for
+from tests.support.backup.steps import real
+from tests.support.faults.injectors import main_process
+from tests.support.guests import client
+from tests.support.guests.cloud import Guest, Site
+from tests.support.guests.hyperconverged import wait_until_healthy
+from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real]
 NAME = "filtered"

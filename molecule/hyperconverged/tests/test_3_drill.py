@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup.steps import ask, kill_when, real
-from tests.drift.play import Run, run
-from tests.guests.cloud import ALL, EVERYBODYS, Site
-from tests.guests.hyperconverged import health, spread, wait_until_healthy
-from tests.zone.ask import wait_for
+from tests.support.backup.steps import ask, kill_when, real
+from tests.support.drift.play import Run, run
+from tests.support.guests.cloud import ALL, EVERYBODYS, Site
+from tests.support.guests.hyperconverged import health, spread, wait_until_healthy
+from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.slow
 

@@ -13,13 +13,13 @@ import pytest
 
 from lab.hosts import machines
 from lab.hosts.cgroups import groups
-from tests.backup.server import BackupServer
-from tests.backup.steps import ask, back_up, edited_config, kill_when, real, restore
-from tests.drift.play import run
-from tests.guests import qemu, trial
-from tests.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
-from tests.guests.hyperconverged import health, spread, wait_until_healthy
-from tests.zone.ask import wait_for
+from tests.support.backup.sftp_server import BackupServer
+from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore
+from tests.support.drift.play import run
+from tests.support.guests import qemu, trial
+from tests.support.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
+from tests.support.guests.hyperconverged import health, spread, wait_until_healthy
+from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
 BACKUP = (3, 69)

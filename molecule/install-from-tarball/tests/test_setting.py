@@ -8,9 +8,9 @@ from collections.abc import Callable, Mapping
 import pytest
 from testinfra.host import Host
 
-from tests.drift.machine import started_after_write
-from tests.drift.play import Run, only
-from tests.zone import ask
+from tests.support.drift.fingerprints import started_after_write
+from tests.support.drift.play import Run, only
+from tests.support.zone import api
 
 CONF = "/etc/one/oned.conf"
 
@@ -48,6 +48,6 @@ def test_oned_restarts_with_the_new_value(
     changed: Run, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str
 ) -> None:
     """Every oned is newer than its file, the leader reports the value, and the zone is healthy."""
-    assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
     assert all(started_after_write(host, "opennebula", CONF) for host in frontends.values())
-    assert "123456" in str(ask.ask(endpoints["fe1"], session, "one.system.config"))
+    assert "123456" in str(api.ask(endpoints["fe1"], session, "one.system.config"))

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.drift.play import ROOT, Run
-from tests.zone import ask
+from tests.support.drift.play import ROOT, Run
+from tests.support.zone import api
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +33,7 @@ def test_built_collection_changes_nothing(second: Run, endpoints: Mapping[str, s
 
 
 def test_zone_is_healthy_after_the_run(second: Run, endpoints: Mapping[str, str], session: str) -> None:
-    assert ask.wait_until_whole(list(endpoints.values()), session, 30) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 30) == []
 
 
 def test_a_git_url_installs_the_same_files(installed: Path, tmp_path: Path) -> None:

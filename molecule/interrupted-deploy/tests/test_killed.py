@@ -10,10 +10,10 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.client.judge import judge_ledger
-from tests.interrupt.moments import JOIN, Trial, few, many
-from tests.interrupt.trial import Outcome, Stage, conduct
-from tests.zone import database
+from tests.support.client.evaluation import judge_ledger
+from tests.support.interrupt.moments import JOIN, Trial, few, many
+from tests.support.interrupt.trial import Outcome, Stage, conduct
+from tests.support.zone import database
 
 SEED = int(os.environ.get("KILLED_SEED", "1"))
 TRIALS = int(os.environ.get("KILLED_TRIALS", "0"))

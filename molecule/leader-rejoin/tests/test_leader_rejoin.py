@@ -14,11 +14,11 @@ from testinfra.host import Host as Machine
 
 from lab.hosts import machines, network
 from lab.hosts.plan import Host, Lab
-from tests.faults.site import term
-from tests.faults.strikes import cut_link
-from tests.faults.watch import inside
-from tests.zone import ask, database
-from tests.zone.raft import Server, leader
+from tests.support.faults.injectors import cut_link
+from tests.support.faults.site import term
+from tests.support.faults.watch import inside
+from tests.support.zone import api, database
+from tests.support.zone.raft import Server, leader
 
 TRIALS = int(os.environ.get("RETURNS_TRIALS", "1"))
 PENDING = 4
@@ -71,7 +71,7 @@ def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[st
 
     def asked(but: str = "") -> dict[str, Server | None]:
         names = [name for name in endpoints if name != but]
-        answers = ask.servers([endpoints[name] for name in names], session)
+        answers = api.servers([endpoints[name] for name in names], session)
         return {name: answers[endpoints[name]] for name in names}
 
     return asked
@@ -91,7 +91,7 @@ def test_returned_leader_has_the_same_database_as_the_others(
     figures: list[str],
 ) -> None:
     """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
-    assert ask.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
     before = servers()
     struck = leader(before)
     assert struck
@@ -104,10 +104,10 @@ def test_returned_leader_has_the_same_database_as_the_others(
         assert int(within(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, (
             "the isolated leader has no uncommitted record"
         )
-        held = ask.wait_for(lambda: _held(host), bool, HELD_WITHIN)
+        held = api.wait_for(lambda: _held(host), bool, HELD_WITHIN)
         assert held and held["awaited"] == "majority", f"after {HELD_WITHIN:g} s without a quorum: {held}"
         assert _guard_outlives_the_end_of_its_leader(host), "a late kill request also killed the start guard"
-        new = ask.wait_for(lambda: leader(servers(but=struck)), bool, WHOLE_WITHIN)
+        new = api.wait_for(lambda: leader(servers(but=struck)), bool, WHOLE_WITHIN)
         assert new
         elected = term(servers(but=struck))
         # These records replace the uncommitted ones.
@@ -116,13 +116,13 @@ def test_returned_leader_has_the_same_database_as_the_others(
     finally:
         comes_back()
     healed = time.monotonic()
-    follows = ask.wait_for(lambda: servers()[struck], bool, FOLLOWS_WITHIN)
+    follows = api.wait_for(lambda: servers()[struck], bool, FOLLOWS_WITHIN)
     assert follows, "the former leader did not rejoin"
     figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
     written.append(write(endpoints[new], "settle"))
-    assert ask.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
     assert term(servers()) == elected, "the former leader's return caused an election"
-    contents = ask.wait_for(
+    contents = api.wait_for(
         lambda: {name: database.contents(machine) for name, machine in frontends.items()},
         lambda found: not database.differing(found),
         20,

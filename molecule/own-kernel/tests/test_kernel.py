@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.kernel import checks, guest
-from tests.kernel.scenario import NODE
+from tests.support.kernel import checks, guest
+from tests.support.kernel.scenario import NODE
 
 
 @pytest.fixture(scope="module")

@@ -8,10 +8,10 @@ import pytest
 from lab.hosts import access, network
 from lab.hosts.plan import SHARE
 from plugins.daemons.vm_failover.agent.lease import LEASE_S, WATCHDOG_S
-from tests.guests import bench, qemu, trial
-from tests.kernel import guest
-from tests.kernel.scenario import NODE
-from tests.zone.ask import wait_for
+from tests.support.guests import bench, qemu, trial
+from tests.support.kernel import guest
+from tests.support.kernel.scenario import NODE
+from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
 

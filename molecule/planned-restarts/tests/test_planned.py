@@ -12,10 +12,10 @@ import pytest
 from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import publish_folder
-from tests.client import trial
-from tests.client.judge import judge_patience
-from tests.drift.play import ROOT, Run, run
-from tests.members.steps import Zone, check, under_writes
+from tests.support.client import trial
+from tests.support.client.evaluation import judge_patience
+from tests.support.drift.play import ROOT, Run, run
+from tests.support.members.steps import Zone, check, under_writes
 
 TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "1")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")

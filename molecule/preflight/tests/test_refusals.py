@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.drift.play import Run, run
+from tests.support.drift.play import Run, run
 
 PASSWORDS = {name: secrets.token_hex(16) for name in ("one_oneadmin_password", "one_db_password")}
 GOOD: dict[str, Any] = {"one_subnet": "10.213.95.0/24", "ansible_user": "operator", **PASSWORDS}

@@ -10,13 +10,13 @@ import pytest
 
 from lab.hosts import machines
 from lab.hosts.plan import Lab
-from tests.client.judge import Ledger, judge_ledger
-from tests.drift.play import Run, run
-from tests.members.by_hand import Frontend
-from tests.members.runbook import commands
-from tests.members.steps import Zone, settled, writing
-from tests.zone import ask, database
-from tests.zone.raft import LEADER
+from tests.support.client.evaluation import Ledger, judge_ledger
+from tests.support.drift.play import Run, run
+from tests.support.members.by_hand import Frontend
+from tests.support.members.runbook import commands
+from tests.support.members.steps import Zone, settled, writing
+from tests.support.zone import api, database
+from tests.support.zone.raft import LEADER
 
 NAMES = ("fe1", "fe2", "fe3")
 PREFIX = "lost-"
@@ -45,16 +45,16 @@ def old_zone_leads(zone: Zone, lost: tuple[str, str]) -> str:
     """Wait until the returned hosts have elected a leader among themselves, and return its name."""
 
     def leads() -> str:
-        told = ask.servers(zone.endpoints(lost), zone.session)
+        told = api.servers(zone.endpoints(lost), zone.session)
         return next((name for name in lost if (one := told[zone.frontends[name].endpoint]) and one.state == LEADER), "")
 
-    return ask.wait_for(leads, bool, BACK_WITHIN)
+    return api.wait_for(leads, bool, BACK_WITHIN)
 
 
 @pytest.fixture(scope="module")
 def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
     """Power off the leader and a follower, recover the zone, and power them on with their old zone."""
-    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     with writing(zone, f"{PREFIX}before", [zone.cloud.api]) as before:
         time.sleep(2)
     assert settled(zone, NAMES) == ([], [])

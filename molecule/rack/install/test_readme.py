@@ -12,8 +12,8 @@ from lab.hosts.access import ssh_options
 from lab.hosts.installer import EXPORT
 from lab.hosts.plan import USER
 from lab.source import stored
-from tests.drift.play import ROOT
-from tests.kernel.guest import provide, resources
+from tests.support.drift.play import ROOT
+from tests.support.kernel.guest import provide, resources
 
 VLAN = {"VN_MAD": "802.1Q", "PHYDEV": "bond0", "VLAN_ID": 20, "AR": {"TYPE": "IP4", "IP": "198.51.100.10", "SIZE": 5}}
 EDITOR = 'editor() { for file; do cp "$EDITED/${file##*/}" "$file"; done; }'

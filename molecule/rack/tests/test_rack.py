@@ -10,10 +10,10 @@ import yaml
 from lab.hosts import access, qemu
 from lab.hosts import machines as power
 from lab.hosts.installer import EXPORT
-from tests.drift.play import run
-from tests.guests.cloud import Site
-from tests.kernel import checks, guest
-from tests.zone.ask import wait_for
+from tests.support.drift.play import run
+from tests.support.guests.cloud import Site
+from tests.support.kernel import checks, guest
+from tests.support.zone.api import wait_for
 
 DATASTORES = "/var/lib/one/datastores"
 NAS_DELAY_S = 300

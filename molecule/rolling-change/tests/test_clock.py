@@ -10,7 +10,7 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from tests.drift.play import Run, run
+from tests.support.drift.play import Run, run
 
 pytestmark = pytest.mark.soak
 

@@ -1,12 +1,12 @@
 """A planned move of the virtual IP loses no request in progress."""
 
-from tests.client import trial
-from tests.client.held import held
-from tests.client.judge import judge_patience, turns
-from tests.client.web import find_start_page
-from tests.faults.site import Site
-from tests.members.steps import PATIENCE
-from tests.zone.ask import wait_for
+from tests.support.client import trial
+from tests.support.client.evaluation import judge_patience, turns
+from tests.support.client.held import held
+from tests.support.client.web import find_start_page
+from tests.support.faults.site import Site
+from tests.support.members.steps import PATIENCE
+from tests.support.zone.api import wait_for
 
 MOVES = 6
 

@@ -16,14 +16,14 @@ from lab.hosts import machines
 from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import publish_folder
-from tests.client.held import held
-from tests.client.judge import judge_ledger
-from tests.client.rpc import call
-from tests.client.web import find_start_page
-from tests.drift.play import Run, run
-from tests.members.steps import Step, Zone, check, settled, under_writes, writing
-from tests.zone import ask, database
-from tests.zone.raft import leader
+from tests.support.client.evaluation import judge_ledger
+from tests.support.client.held import held
+from tests.support.client.rpc import call
+from tests.support.client.web import find_start_page
+from tests.support.drift.play import Run, run
+from tests.support.members.steps import Step, Zone, check, settled, under_writes, writing
+from tests.support.zone import api, database
+from tests.support.zone.raft import leader
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
@@ -37,7 +37,7 @@ BOOTED_WITHIN = 180.0
 
 def term(zone: Zone) -> int:
     """Return the leader's term."""
-    told = ask.servers(zone.endpoints(NAMES), zone.session)
+    told = api.servers(zone.endpoints(NAMES), zone.session)
     found = leader(told)
     assert found
     server = told[found]
@@ -54,7 +54,7 @@ def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[
     for host in lab.hosts:
         machines.power_on(lab, host)
     booted = time.monotonic()
-    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
+    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
     figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last host was powered on")
     assert settled(zone, NAMES) == ([], [])
     held = {name: database.documents(zone.frontends[name].machine, "power-") for name in NAMES}
@@ -75,7 +75,7 @@ class Certified:
 @pytest.fixture(scope="module")
 def certified(zone: Zone, inventory: Path) -> Certified:
     """Renew the balancers' certificates, as a run does when too few days of validity remain."""
-    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     address = (zone.cloud.address, 443)
     certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
     with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as told:
@@ -156,7 +156,7 @@ def declared() -> list[str]:
 @pytest.fixture(scope="module")
 def rolled(zone: Zone, inventory: Path, declared: list[str]) -> Roll:
     """Change settings that oned and MariaDB read only at startup."""
-    assert ask.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
     declared[:] = changed
     before = term(zone)
@@ -200,7 +200,7 @@ def test_opennebula_upgrade_rolls_through_the_zone(
         versions = machines[name].check_output("dpkg-query --show --showformat '${Version}\\n' 'opennebula*'")
         assert {version.split("-")[0] for version in versions.split()} == {NEXT_RELEASE}, name
     for endpoint in zone.endpoints(NAMES):
-        assert ask.ask(endpoint, zone.session, "one.system.version") == NEXT_RELEASE
+        assert api.ask(endpoint, zone.session, "one.system.version") == NEXT_RELEASE
 
 
 @dataclasses.dataclass
@@ -250,7 +250,7 @@ def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) ->
     assert renewed.old != renewed.new
     for endpoint in zone.endpoints(NAMES):
         assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (renewed.old,), 2.0).reason
-        ask.ask(endpoint, renewed.new, "one.zone.raftstatus")
+        api.ask(endpoint, renewed.new, "one.zone.raftstatus")
 
 
 def test_site_changes_nothing_after_the_password_change(renewed: Renewed) -> None:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import xml.etree.ElementTree as ET
 
-from tests.members.steps import Zone
-from tests.zone import ask
+from tests.support.members.steps import Zone
+from tests.support.zone import api
 
 NODES = sorted(f"node{number}" for number in range(1, 21))
 MONITORED = "2"
@@ -13,7 +13,7 @@ TIMEOUT_S = 120
 
 
 def read_host_pool(zone: Zone) -> str:
-    return str(ask.ask(zone.leads(list(zone.frontends)).endpoint, zone.session, "one.hostpool.info"))
+    return str(api.ask(zone.leads(list(zone.frontends)).endpoint, zone.session, "one.hostpool.info"))
 
 
 def test_every_node_is_registered_once(zone: Zone) -> None:
@@ -22,10 +22,10 @@ def test_every_node_is_registered_once(zone: Zone) -> None:
 
 def test_every_node_is_monitored(zone: Zone) -> None:
     expected = dict.fromkeys(NODES, MONITORED)
-    assert ask.wait_for(lambda: ask.states(read_host_pool(zone)), expected.__eq__, TIMEOUT_S) == expected
+    assert api.wait_for(lambda: api.states(read_host_pool(zone)), expected.__eq__, TIMEOUT_S) == expected
 
 
 def test_the_leader_has_monitoring_data_of_every_node(zone: Zone) -> None:
     leader = zone.leads(list(zone.frontends)).endpoint
-    times = ask.wait_for(lambda: ask.measured(leader, zone.session), lambda found: all(found.values()), TIMEOUT_S, 5)
+    times = api.wait_for(lambda: api.measured(leader, zone.session), lambda found: all(found.values()), TIMEOUT_S, 5)
     assert sorted(name for name, time in times.items() if time) == NODES

@@ -11,9 +11,9 @@ import pytest
 from selenium.webdriver.common.by import By
 
 from lab.hosts.plan import Lab
-from tests.client.browser import FINDS_LOGIN, Visitor
-from tests.drift.play import run
-from tests.zone.ask import wait_for
+from tests.support.client.browser import FINDS_LOGIN, Visitor
+from tests.support.drift.play import run
+from tests.support.zone.api import wait_for
 
 PHONE = 390  # pixels
 

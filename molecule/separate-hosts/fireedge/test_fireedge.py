@@ -12,10 +12,10 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.client.fireedge import LOGIN, Person
-from tests.client.rpc import NotAnsweredError, NotReachedError
-from tests.faults.strikes import stop_unit
-from tests.zone import ask
+from tests.support.client.fireedge import LOGIN, Person
+from tests.support.client.rpc import NotAnsweredError, NotReachedError
+from tests.support.faults.injectors import stop_unit
+from tests.support.zone import api
 
 FIREEDGE = "opennebula-fireedge"
 BACK_WITHIN = 3.0
@@ -48,7 +48,7 @@ def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
 def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
     """A login reaches the other hosts in about half a second."""
     machines = list(directly(lab, variables["one_sunstone_port"], person))
-    assert ask.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
+    assert api.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
 
 
 def test_login_survives_the_loss_of_fireedge(
@@ -60,7 +60,7 @@ def test_login_survives_the_loss_of_fireedge(
     try:
         begun = time.monotonic()
         strike.do()
-        told = ask.wait_for(lambda: inside(person), lambda status: status is not None and status != 503, 10)
+        told = api.wait_for(lambda: inside(person), lambda status: status is not None and status != 503, 10)
         pause = time.monotonic() - begun
         assert (told, person.served_by != struck) == (200, True)
         figures.append(f"web host failed: the session worked again after {pause:.1f} s")
@@ -87,7 +87,7 @@ def test_logout_applies_on_every_web_host(
     assert second.login(session) == 200
     assert person.logout() == 200
     machines = list(directly(lab, variables["one_sunstone_port"], person))
-    told = ask.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
+    told = api.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
     assert told == [401] * 3
 
 
@@ -105,7 +105,7 @@ def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) 
         machine.check_output("echo %s | runuser -u oneadmin -- tee /var/log/one/990001.log", line)
     command = "cat /var/log/one/vms/990001.log"
     for name, machine in frontends.items():
-        said = ask.wait_for(lambda machine=machine: machine.run(command).stdout.splitlines(), lines.__eq__, 30)
+        said = api.wait_for(lambda machine=machine: machine.run(command).stdout.splitlines(), lines.__eq__, 30)
         assert said == lines, name
 
 

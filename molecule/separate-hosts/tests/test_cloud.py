@@ -16,10 +16,10 @@ from testinfra.host import Host
 
 from lab.hosts.arp import holders
 from lab.hosts.plan import Lab
-from tests.client.rpc import BALANCED_BY, NotReachedError, call, request
-from tests.client.web import open_browser
-from tests.zone import ask
-from tests.zone.raft import leader
+from tests.support.client.rpc import BALANCED_BY, NotReachedError, call, request
+from tests.support.client.web import open_browser
+from tests.support.zone import api
+from tests.support.zone.raft import leader
 
 DATASTORES = "/var/lib/one/datastores"
 ONEADMIN = 9869
@@ -48,7 +48,7 @@ def pools(endpoints: Mapping[str, str], session: str) -> Any:
     """Provide a function that fetches a pool's document from any server."""
 
     def fetch(pool: str) -> str:
-        return str(ask.ask(next(iter(endpoints.values())), session, f"one.{pool}.info"))
+        return str(api.ask(next(iter(endpoints.values())), session, f"one.{pool}.info"))
 
     return fetch
 
@@ -96,7 +96,7 @@ class TestNodes:
         """MONITORED is state 2. A host that is only registered gets no VMs."""
         wanted = dict.fromkeys(names(lab, "nodes"), "2")
         assert len(wanted) == 2
-        assert ask.wait_for(lambda: ask.states(pools("hostpool")), lambda found: found == wanted, 60) == wanted
+        assert api.wait_for(lambda: api.states(pools("hostpool")), lambda found: found == wanted, 60) == wanted
 
     def test_oneadmin_ssh_works_between_front_ends_and_nodes(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """In both directions, by name, with a known host key, and over a new connection."""
@@ -233,12 +233,12 @@ class TestSessions:
         name, password = f"user-{uuid.uuid4().hex}", uuid.uuid4().hex
         created = call(cloud.api, "one.user.allocate", (session, name, password, ""), 10, cloud.ca)
         assert created.outcome == "acknowledged", created
-        ask.wait_for_user(endpoints.values(), f"{name}:{password}")
+        api.wait_for_user(endpoints.values(), f"{name}:{password}")
         browser = open_browser(cloud.web, f"{name}:{password}", cloud.ca, 10)
         before = counts()
         for answer in (browser.login(), browser.page()):
             assert answer.outcome == "acknowledged", answer
-        after = ask.wait_for(counts, before.__ne__, 5)
+        after = api.wait_for(counts, before.__ne__, 5)
         used = [name for name in after if after[name]["cmd_set"] > before[name]["cmd_set"]]
         assert len(used) == 1, f"{before} before, {after} after"
         items = before[used[0]]["curr_items"] + 1 if series.web == "sunstone" else 1
@@ -288,7 +288,7 @@ class TestLeadersServices:
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str, unit: str
     ) -> None:
         """Two instances would act twice. The service listens on the address that the balancers use, not on all."""
-        leading = leader(ask.servers(list(endpoints.values()), session))
+        leading = leader(api.servers(list(endpoints.values()), session))
         where = {name: (endpoint == leading,) * 2 for name, endpoint in endpoints.items()}
         assert sum(runs for runs, _answers in where.values()) == 1
 
@@ -298,7 +298,7 @@ class TestLeadersServices:
                 for name, host in frontends.items()
             }
 
-        assert ask.wait_for(found, lambda seen: seen == where, 60) == where
+        assert api.wait_for(found, lambda seen: seen == where, 60) == where
         name = next(name for name, (runs, _answers) in where.items() if runs)
         assert str(lab.host(name).address) in listening(frontends[name], LEADERS_OWN[unit])
         assert not listening(frontends[name], LEADERS_OWN[unit]) & {"0.0.0.0", "*", "[::]"}  # noqa: S104

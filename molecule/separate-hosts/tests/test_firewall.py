@@ -11,8 +11,8 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils.network import ports
-from tests.listeners import list_listeners
+from plugins.module_utils._network import ports
+from tests.support.listeners import list_listeners
 
 # Connects to all targets in parallel and prints each result. A refusal is immediate; the timeout is for busy hosts.
 ASK = """

@@ -6,7 +6,7 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 from lab.hosts.plan import Lab
-from tests.drift.play import run
+from tests.support.drift.play import run
 
 
 def test_report_without_front_ends_covers_only_the_checked_hosts(inventory: Path, lab: Lab) -> None:

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from tests.drift.play import run
-from tests.zone import ask
-from tests.zone.raft import leader
+from tests.support.drift.play import run
+from tests.support.zone import api
+from tests.support.zone.raft import leader
 
 UNITS = ("opennebula-flow.service", "opennebula-gate.service", "opennebula-hem.service", "opennebula-showback.timer")
 ENDED = {"inactive", "failed"}
@@ -47,7 +47,7 @@ def leading(endpoints: Mapping[str, str], session: str) -> Callable[[], str | No
     """Provide a function that returns the leader's name, as the servers report it."""
 
     def name() -> str | None:
-        found = leader(ask.servers(list(endpoints.values()), session))
+        found = leader(api.servers(list(endpoints.values()), session))
         return next((name for name, endpoint in endpoints.items() if endpoint == found), None)
 
     return name
@@ -77,7 +77,7 @@ def test_services_run_only_on_the_leader(
     """The agent's leader marker also exists only on the leader."""
     name, _ = a_follower(frontends, leading)
     wanted = on(frontends, name)
-    assert ask.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
+    assert api.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
     assert [other for other, host in frontends.items() if host.file(LEADS).exists] == [name]
 
 
@@ -123,7 +123,7 @@ def test_stopped_service_on_the_leader_is_restarted(
     frontends[name].check_output("systemctl stop opennebula-hem opennebula-showback.timer")
     wanted = on(frontends, name)
     assert where() != wanted
-    assert ask.wait_for(where, lambda found: found == wanted, TWO_LOOKS) == wanted
+    assert api.wait_for(where, lambda found: found == wanted, TWO_LOOKS) == wanted
 
 
 @pytest.mark.soak
@@ -160,11 +160,11 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
         begin = time.monotonic()
         frontends[old].check_output("systemctl stop opennebula")
         took = time.monotonic() - begin
-        new = ask.wait_for(leading, lambda name: name not in {None, old}, 60)
+        new = api.wait_for(leading, lambda name: name not in {None, old}, 60)
         assert new
         elected = time.monotonic()
         wanted = on(frontends, new)
-        assert ask.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
+        assert api.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
         followed = time.monotonic() - elected
     finally:
         frontends[old].check_output(f"rm -r {DROP_INS} && systemctl daemon-reload && systemctl start opennebula")
@@ -173,5 +173,5 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
         f"all services on the new leader after {followed:.1f} s (limit {FOLLOW_WITHIN:g} s)"
     )
     assert took <= STOP_WITHIN
-    assert ask.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
     assert where() == wanted

@@ -9,8 +9,8 @@ import pytest
 from testinfra.host import Host
 
 from lab.hosts.plan import Lab
-from plugins.module_utils.network import ports
-from tests.listeners import Listener, fits, list_listeners
+from plugins.module_utils._network import ports
+from tests.support.listeners import Listener, fits, list_listeners
 
 # Services whose ports the test double does not all open.
 STANDIN_LACKS = ("monitord", "hook manager")

@@ -12,8 +12,8 @@ import pytest
 
 from lab.hosts import access
 from lab.hosts.plan import Lab
-from tests.drift.play import Run, run
-from tests.zone import ask
+from tests.support.drift.play import Run, run
+from tests.support.zone import api
 
 RANGES = [{"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}, {"TYPE": "IP4", "IP": "192.0.2.200", "SIZE": 5}]
 LAN = {"VN_MAD": "vxlan", "PHYDEV": "eth1", "AUTOMATIC_VLAN_ID": True, "SECURITY_GROUPS": 100, "AR": RANGES[0]}
@@ -51,12 +51,12 @@ def test_declared_resources_are_created_once_and_updated(
     assert sum(declare(inventory).changed.values()) == 0
     other = declare(inventory, one_networks={"lan": {**LAN, "BRIDGE": "br1", "PERMISSIONS": "644", "AR": RANGES}})
     assert sum(other.changed.values()) == 1
-    ask.wait_until_whole(list(endpoints.values()), session, 30)
+    api.wait_until_whole(list(endpoints.values()), session, 30)
     for endpoint in endpoints.values():
-        (network,) = ET.fromstring(str(ask.ask(endpoint, session, "one.vnpool.info", -2, -1, -1)))
+        (network,) = ET.fromstring(str(api.ask(endpoint, session, "one.vnpool.info", -2, -1, -1)))
         told = [network.findtext(name) for name in ("NAME", "TEMPLATE/BRIDGE", "PERMISSIONS/OTHER_U")]
         assert told == ["lan", "br1", "1"]
         assert [item.text for item in network.findall("AR_POOL/AR/IP")] == ["192.0.2.100", "192.0.2.200"]
-        assert len(ET.fromstring(str(ask.ask(endpoint, session, "one.imagepool.info", -2, -1, -1)))) == 1
-        (small,) = ET.fromstring(str(ask.ask(endpoint, session, "one.templatepool.info", -2, -1, -1)))
+        assert len(ET.fromstring(str(api.ask(endpoint, session, "one.imagepool.info", -2, -1, -1)))) == 1
+        (small,) = ET.fromstring(str(api.ask(endpoint, session, "one.templatepool.info", -2, -1, -1)))
         assert [small.findtext(f"TEMPLATE/{name}") for name in ("MEMORY", "CONTEXT/START_SCRIPT")] == ["1024", SCRIPT]

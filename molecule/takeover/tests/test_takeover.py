@@ -21,17 +21,17 @@ from testinfra.host import Host as Machine
 from lab.hosts.plan import Lab
 from lab.molecule import earlier, releases
 from lab.source import publish_folder, stored
-from tests.backup.steps import ask, restore
-from tests.client.web import open_browser
-from tests.drift.machine import differences, fingerprint
-from tests.drift.play import ROOT, run
-from tests.guests import qemu
-from tests.guests.client import Client
-from tests.guests.cloud import POWEROFF, Guest, Site
-from tests.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
-from tests.guests.trial import PATIENCE_S, served
-from tests.members.steps import Step, check, under_writes
-from tests.zone.ask import wait_for
+from tests.support.backup.steps import ask, restore
+from tests.support.client.web import open_browser
+from tests.support.drift.fingerprints import differences, fingerprint
+from tests.support.drift.play import ROOT, run
+from tests.support.guests import qemu
+from tests.support.guests.client import Client
+from tests.support.guests.cloud import POWEROFF, Guest, Site
+from tests.support.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
+from tests.support.guests.trial import PATIENCE_S, served
+from tests.support.members.steps import Step, check, under_writes
+from tests.support.zone.api import wait_for
 
 NAMES = ("one1", "one2", "one3")
 SITE = "playbooks/site.yml"

@@ -4,8 +4,8 @@ import time
 
 from lab.hosts import machines, network
 from lab.hosts.plan import SHARE
-from tests.guests import qemu, trial
-from tests.guests.scenario import IDLE, QUIET_S, responds, shut_down_inside
+from tests.support.guests import qemu, trial
+from tests.support.guests.scenario import IDLE, QUIET_S, responds, shut_down_inside
 
 # The storage has to start, and the nodes retry their mounts.
 STARTED_WITHIN_S = 240

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from tests.guests import bench, qemu, trial
-from tests.guests.cloud import POWEROFF
-from tests.guests.scenario import IDLE, QUIET_S, RESTARTS, faults, shut_down_inside
-from tests.zone.ask import wait_for
+from tests.support.guests import bench, qemu, trial
+from tests.support.guests.cloud import POWEROFF
+from tests.support.guests.scenario import IDLE, QUIET_S, RESTARTS, faults, shut_down_inside
+from tests.support.zone.api import wait_for
 
 DELAYS_S = (0, 10, 30, 60, 60, 60)
 # OpenNebula misses a domain after 30 s, but only after 210 s if the node's probes have to be restarted first.

@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.guests import client, qemu, trial
-from tests.guests.cloud import KERNEL
-from tests.guests.scenario import real_only
-from tests.zone.ask import wait_for
+from tests.support.guests import client, qemu, trial
+from tests.support.guests.cloud import KERNEL
+from tests.support.guests.scenario import real_only
+from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real_only]
 

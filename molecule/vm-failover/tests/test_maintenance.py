@@ -7,10 +7,10 @@ import pytest
 from lab.hosts import network
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import NODE
-from tests.guests import qemu, trial
-from tests.guests.cloud import POWEROFF
-from tests.guests.scenario import IDLE, real_only, responds
-from tests.zone.ask import wait_for
+from tests.support.guests import qemu, trial
+from tests.support.guests.cloud import POWEROFF
+from tests.support.guests.scenario import IDLE, real_only, responds
+from tests.support.zone.api import wait_for
 
 DISABLE = 1
 # Longer than it takes to fence a node that is cut off.

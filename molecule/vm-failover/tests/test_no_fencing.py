@@ -4,9 +4,9 @@ import pytest
 
 from lab.hosts import network
 from lab.hosts.plan import NODE, SHARE
-from tests.guests import qemu, trial
-from tests.guests.scenario import IDLE
-from tests.zone.ask import wait_for
+from tests.support.guests import qemu, trial
+from tests.support.guests.scenario import IDLE
+from tests.support.zone.api import wait_for
 
 # Longer than it takes to fence a node that hangs (25 s), and one that has lost the storage (60 s).
 FAULT_S, OUTAGE_S = 40, 85

@@ -4,10 +4,10 @@ import xml.etree.ElementTree as ET
 
 import pytest
 
-from tests.guests import bench, qemu, trial
-from tests.guests.cloud import POWEROFF
-from tests.guests.scenario import IDLE, QUIET_S, faults, real_only
-from tests.zone.ask import wait_for
+from tests.support.guests import bench, qemu, trial
+from tests.support.guests.cloud import POWEROFF
+from tests.support.guests.scenario import IDLE, QUIET_S, faults, real_only
+from tests.support.zone.api import wait_for
 
 
 @pytest.mark.parametrize("fault", faults([*trial.FAULTS, *trial.PARTIAL], once=trial.PARTIAL))

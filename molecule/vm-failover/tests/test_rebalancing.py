@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.guests import qemu, trial
-from tests.guests.scenario import IDLE, real_only
+from tests.support.guests import qemu, trial
+from tests.support.guests.scenario import IDLE, real_only
 
 pytestmark = [pytest.mark.soak, real_only]
 

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from tests.guests import application, qemu, trial
-from tests.guests.client import Client, pause
-from tests.guests.scenario import GROUP, responds
-from tests.zone.ask import wait_for
+from tests.support.guests import application, qemu, trial
+from tests.support.guests.client import Client, pause
+from tests.support.guests.scenario import GROUP, responds
+from tests.support.zone.api import wait_for
 
 MEMBER = f'VMGROUP = [ VMGROUP_NAME = "{GROUP}", ROLE = "app" ]'
 # Well below the time of a failover. A guest is slow while its neighbour boots on the same cores.

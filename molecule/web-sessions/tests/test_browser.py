@@ -17,12 +17,12 @@ from testinfra.host import Host as Machine
 
 from lab.hosts import machines as lab_machines
 from lab.hosts.plan import Lab
-from tests.client.browser import Visitor
-from tests.client.fireedge import LOGIN, Person
-from tests.faults.strikes import stop_unit
-from tests.guests import trial
-from tests.guests.cloud import KERNEL, provide
-from tests.zone import ask
+from tests.support.client.browser import Visitor
+from tests.support.client.fireedge import LOGIN, Person
+from tests.support.faults.injectors import stop_unit
+from tests.support.guests import trial
+from tests.support.guests.cloud import KERNEL, provide
+from tests.support.zone import api
 
 MIB = 2**20
 SIZE = 300
@@ -69,7 +69,7 @@ class Desk:
 
     def object(self, kind: str, number: str) -> ET.Element:
         """Return an object's document from the zone."""
-        return ET.fromstring(str(ask.ask(self.endpoint, self.session, f"one.{kind}.info", int(number), False)))
+        return ET.fromstring(str(api.ask(self.endpoint, self.session, f"one.{kind}.info", int(number), False)))
 
     def fill(self, **fields: str) -> None:
         """Type into the fields with these IDs."""
@@ -94,7 +94,7 @@ class Desk:
 
     def seen(self) -> int:
         """Wait for text on the open console, and return the number of lit pixels."""
-        return ask.wait_for(lambda: int(self.driver.execute_script(LIT)), lambda lit: lit > TEXT, 60)
+        return api.wait_for(lambda: int(self.driver.execute_script(LIT)), lambda lit: lit > TEXT, 60)
 
 
 @pytest.fixture(scope="module")
@@ -123,7 +123,7 @@ def image(desk: Desk, file: Path) -> str:
     """The ID of the uploaded image, once it is ready."""
     desk.fill(image=NAME, file=str(file))
     number = desk.press("upload")
-    assert ask.wait_for(lambda: desk.object("image", number).findtext("STATE"), READY.__eq__, 60) == READY
+    assert api.wait_for(lambda: desk.object("image", number).findtext("STATE"), READY.__eq__, 60) == READY
     return number
 
 
@@ -138,9 +138,9 @@ def guest(desk: Desk, image: str, lab: Lab) -> Iterator[str]:
         found = desk.object("vm", number)
         return found.findtext("STATE"), found.findtext("LCM_STATE")
 
-    assert ask.wait_for(state, RUNNING.__eq__, 60) == RUNNING
+    assert api.wait_for(state, RUNNING.__eq__, 60) == RUNNING
     yield number
-    ask.ask(desk.endpoint, desk.session, "one.vm.action", "terminate-hard", int(number))
+    api.ask(desk.endpoint, desk.session, "one.vm.action", "terminate-hard", int(number))
 
 
 def test_uploaded_image_is_intact_in_the_datastore(
@@ -163,7 +163,7 @@ def test_login_survives_the_loss_of_the_web_host(
     begun = time.monotonic()
     trial.off(struck)
     try:
-        assert ask.wait_for(desk.status, (200).__eq__, 30) == 200
+        assert api.wait_for(desk.status, (200).__eq__, 30) == 200
         pause = time.monotonic() - begun
         figures.append(f"Chromium, its web host failed: logged in {pause:.1f} s later")
         desk.driver.refresh()
@@ -171,7 +171,7 @@ def test_login_survives_the_loss_of_the_web_host(
         assert pause < BACK_WITHIN
     finally:
         lab_machines.power_on(lab, struck)
-        assert ask.wait_until_whole(list(endpoints.values()), desk.session, 120) == []
+        assert api.wait_until_whole(list(endpoints.values()), desk.session, 120) == []
 
 
 def test_login_survives_the_loss_of_a_cache(desk: Desk, machines: Mapping[str, Machine]) -> None:
@@ -196,7 +196,7 @@ def test_logout_invalidates_the_cookie_on_every_web_host(
     assert [one.look() for one in asked] == [200] * 3
     desk.visitor.wait_for(By.ID, "logout").click()
     begun = time.monotonic()
-    told = ask.wait_for(lambda: [one.look() for one in asked], lambda all_of: set(all_of) == {401}, 10)
+    told = api.wait_for(lambda: [one.look() for one in asked], lambda all_of: set(all_of) == {401}, 10)
     pause = time.monotonic() - begun
     figures.append(f"Chromium: logged out everywhere after {pause:.1f} s")
     assert (told, pause < ENDS_WITHIN) == ([401] * 3, True)

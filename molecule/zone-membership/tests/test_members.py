@@ -15,12 +15,12 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines as hosts
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import Lab
-from tests.drift.play import Run, run
-from tests.members import by_hand
-from tests.members.by_hand import SOLO, Frontend
-from tests.members.runbook import commands
-from tests.members.steps import Step, Zone, check, under_writes
-from tests.zone import ask, database
+from tests.support.drift.play import Run, run
+from tests.support.members import by_hand
+from tests.support.members.by_hand import SOLO, Frontend
+from tests.support.members.runbook import commands
+from tests.support.members.steps import Step, Zone, check, under_writes
+from tests.support.zone import api, database
 
 THREE, FIVE = ("fe1", "fe2", "fe3"), ("fe1", "fe2", "fe3", "fe4", "fe5")
 ADOPT = {"one_adopt": True}
@@ -67,7 +67,7 @@ def first_start(bare: Members, lab: Lab) -> float:
     took = made.seconds(
         "Start oned in solo mode on the first front-end", "Wait until the started servers form a healthy zone"
     )
-    assert ask.wait_until_whole(bare.endpoints(FIVE), bare.session, 0) == []
+    assert api.wait_until_whole(bare.endpoints(FIVE), bare.session, 0) == []
     for host in lab.hosts:
         hosts.raze(host, groups())
     hosts.create(lab, bare.inventory)
@@ -131,7 +131,7 @@ def test_database_with_its_own_rows_is_not_replaced(zone: Members, foreign: Fron
     assert "rows that the zone never had: 1 in document_pool (0)" in said, said
     assert f"""-e '{{"frontend_replace_databases": ["{foreign.name}"]}}'""" in said
     assert database.documents(foreign.machine, ALONE) == [ALONE]
-    assert len(ask.server(zone.leads(THREE).endpoint, zone.session).ids) == 3  # type: ignore[union-attr]
+    assert len(api.server(zone.leads(THREE).endpoint, zone.session).ids) == 3  # type: ignore[union-attr]
 
 
 @pytest.fixture(scope="module")
@@ -185,15 +185,15 @@ def outrun(zone: Members, _lab: Lab) -> Frontend:
         assert time.monotonic() < deadline, "the leader has not purged the records that the follower lacks"
         for _ in range(100):
             name = f'NAME = "outrun-{time.time_ns()}"'
-            ask.ask(leading.endpoint, zone.session, "one.document.allocate", name, 4200)
+            api.ask(leading.endpoint, zone.session, "one.document.allocate", name, 4200)
     return frontend
 
 
 def skip(zone: Members, frontend: Frontend) -> Frontend:
     """Make a server skip one record, as happens when an isolated leader returns."""
-    ask.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
-    ask.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
-    assert ask.wait_for(lambda: database.documents(frontend.machine, "after it"), bool, 20)
+    api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
+    api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
+    assert api.wait_for(lambda: database.documents(frontend.machine, "after it"), bool, 20)
     frontend.run("systemctl stop opennebula")
     frontend.sql(
         "DELETE FROM opennebula.document_pool WHERE name = 'skipped'; UPDATE opennebula.logdb SET applied = 0 "
@@ -201,7 +201,7 @@ def skip(zone: Members, frontend: Frontend) -> Frontend:
     )
     frontend.run("systemctl start opennebula")
     assert database.unapplied(frontend.machine)
-    ask.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
+    api.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
     return frontend
 
 
@@ -219,14 +219,14 @@ def skip_leading(zone: Members, _lab: Lab) -> Frontend:
         if zone.leads(FIVE) == frontend:
             return frontend
         zone.leads(others).run("systemctl restart opennebula")
-        ask.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
+        api.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
     raise AssertionError(f"{frontend.name} did not become the leader after ten leader restarts")
 
 
 def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
     """Give a follower another server's ID."""
     frontend = zone.follower(FIVE)
-    own = ask.server(frontend.endpoint, zone.session)
+    own = api.server(frontend.endpoint, zone.session)
     assert own
     frontend.restart_as(next(number for number in own.ids.values() if number != own.server_id))
     return frontend
@@ -295,7 +295,7 @@ def test_solo_writes_of_a_follower_are_replaced_only_on_request(zone: Members, g
     name = f"{ALONE}-by-{frontend.name}"
     frontend.restart_as(-1)
     frontend.becomes(SOLO, zone.session)
-    ask.ask(frontend.endpoint, zone.session, "one.document.allocate", f'NAME = "{name}"', 4200)
+    api.ask(frontend.endpoint, zone.session, "one.document.allocate", f'NAME = "{name}"', 4200)
     refused = zone.play("site", FIVE)
     assert refused.returncode != 0
     assert f"{frontend.name} runs in solo mode although it is server" in " ".join(refused.failures)
@@ -340,7 +340,7 @@ def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, sh
         for unit in ("opennebula", "mariadb", "nebula-health-agent"):
             assert zone.frontends[name].machine.run("systemctl is-active %s", unit).stdout.strip() != "active"
             assert zone.frontends[name].machine.run("systemctl is-enabled %s", unit).stdout.strip() != "enabled"
-    told = ask.server(zone.leads(shrunk.rest).endpoint, zone.session)
+    told = api.server(zone.leads(shrunk.rest).endpoint, zone.session)
     assert told
     assert set(told.ids) == set(zone.endpoints(shrunk.rest))
 

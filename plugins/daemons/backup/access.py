@@ -11,8 +11,8 @@ import re
 import socket
 from collections.abc import Iterator
 
-from ...module_utils.backup.location import S3, S3_EXAMPLE
-from ...module_utils.network.proxy import RUNNER
+from ...module_utils._backup.location import S3, S3_EXAMPLE
+from ...module_utils._network.proxy import RUNNER
 from .config import SERVER, Config
 from .system import CONNECT_S, SSH, BackupError, Command, UnresponsiveError, run
 

@@ -9,7 +9,7 @@ import contextlib
 import time
 from dataclasses import replace
 
-from ...module_utils.zone.client import CallError
+from ...module_utils._api.client import CallError
 from ..journal import ERROR, log
 from . import catalog, control_plane, vm_backups
 from .access import explained_errors

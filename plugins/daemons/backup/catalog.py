@@ -12,7 +12,7 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from ...module_utils.backup.schedule import DAY_S
+from ...module_utils._backup.schedule import DAY_S
 from .restic import Snapshot
 from .system import BackupError
 

@@ -12,8 +12,8 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from ...module_utils.zone.client import CallError, CredentialsError
-from ...module_utils.zone.sentences import end_sentence
+from ...module_utils._api.client import CallError, CredentialsError
+from ...module_utils._punctuation import end_sentence
 from . import commands
 from .config import CONFIG, Config
 from .restore.control_plane import ControlPlaneRestore, read_position

@@ -9,7 +9,7 @@ import time
 import uuid
 from collections.abc import Iterator
 
-from ...module_utils.zone.client import CallError
+from ...module_utils._api.client import CallError
 from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
 from .access import explained_errors

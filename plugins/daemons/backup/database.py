@@ -13,8 +13,8 @@ from xml.etree import ElementTree
 
 import pymysql
 
-from ...module_utils.database.mariadb import NO_TLS, text
-from ...module_utils.zone.xml_names import without_namespaces
+from ...module_utils._api.xml_names import without_namespaces
+from ...module_utils._database.mariadb import NO_TLS, text
 from .system import BULK_S, MIB, BackupError, Command, require_space, run
 
 # oned rebuilds these tables from what the nodes report.

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import shlex
 
-from ...module_utils.backup.location import S3
-from ...module_utils.zone.client import MERGE
-from ...module_utils.zone.model import template_text
+from ...module_utils._api.client import MERGE
+from ...module_utils._api.model import template_text
+from ...module_utils._backup.location import S3
 from .config import DATASTORES, SERVER, Config
 from .model import number
 from .restic import VMS

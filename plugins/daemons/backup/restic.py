@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from ...module_utils.backup.location import S3
-from ...module_utils.network.proxy import RUNNER
+from ...module_utils._backup.location import S3
+from ...module_utils._network.proxy import RUNNER
 from .config import SERVER, Config
 from .system import BULK_S, BackupError, Command, UnresponsiveError, run
 

@@ -13,8 +13,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
 
-from ...module_utils.backup.schedule import STATUS_FILE
-from ...module_utils.zone.client import CallError, CredentialsError
+from ...module_utils._api.client import CallError, CredentialsError
+from ...module_utils._backup.schedule import STATUS_FILE
 from ..journal import WARNING, log
 from ..json_file import write_json
 from . import status, vm_backups

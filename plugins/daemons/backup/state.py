@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, fields
 from urllib.parse import parse_qsl, urlencode
 
-from ...module_utils.backup.schedule import last_start
-from ...module_utils.zone.sentences import ends_in_literal
+from ...module_utils._backup.schedule import last_start
+from ...module_utils._punctuation import ends_in_literal
 
 # Zone attributes: the state, an operator's request for a backup, and the snapshot of an unconfirmed restore.
 STATE_ATTRIBUTE, REQUEST_ATTRIBUTE = "NEBULA_HA_BACKUP", "NEBULA_HA_BACKUP_REQUEST"

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ...module_utils.backup.schedule import longest_interval
+from ...module_utils._backup.schedule import longest_interval
 from .model import Image, Vm
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .vm_plan import Support, find_obstacle

@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...module_utils.zone.client import MERGE, CallError, Errno
-from ...module_utils.zone.model import template_text
+from ...module_utils._api.client import MERGE, CallError, Errno
+from ...module_utils._api.model import template_text
 from . import datastore, vm_plan
 from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph

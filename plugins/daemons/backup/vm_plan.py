@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from ...module_utils.backup.schedule import DAY_S
+from ...module_utils._backup.schedule import DAY_S
 from .model import FULL, INCREMENT, Disk, Image, Vm
 from .restic import Snapshot
 

@@ -12,8 +12,8 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from ...module_utils.ceph import devices
-from ...module_utils.ceph.client import CephError, run
+from ...module_utils._ceph import devices
+from ...module_utils._ceph.client import CephError, run
 from ..journal import ERROR, log
 
 

@@ -9,9 +9,9 @@ import argparse
 import json
 from pathlib import Path
 
-from ...module_utils.zone.client import CallError, CredentialsError, read_session
-from ...module_utils.zone.paths import ONE_AUTH
-from ...module_utils.zone.sentences import end_sentence
+from ...module_utils._api.client import CallError, CredentialsError, read_session
+from ...module_utils._opennebula.paths import ONE_AUTH
+from ...module_utils._punctuation import end_sentence
 from ..backup.config import Config
 from ..backup.system import BackupError
 from . import node, outage

@@ -10,8 +10,8 @@ import shlex
 import time
 from xml.etree.ElementTree import Element
 
-from ...module_utils.zone.model import serialize_template, template_text
-from ...module_utils.zone.vm_pool import ACTIVE
+from ...module_utils._api.model import serialize_template, template_text
+from ...module_utils._placement.vm_pool import ACTIVE
 from ..backup import images
 from ..backup.config import Config
 from ..backup.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number

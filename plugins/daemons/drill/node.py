@@ -10,10 +10,10 @@ import socket
 import time
 from xml.etree.ElementTree import Element
 
-from ...module_utils.zone.client import ENABLE, MERGE, CallError
-from ...module_utils.zone.model import template_text
-from ...module_utils.zone.protection import PROTECTED
-from ...module_utils.zone.vm_pool import ACTIVE
+from ...module_utils._api.client import ENABLE, MERGE, CallError
+from ...module_utils._api.model import template_text
+from ...module_utils._health.vm_protection import PROTECTED
+from ...module_utils._placement.vm_pool import ACTIVE
 from ..backup.config import Config
 from ..backup.model import number
 from ..backup.system import BackupError, Command, run

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from xml.parsers.expat import ExpatError
 
-from ...module_utils.zone.client import MERGE, SERVER_USER
+from ...module_utils._api.client import MERGE, SERVER_USER
 from ..backup.system import BackupError
 
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import Any
 
-from ...module_utils.zone.leadership import Limits
+from ...module_utils._raft.leadership import Limits
 
 # oneadmin's credentials file, for the commands that run as root.
 ONE_AUTH = "/var/lib/one/.one/one_auth"

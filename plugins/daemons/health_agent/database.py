@@ -18,7 +18,7 @@ from typing import Any, Callable
 import pymysql
 from pymysql.constants import CR, ER
 
-from ...module_utils.zone.model import DatabaseState, LogFacts
+from ...module_utils._api.model import DatabaseState, LogFacts
 from .config import Database
 from .state import AgentState, DatabaseStatus
 

@@ -10,10 +10,10 @@ import time
 from collections.abc import Mapping
 from typing import Any, Callable
 
-from ...module_utils.zone.judge import Verdict, judge
-from ...module_utils.zone.leadership import NEVER, Leadership, catching_up, leadership, read_refusal, write_refusal
-from ...module_utils.zone.model import AgentStatus, Answer, ExpectedServer, MachineFacts, ServerState, status_dict
-from ...module_utils.zone.problems import CODES
+from ...module_utils._api.model import AgentStatus, Answer, ExpectedServer, MachineFacts, ServerState, status_dict
+from ...module_utils._health.problems import CODES
+from ...module_utils._health.zone_evaluation import Verdict, judge
+from ...module_utils._raft.leadership import NEVER, Leadership, catching_up, leadership, read_refusal, write_refusal
 from .state import AgentState
 
 JSON = "application/json"

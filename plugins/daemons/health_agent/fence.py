@@ -11,7 +11,7 @@ from __future__ import annotations
 import os
 import time
 
-from ...module_utils.zone.fence import Fence, PeerState, Snapshot
+from ...module_utils._fencing.raft_peers import Fence, PeerState, Snapshot
 from ..journal import log
 from . import files
 from .state import AgentState

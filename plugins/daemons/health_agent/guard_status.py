@@ -9,7 +9,7 @@ import json
 import os
 import time
 
-from ...module_utils.zone.model import Awaited, Held
+from ...module_utils._api.model import Awaited, Held
 from . import files
 
 # A file older than this was left by a guard that was killed.

@@ -27,7 +27,7 @@ from socketserver import TCPServer
 from typing import Any, Callable
 from urllib.parse import parse_qs
 
-from ...module_utils.zone.leadership import NEVER
+from ...module_utils._raft.leadership import NEVER
 from .config import Allowed
 from .endpoints import JSON, Response
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 
-from ...module_utils.zone.leadership import NEVER, Leadership, Limits, services_run
+from ...module_utils._raft.leadership import NEVER, Leadership, Limits, services_run
 from . import files
 
 # systemd misses a change while the unit that it triggers is exiting, so each change is signaled a second time.

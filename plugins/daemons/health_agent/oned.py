@@ -10,9 +10,9 @@ import time
 from dataclasses import replace
 from typing import Callable
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.leadership import catching_up
-from ...module_utils.zone.model import FailureKind, RaftStatus, ServerState
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._api.model import FailureKind, RaftStatus, ServerState
+from ...module_utils._raft.leadership import catching_up
 from . import draining, guard_status
 from .state import AgentState, ZoneReads
 from .vote import Vote, VoteReader

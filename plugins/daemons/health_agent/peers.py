@@ -10,10 +10,10 @@ import time
 from dataclasses import replace
 from typing import Callable
 
-from ...module_utils.zone.fence import responsive_since
-from ...module_utils.zone.http_answer import read_response, receive_chunk
-from ...module_utils.zone.leadership import Observation
-from ...module_utils.zone.model import AgentStatus, Answer, Failure, FailureKind, StatusReader, parse_status
+from ...module_utils._api.http_response import read_response, receive_chunk
+from ...module_utils._api.model import AgentStatus, Answer, Failure, FailureKind, StatusReader, parse_status
+from ...module_utils._fencing.raft_peers import responsive_since
+from ...module_utils._raft.leadership import Observation
 from .config import Peer
 from .state import AgentState, PeerStatus
 

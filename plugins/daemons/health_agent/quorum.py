@@ -17,10 +17,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Callable
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.leadership import leadership
-from ...module_utils.zone.model import ServerState, endpoint_key
-from ...module_utils.zone.tail import outlived
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._api.model import ServerState, endpoint_key
+from ...module_utils._raft.leadership import leadership
+from ...module_utils._raft.log_tail import outlived
 from . import files
 from .state import AgentState
 

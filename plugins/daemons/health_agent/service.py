@@ -12,8 +12,8 @@ import time
 import traceback
 from typing import Any
 
-from ...module_utils.zone.client import CredentialsError, read_session
-from ...module_utils.zone.model import endpoint_key
+from ...module_utils._api.client import CredentialsError, read_session
+from ...module_utils._api.model import endpoint_key
 from ..journal import log
 from ..systemd import Systemd
 from . import draining

@@ -4,8 +4,8 @@
 """The start guard, which opennebula.service runs as root before oned: `python3 -I -B <directory> guard CONFIG`
 
 If the Raft log is fully applied, oned starts immediately and no peer is contacted. Otherwise the unapplied records are
-compared with the peers' logs (`zone/tail.py`), and uncommitted ones are removed while oned is stopped. If the guard
-itself fails, it logs the reason and oned starts anyway.
+compared with the peers' logs (`_raft/log_tail.py`), and uncommitted ones are removed while oned is stopped. If the
+guard itself fails, it logs the reason and oned starts anyway.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from typing import Any
 import pymysql
 from pymysql.constants import CR, ER
 
-from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
-from ...module_utils.zone.model import (
+from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._api.model import (
     DocumentError,
     FailureKind,
     LogFacts,
@@ -31,7 +31,7 @@ from ...module_utils.zone.model import (
     parse_status,
     parse_zone,
 )
-from ...module_utils.zone.tail import Decision, Peer, Step, decide
+from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
 from ..journal import log
 from ..systemd import Systemd
 from . import files, guard_status

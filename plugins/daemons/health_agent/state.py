@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...module_utils.zone.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
-from ...module_utils.zone.model import Answer, DatabaseState, Held, LogFacts, MachineFacts, Zone
+from ...module_utils._api.model import Answer, DatabaseState, Held, LogFacts, MachineFacts, Zone
+from ...module_utils._raft.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
 from . import files
 from .config import Config
 

@@ -18,8 +18,8 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
-from ...module_utils.zone.model import endpoint_key
+from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._api.model import endpoint_key
 from ..journal import log
 from . import draining, files
 from .config import ONE_AUTH, Config, ConfigError, parse

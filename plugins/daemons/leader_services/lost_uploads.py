@@ -12,8 +12,8 @@ import argparse
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
-from ...module_utils.zone.paths import ONE_AUTH
+from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._opennebula.paths import ONE_AUTH
 from ..journal import NOTICE, WARNING, log
 
 # Request timeout, long enough for a large image pool.

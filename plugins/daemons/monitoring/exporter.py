@@ -16,8 +16,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...module_utils.cloud.probes import ProbeError, reason
-from ...module_utils.monitoring.config import DIRECTORY
+from ...module_utils._health.probes import ProbeError, reason
+from ...module_utils._monitoring.config import DIRECTORY
 from .. import events
 from .config import Config
 from .evaluator import Evaluator

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode
 
-from ...module_utils.cloud.probes import ProbeError, http_request
+from ...module_utils._health.probes import ProbeError, http_request
 
 POINTS = 240
 TIMEOUT_S = 10.0

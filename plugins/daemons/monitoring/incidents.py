@@ -13,9 +13,9 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ...module_utils.monitoring.config import LOGIN_SUBJECT
-from ...module_utils.monitoring.smtp import is_login_rejected
-from ...module_utils.zone.protection import DOWN
+from ...module_utils._health.vm_protection import DOWN
+from ...module_utils._monitoring.config import LOGIN_SUBJECT
+from ...module_utils._monitoring.smtp import is_login_rejected
 from .. import events
 from ..events import Event
 from .collector import Snapshot

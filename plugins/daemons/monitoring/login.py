@@ -14,8 +14,8 @@ import threading
 import time
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.model import FailureKind
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._api.model import FailureKind
 from .config import Config
 
 ADMINISTRATORS = "0"

@@ -8,10 +8,10 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from ...module_utils.cloud.grouping import group_problems
-from ...module_utils.zone.problems import listed
-from ...module_utils.zone.protection import DOWN, PROTECTED, UNPROTECTED, abridge
-from ...module_utils.zone.sentences import end_sentence
+from ...module_utils._health.problems import listed
+from ...module_utils._health.reports.grouping import group_problems
+from ...module_utils._health.vm_protection import DOWN, PROTECTED, UNPROTECTED, abridge
+from ...module_utils._punctuation import end_sentence
 from ..events import Event
 from .collector import Snapshot
 from .incidents import Incident, Problem, Tracker, find_subject

@@ -13,10 +13,7 @@ from functools import partial
 from typing import Any
 from xml.etree import ElementTree
 
-from ...module_utils.cloud import checks
-from ...module_utils.cloud.probes import ProbeError, Probes, ProbeValues, run_probes
-from ...module_utils.monitoring.smtp import is_login_rejected
-from ...module_utils.zone.client import (
+from ...module_utils._api.client import (
     CallError,
     Client,
     CredentialsError,
@@ -25,8 +22,11 @@ from ...module_utils.zone.client import (
     poll_again,
     read_session,
 )
-from ...module_utils.zone.judge import DEFAULT_MAX_LAG, judge
-from ...module_utils.zone.model import ExpectedServer
+from ...module_utils._api.model import ExpectedServer
+from ...module_utils._health import checks
+from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
+from ...module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, judge
+from ...module_utils._monitoring.smtp import is_login_rejected
 from ..json_file import write_json
 from .config import Config
 from .login import digest_session

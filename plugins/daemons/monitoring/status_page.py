@@ -9,8 +9,8 @@ import time
 from collections.abc import Iterable
 from html import escape
 
-from ...module_utils.cloud.page import cloud_page, render_table
-from ...module_utils.zone.protection import DOWN, PROTECTED
+from ...module_utils._health.reports.page import cloud_page, render_table
+from ...module_utils._health.vm_protection import DOWN, PROTECTED
 from ..events import Event
 from .collector import Snapshot
 from .graphs import PERIODS

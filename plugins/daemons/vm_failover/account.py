@@ -9,7 +9,7 @@ import secrets
 import time
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import Client
+from ...module_utils._api.client import Client
 from .state import NO_ACCOUNT
 
 NAME = "nebula-ha-manager"

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...module_utils.zone.blocklist import LIST_COMMAND, Blocklist
+from ...module_utils._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
 
 TIMEOUT_S = 15.0
 # A blocklist entry expires after an hour by default, and a node may stay cut off for months.

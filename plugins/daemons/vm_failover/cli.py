@@ -12,7 +12,7 @@ import sys
 import threading
 import traceback
 
-from ...module_utils.zone.paths import ONE_AUTH
+from ...module_utils._opennebula.paths import ONE_AUTH
 from ..journal import ERROR, log
 from .config import CONFIG, Config
 
@@ -109,7 +109,7 @@ def _become_owner(path: str) -> None:
 
 
 def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
-    from ...module_utils.zone.client import CallError, Client, CredentialsError, read_session
+    from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
     from . import commands
     from .service import CALL_TIMEOUT_S, HaManager
 

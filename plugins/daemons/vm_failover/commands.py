@@ -10,8 +10,8 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.placement import ACTIVE
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._placement.scheduler import ACTIVE
 from . import hosts, leader, pause, vms
 from .agents import Agents
 from .config import Config

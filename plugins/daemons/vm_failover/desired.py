@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...module_utils.zone.placement import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
+from ...module_utils._placement.scheduler import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
 from .state import ON, ClusterState, Policy
 
 # The VM attribute that enables or disables failover.

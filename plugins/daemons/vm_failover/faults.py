@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ...module_utils.zone.placement import Guest, Node
+from ...module_utils._placement.scheduler import Guest, Node
 from .agent.protocol import CEPH, SHARE
 from .state import ON, ClusterState
 

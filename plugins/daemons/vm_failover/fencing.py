@@ -8,7 +8,7 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 
 from __future__ import annotations
 
-from ...module_utils.zone.placement import ACTIVE, MOVES, Guest, Node
+from ...module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node
 from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
 from .faults import accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck

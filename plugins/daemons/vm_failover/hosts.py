@@ -9,9 +9,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import Client
-from ...module_utils.zone.model import HostState
-from ...module_utils.zone.placement import Node, parse_nodes
+from ...module_utils._api.client import Client
+from ...module_utils._api.model import HostState
+from ...module_utils._placement.scheduler import Node, parse_nodes
 from .state import FENCE_ATTRIBUTE, OFF, Lease
 
 # The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.

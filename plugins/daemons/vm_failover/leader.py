@@ -11,8 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 from urllib.parse import urlsplit
 
-from ...module_utils.zone.client import CallError, Client, endpoint_url
-from ...module_utils.zone.model import FailureKind, RaftStatus, ServerState
+from ...module_utils._api.client import CallError, Client, endpoint_url
+from ...module_utils._api.model import FailureKind, RaftStatus, ServerState
 from .config import Config
 
 PEER_TIMEOUT_S = 2.0

@@ -15,8 +15,8 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.model import ServerState
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._api.model import ServerState
 from ..journal import WARNING, log
 from .agent.lease import StorageLease, reset_after_feeding, reset_within
 from .agent.protocol import Order

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from ...module_utils.zone.placement import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
-from ...module_utils.zone.protection import STORAGE
-from ...module_utils.zone.vm_pool import BACKING_UP
+from ...module_utils._health.vm_protection import STORAGE
+from ...module_utils._placement.scheduler import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from ...module_utils._placement.vm_pool import BACKING_UP
 from .desired import (
     FAILED,
     FAILOVER_ATTRIBUTE,

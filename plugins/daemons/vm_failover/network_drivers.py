@@ -12,9 +12,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import CallError, Client, Errno
-from ...module_utils.zone.placement import Guest
-from ...module_utils.zone.vm_pool import parse_network_drivers
+from ...module_utils._api.client import CallError, Client, Errno
+from ...module_utils._placement.scheduler import Guest
+from ...module_utils._placement.vm_pool import parse_network_drivers
 from . import ssh, vms
 from .desired import LIVE_MIGRATE
 from .networks import NetworkJob, find_unfiltered, last_record

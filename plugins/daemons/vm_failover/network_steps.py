@@ -11,7 +11,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 
-from ...module_utils.zone.client import CallError, Client
+from ...module_utils._api.client import CallError, Client
 from ..journal import NOTICE, WARNING, log
 from . import hosts
 from .network_drivers import audit, run_job

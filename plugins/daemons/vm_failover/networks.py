@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ...module_utils.zone.placement import ACTIVE, Guest
+from ...module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import MIGRATING, is_up, should_run
 from .state import BLOCKLISTED, ON, Action, ClusterState, Step
 

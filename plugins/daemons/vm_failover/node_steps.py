@@ -10,19 +10,19 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from ...module_utils.zone.client import ENABLE, OFFLINE, Client
-from ...module_utils.zone.model import HostState
-from ...module_utils.zone.placement import Guest, Node
+from ...module_utils._api.client import ENABLE, OFFLINE, Client
+from ...module_utils._api.model import HostState
+from ...module_utils._placement.scheduler import Guest, Node
 from .. import events
 from ..journal import ERROR, WARNING, log
 from . import hosts, ssh, writers
 from .addresses import AddressBook
-from .bmc import PowerFence
 from .ceph import Ceph, CephError
 from .config import Config
 from .fencing import manual_fencing_hint
 from .hosts import EMPTY_POOL, HostPool
 from .monitor import Monitor
+from .power_fencing import PowerFence
 from .state import BLOCKLISTED, BLOCKLISTING, CEPH_ACTIONS, OFF, ON, Action, ClusterState, Step
 
 # Minimum intervals between forced probes of a host, and between attempts on a failing BMC.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...module_utils.zone.placement import POWEROFF, Guest
+from ...module_utils._placement.scheduler import POWEROFF, Guest
 from .desired import DESIRED_ATTRIBUTE, DUE, STOPPED, is_confirmed, is_managed, is_up, may_restart
 from .state import ClusterState, Policy, Step
 

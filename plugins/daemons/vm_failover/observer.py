@@ -8,9 +8,9 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from ...module_utils.zone.client import Client
-from ...module_utils.zone.model import HostState
-from ...module_utils.zone.placement import ACTIVE, UNKNOWN, VmGroup, needs_monitoring, parse_groups
+from ...module_utils._api.client import Client
+from ...module_utils._api.model import HostState
+from ...module_utils._placement.scheduler import ACTIVE, UNKNOWN, VmGroup, needs_monitoring, parse_groups
 from .account import Account
 from .agent.protocol import Report
 from .config import Config

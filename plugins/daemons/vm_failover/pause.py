@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
-from ...module_utils.zone.client import MERGE, Client
-from ...module_utils.zone.model import template_text
+from ...module_utils._api.client import MERGE, Client
+from ...module_utils._api.model import template_text
 from . import ssh
 
 # The value is the reason and the Unix time. A shutdown adds NAME=BOOT for each front-end.

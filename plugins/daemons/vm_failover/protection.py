@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ...module_utils.zone.placement import (
+from ...module_utils._health.vm_protection import BMC, CEPH, DOWN, REMEDIES, WATCHDOG, VmStatus, abridge
+from ...module_utils._placement.scheduler import (
     ACTIVE,
     BOUND,
     CAPACITY,
@@ -19,7 +20,6 @@ from ...module_utils.zone.placement import (
     Plan,
     find_conflicts,
 )
-from ...module_utils.zone.protection import BMC, CEPH, DOWN, REMEDIES, WATCHDOG, VmStatus, abridge
 from .desired import FAILED, FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
 from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .fencing import suspects

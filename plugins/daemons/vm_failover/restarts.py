@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
-from ...module_utils.zone.placement import ACTIVE, POWEROFF, UNKNOWN, Guest, Node
+from ...module_utils._placement.scheduler import ACTIVE, POWEROFF, UNKNOWN, Guest, Node
 from .desired import (
     BOOT_FAILURE,
     FAILED,

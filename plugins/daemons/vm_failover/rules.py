@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...module_utils.zone.placement import ACTIVE, MOVES, plan_repair
+from ...module_utils._placement.scheduler import ACTIVE, MOVES, plan_repair
 from .desired import failover_enabled, should_run
 from .faults import accepts_vms
 from .fencing import handle_failures, recover

@@ -12,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
-from ...module_utils.zone.client import CallError, Client, CredentialsError
-from ...module_utils.zone.placement import Guest, Node
+from ...module_utils._api.client import CallError, Client, CredentialsError
+from ...module_utils._placement.scheduler import Guest, Node
 from .. import events
 from ..journal import NOTICE, WARNING, log
 from . import leader, locks, pause, ssh

@@ -9,9 +9,9 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from ...module_utils.zone.client import CallError, Client
-from ...module_utils.zone.model import FailureKind
-from ...module_utils.zone.placement import Guest
+from ...module_utils._api.client import CallError, Client
+from ...module_utils._api.model import FailureKind
+from ...module_utils._placement.scheduler import Guest
 from . import leader, locks, pause, ssh, vms
 from .account import Account
 from .agent.protocol import Report

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from ...module_utils.zone.placement import ACTIVE, Guest
+from ...module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import SHUTDOWN_POWEROFF, is_up
 
 # LCM states in which a VM does not run and is not about to: failures, and operations on a stopped VM.

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from functools import cached_property
 
-from ...module_utils.zone.placement import Guest, Node, VmGroup
+from ...module_utils._placement.scheduler import Guest, Node, VmGroup
 from .agent.protocol import Report
 
 # The host attribute for the fencing state: powered off, being blocklisted, blocklisted, or released. The state is

@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 
-from ...module_utils.zone.client import Client
-from ...module_utils.zone.protection import DOWN, PROTECTED, abridge, summarize_protection
-from ...module_utils.zone.sentences import end_sentence
+from ...module_utils._api.client import Client
+from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, summarize_protection
+from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
 from .agents import SSH_PORT, Agents, Reply, knock

@@ -16,9 +16,9 @@ import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 
-from ...module_utils.zone.blocklist import Blocklist
-from ...module_utils.zone.client import Client
-from ...module_utils.zone.model import ServerState
+from ...module_utils._api.client import Client
+from ...module_utils._api.model import ServerState
+from ...module_utils._fencing.ceph_blocklist import Blocklist
 from ..journal import WARNING, log
 from . import leader
 from .addresses import LOCAL, AddressBook

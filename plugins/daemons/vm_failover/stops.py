@@ -9,7 +9,7 @@ attribute ERROR remains, which names the driver's operation but no user, and whi
 
 from __future__ import annotations
 
-from ...module_utils.zone.placement import ACTIVE, Guest
+from ...module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import SHUTDOWN_POWEROFF, failed_operation, is_confirmed, is_up, read_error
 from .state import ClusterState
 

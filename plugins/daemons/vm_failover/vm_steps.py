@@ -8,9 +8,9 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from ...module_utils.zone.client import MERGE, CallError, Client
-from ...module_utils.zone.model import FailureKind, template_text
-from ...module_utils.zone.placement import ACTIVE, RUNNING, Guest
+from ...module_utils._api.client import MERGE, CallError, Client
+from ...module_utils._api.model import FailureKind, template_text
+from ...module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
 from ..journal import ERROR, WARNING, log
 from . import locks, ssh, vms
 from .account import Account

@@ -9,8 +9,8 @@ import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
-from ...module_utils.zone.client import CallError, Client, Errno
-from ...module_utils.zone.placement import Guest, parse_guests
+from ...module_utils._api.client import CallError, Client, Errno
+from ...module_utils._placement.scheduler import Guest, parse_guests
 
 ALL_OWNERS, ALL = -2, -1
 # To update more VMs than this, reading the pool is faster.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from ...module_utils.zone.blocklist import client_ip
+from ...module_utils._fencing.ceph_blocklist import client_ip
 from .ceph import Ceph
 
 

@@ -8,10 +8,10 @@ The parsers now belong to several modules, so a redirect in meta/runtime.yml can
 
 from __future__ import annotations
 
-from .checks.balancer import haproxy_servers
-from .checks.certificate import read_certificate as certificate
-from .checks.host import interface_addresses
-from .checks.storage import mounted_at
-from .probes import unit_states
+from .._health.checks.balancer import haproxy_servers
+from .._health.checks.certificate import read_certificate as certificate
+from .._health.checks.host import interface_addresses
+from .._health.checks.storage import mounted_at
+from .._health.probes import unit_states
 
 __all__ = ("certificate", "haproxy_servers", "interface_addresses", "mounted_at", "unit_states")

@@ -1,6 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plan how front-ends form a zone: observed state (member), required changes (needs) and actions (steps)."""
-
-from __future__ import annotations
+"""Former package. meta/runtime.yml redirects its modules."""

@@ -12,9 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.plugin_utils.role_options import check_role_variables
-
-from plugins.plugin_utils.role_specs import load_entry_points
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import check_role_variables
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points
 
 ROOT = Path(__file__).resolve().parents[3]
 PUBLIC = sorted(role for role in (ROOT / "roles").iterdir() if "main" in load_entry_points(role))

@@ -3,7 +3,7 @@
 
 import json
 
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_key, render_keyring
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_key, render_keyring
 
 from tests.unit.roles.pretended import played, role
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.module_utils.database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 
-from tests.unit.plugins.module_utils.frontends.test_planner import healthy
+from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
 from tests.unit.roles.pretended import ROOT, played
 
 PLAY = """

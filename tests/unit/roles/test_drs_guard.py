@@ -4,7 +4,7 @@
 from xml.etree.ElementTree import fromstring
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.rebalancing import build_one_drs
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.rebalancing import build_one_drs
 
 from lab.standin.oned.template import element
 from roles.frontend.files.drs_guard import find_endpoint, restrict_request, select_actions

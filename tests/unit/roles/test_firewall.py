@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.filter.firewall_rules import firewall_rules
 
-from tests.balancer.proxy import rendered
+from tests.unit.roles.balancer.proxy import rendered
 
 # Runs in private namespaces, with an empty /etc/protocols.
 CHECK = "mount --bind /dev/null /etc/protocols && exec nft --check --file"

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.frontends import steps
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft import steps
 
-from tests.unit.plugins.module_utils.frontends.test_planner import endpoint, fresh, healthy, moved, servers, stopped
+from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, fresh, healthy, moved, servers, stopped
 from tests.unit.roles.pretended import Call, played, role
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"

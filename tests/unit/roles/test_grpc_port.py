@@ -6,12 +6,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.network.firewall import rules
-from ansible_collections.nebula.ha.plugins.module_utils.network.ports import claims, collisions
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import claims, collisions
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import rules
 
-from tests.unit.plugins.module_utils.network.test_firewall import ADDRESSES, FLOATING, GROUPS, let_in
-from tests.unit.plugins.module_utils.preflight.test_other_firewall import UFW, told
+from tests.unit.plugins.plugin_utils._network.test_firewall import ADDRESSES, FLOATING, GROUPS, let_in
+from tests.unit.plugins.plugin_utils._preflight.test_other_firewall import UFW, told
 from tests.unit.roles.pretended import played, role
 
 TABLE = SERIES["7.4"].ports

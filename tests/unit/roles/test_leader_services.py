@@ -23,7 +23,7 @@ from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile imp
     plan,
 )
 
-from tests.programs import installed
+from tests.support.programs import installed
 
 PROGRAM = installed("leader_services", "reconcile")
 FLOW, GATE, _, TIMER, _ = STARTED

@@ -9,8 +9,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-
-from plugins.module_utils.preflight.hosts import LOGS_MB
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import LOGS_MB
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLE = ROOT / "roles/logs"

@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_logs.forwarder import WebH
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.programs import installed
+from tests.support.programs import installed
 from tests.unit.roles.pretended import played, role
 
 PROGRAM = installed("vm_logs", "forwarder")

@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.workarounds import NAMES, TABLE
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES, TABLE
 
 from tests.unit.roles.pretended import ROOT, played
 
@@ -33,7 +33,7 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 
-# The role backup edits files of the real OpenNebula. tests/backup/test_drivers.py has its workarounds.
+# The role backup edits files of the real OpenNebula. daemons/backup/test_drivers.py has its workarounds.
 IN_PLAY = set(NAMES) - {one.name for one in TABLE if "backup" in one.roles}
 GIVEN = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 

@@ -16,8 +16,8 @@ from pathlib import Path
 from xmlrpc.server import SimpleXMLRPCRequestHandler, SimpleXMLRPCServer
 
 from lab.standin.sunstone.web import Application, Log, Web
-from tests.pace import TIMEOUT_S, wait_until
-from tests.ports import free_port
+from tests.support.pace import TIMEOUT_S, wait_until
+from tests.support.ports import free_port
 
 ROOT = Path(__file__).resolve().parents[4]
 MEMCACHED = ROOT / ".cache/memcached/usr/bin/memcached"

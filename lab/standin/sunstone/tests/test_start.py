@@ -12,7 +12,7 @@ from lab.standin.sunstone.cloud import flow, gate
 from lab.standin.sunstone.document import pretty, short, tree
 from lab.standin.sunstone.sunstone import store
 from lab.standin.sunstone.web import Log, StartError, run, settings
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 from .services import RIGHT, ROOT, Browser, Oned, listening, wait_until
 

@@ -10,10 +10,15 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from ansible_collections.nebula.ha.plugins.module_utils.zone.fence import Fence, PeerState, Snapshot, responsive_since
-from ansible_collections.nebula.ha.plugins.module_utils.zone.leadership import Limits, Observation
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import LogFacts, RaftStatus, ServerState
-from ansible_collections.nebula.ha.plugins.module_utils.zone.tail import Decision, Peer, Step, decide, outlived
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import LogFacts, RaftStatus, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._fencing.raft_peers import (
+    Fence,
+    PeerState,
+    Snapshot,
+    responsive_since,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import Limits, Observation
+from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import Decision, Peer, Step, decide, outlived
 
 from lab.standin.oned.raft import RECORDED, AskVote, NotLeader, Raft, Send
 from lab.standin.tests.simulated.network import BROADCAST, CALL_TIMEOUT, ELECTION, MemoryDisk, Network, Violation

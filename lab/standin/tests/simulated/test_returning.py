@@ -17,8 +17,8 @@ from functools import partial
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import LogFacts
-from ansible_collections.nebula.ha.plugins.module_utils.zone.tail import Decision, Peer, Step, decide
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import LogFacts
+from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import Decision, Peer, Step, decide
 
 from lab.standin.oned.raft import State
 from lab.standin.tests.simulated.machines import FrozenLeaders, Machines

@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ....module_utils.zone.client import CallError
+from ....module_utils._api.client import CallError
 from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, images
 from ..access import explained_errors

@@ -10,7 +10,7 @@ import time
 from collections.abc import Collection, Iterable, Mapping
 from xml.etree.ElementTree import Element
 
-from ....module_utils.database.mariadb import text
+from ....module_utils._database.mariadb import text
 from ..database import Database, serialize
 from ..model import BACKUP_TYPE, DONE, number
 from . import vm_records

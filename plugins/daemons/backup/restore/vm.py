@@ -17,9 +17,9 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
-from ....module_utils.backup.location import S3
-from ....module_utils.zone.client import CallError
-from ....module_utils.zone.model import template_text
+from ....module_utils._api.client import CallError
+from ....module_utils._api.model import template_text
+from ....module_utils._backup.location import S3
 from .. import catalog, datastore
 from ..access import explained_errors
 from ..config import SERVER, Config

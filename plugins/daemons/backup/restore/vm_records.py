@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ....module_utils.zone.vm_pool import ACTIVE, POWEROFF, RUNNING
+from ....module_utils._placement.vm_pool import ACTIVE, POWEROFF, RUNNING
 from ..model import DONE, number
 from .survey import Survey, sequence
 from .vm_template import RECREATE_ATTRIBUTE, remove, set_text

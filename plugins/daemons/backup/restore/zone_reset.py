@@ -11,9 +11,9 @@ from dataclasses import replace
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement
 
-from ....module_utils.zone.client import SERVER_USER, read_session
-from ....module_utils.zone.leadership import LEAP
-from ....module_utils.zone.paths import ONE_AUTH
+from ....module_utils._api.client import SERVER_USER, read_session
+from ....module_utils._opennebula.paths import ONE_AUTH
+from ....module_utils._raft.leadership import LEAP
 from ...vm_failover.pause import OPERATOR, PAUSE_ATTRIBUTE, ZONE
 from ..config import Config
 from ..database import Database, parse_body, serialize

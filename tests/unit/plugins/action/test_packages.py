@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.action import packages
-from ansible_collections.nebula.ha.plugins.module_utils.system.apt_errors import find_lock_message
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_errors import find_lock_message
 
 ARCHIVES = "Could not get lock /var/cache/apt/archives/lock. It is held by process 4 (apt-get)"
 BUSY = {"failed": True, "stderr": f"E: {ARCHIVES}\nE: Unable to lock directory /var/cache/apt/archives/\n"}

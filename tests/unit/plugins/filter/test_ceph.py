@@ -9,9 +9,9 @@ import pytest
 from ansible_collections.nebula.ha.plugins.filter.ceph_keyring import ceph_keyring
 from ansible_collections.nebula.ha.plugins.filter.ceph_layout import ceph_layout
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid, derive_key
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.layout import IMPLIED
-from ansible_collections.nebula.ha.plugins.plugin_utils.settings import SETTINGS
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid, derive_key
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from jinja2 import Environment
 
 NAMES = ["one1", "one2", "one3", "one4"]

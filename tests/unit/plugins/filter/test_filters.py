@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.filter.zone_endpoints import zone_end
 from ansible_collections.nebula.ha.plugins.filter.zone_plan import zone_plan
 from jinja2 import Environment
 
-from tests.unit.plugins.module_utils.frontends.test_planner import healthy
+from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
 
 FILTERS = Path(__file__).resolve().parents[4] / "plugins" / "filter"
 HOSTVARS = {"fe1": {"one_address": "10.0.0.1", "ansible_host": "x"}, "fe2": {"ansible_host": "10.0.0.2"}, "fe3": {}}

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import yaml
-from ansible_collections.nebula.ha.plugins.plugin_utils.leaving import COLLECTION, leaving_units
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import COLLECTION, leaving_units
 
 MONITORING = [
     f"nebula-{name}.service" for name in ("alertmanager", "prometheus", "exporter", "probes", "node-exporter")

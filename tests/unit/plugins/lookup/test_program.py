@@ -16,7 +16,7 @@ from ansible.errors import AnsibleLookupError
 
 from plugins.lookup import program
 from plugins.lookup.program import PLUGINS, RELATIVE_IMPORT, program_files
-from tests.programs import write
+from tests.support.programs import write
 
 ENTRIES = {
     "health_agent": ["cli"],
@@ -55,8 +55,8 @@ def test_submodules_are_found_in_every_form_of_import():
 
 def test_a_program_gets_only_what_it_imports() -> None:
     names = {Path(path).name for path in program_files("health_agent", "/opt", {"/opt/run": "cli"})}
-    assert "judge.py" in names
-    assert not names & {"writer.py", "placement.py", "blocklist.py", "bmc.py", "ipmitool"}
+    assert "zone_evaluation.py" in names
+    assert not names & {"writer.py", "scheduler.py", "ceph_blocklist.py", "bmc.py", "ipmitool"}
 
 
 def test_the_ipmitool_wrapper_keeps_its_path() -> None:

@@ -13,9 +13,8 @@ import pytest
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.testing import patch_module_args
 
-from tests.pace import TIMEOUT_S
-
-from .mariadb import PASSWORD, SCHEMA, Machine, Server
+from tests.support.doubles.mariadb import PASSWORD, SCHEMA, Machine, Server
+from tests.support.pace import TIMEOUT_S
 
 Run = Callable[..., "dict[str, Any]"]
 

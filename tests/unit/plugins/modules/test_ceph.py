@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.ceph import devices, monitor
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.client import CephError
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.disks import GIB, Device
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.identity import derive_fsid, derive_key
-from ansible_collections.nebula.ha.plugins.module_utils.ceph.label import Label
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, monitor
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import CephError
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB, Device
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid, derive_key
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.label import Label
 from ansible_collections.nebula.ha.plugins.modules import ceph_monitor, ceph_osds
 
-from ..module_utils.ceph.recorded import FSID, UUID, FakeCeph
+from ..module_utils._ceph.recorded import FSID, UUID, FakeCeph
 from .conftest import Run
 
 SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"

@@ -7,8 +7,9 @@ from xml.etree import ElementTree
 import pytest
 from ansible_collections.nebula.ha.plugins.modules import cpu_model
 
-from .oned import SESSION
-from .pools import Node, Pools
+from tests.support.doubles.oned import SESSION
+from tests.support.doubles.pools import Node, Pools
+
 from .test_resources_stored import maria, server, values, zone  # noqa: F401
 
 OLD = {"name": "old", "models": ["Westmere"]}

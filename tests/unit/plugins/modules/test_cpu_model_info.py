@@ -5,7 +5,7 @@ import contextlib
 import os
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.system.libvirt_cpu import LibvirtError, parse_capabilities
+from ansible_collections.nebula.ha.plugins.module_utils._system.libvirt_cpu import LibvirtError, parse_capabilities
 from ansible_collections.nebula.ha.plugins.modules import cpu_model_info
 from hypothesis import given
 from hypothesis import strategies as st

@@ -8,12 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.database.peer import PeerError, database_values, defaults_file
+from ansible_collections.nebula.ha.plugins.module_utils._database.peer import PeerError, database_values, defaults_file
 
-from tests.pace import TIMEOUT_S
+from tests.support.doubles.mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
+from tests.support.pace import TIMEOUT_S
 
 from .conftest import Run
-from .mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
 
 
 @needs_mariadb

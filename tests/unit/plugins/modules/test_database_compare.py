@@ -9,8 +9,9 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.support.doubles.mariadb import PASSWORD, SCHEMA, ZONE_SCHEMA, Machine, Server, needs_mariadb
+
 from .conftest import Run
-from .mariadb import PASSWORD, SCHEMA, ZONE_SCHEMA, Machine, Server, needs_mariadb
 
 pytestmark = needs_mariadb
 

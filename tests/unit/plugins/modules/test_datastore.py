@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from tests.ports import free_port
+from tests.support.doubles.oned import SESSION
+from tests.support.doubles.pools import Pools
+from tests.support.ports import free_port
 
 from .conftest import Run
-from .oned import SESSION
-from .pools import Pools
 
 SSH = {"TM_MAD": "ssh", "DS_MAD": "fs", "LN_TARGET": "SYSTEM"}
 SHARED = {"tm_mad": "shared"}

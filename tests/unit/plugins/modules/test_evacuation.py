@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.modules import evacuation as module
 
+from tests.support.doubles.oned import SESSION
+from tests.support.doubles.pools import DISABLED, MONITORED, Node, Pools, attributes
+
 from .conftest import Run
-from .oned import SESSION
-from .pools import DISABLED, MONITORED, Node, Pools, attributes
 
 MIGRATE, RUNNING = 4, 3
 

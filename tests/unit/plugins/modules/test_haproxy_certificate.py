@@ -10,15 +10,15 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.certificate import check_certificate
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.cloud import Cloud
-from ansible_collections.nebula.ha.plugins.module_utils.preflight.pem import load_with_openssl
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.certificate import check_certificate
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import Cloud
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.pem import load_with_openssl
 from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.balancer.proxy import HAPROXY, ROOT
-from tests.unit.plugins.module_utils.preflight.inventories import NOW, pair
+from tests.unit.plugins.plugin_utils._preflight.inventories import NOW, pair
+from tests.unit.roles.balancer.proxy import HAPROXY, ROOT
 
 OWN, KEY = pair("cloud.example.org")
 OTHER, OTHER_KEY = pair()

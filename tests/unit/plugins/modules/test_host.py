@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.modules import host as module
 
-from tests.ports import free_port
+from tests.support.doubles.oned import SESSION
+from tests.support.doubles.pools import ERROR, INIT, MESSAGE, MONITORED, OFFLINE, Node, Pools
+from tests.support.ports import free_port
 
 from .conftest import Run
-from .oned import SESSION
-from .pools import ERROR, INIT, MESSAGE, MONITORED, OFFLINE, Node, Pools
 
 
 @pytest.fixture

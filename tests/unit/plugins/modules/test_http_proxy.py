@@ -17,13 +17,13 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import restic
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import run as run_command
-from ansible_collections.nebula.ha.plugins.module_utils.network.proxy import RUNNER, Proxy
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.releases import reason_kind
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_clients import format_apt_conf
-from ansible_collections.nebula.ha.plugins.module_utils.variables import proxy_url
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import proxy_url
+from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import RUNNER, Proxy
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import reason_kind
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import format_apt_conf
 from ansible_collections.nebula.ha.plugins.modules.http_proxy import APT_CONF, CURLRC, RESTIC_DRIVER
 
-from tests.pace import TIMEOUT_S, growing_timeouts
+from tests.support.pace import TIMEOUT_S, growing_timeouts
 
 from .upstream import Handler, served, upstream
 

@@ -8,11 +8,11 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.cloud import checks, probes
-from ansible_collections.nebula.ha.plugins.module_utils.cloud.view import Checks
+from ansible_collections.nebula.ha.plugins.module_utils._health import checks, probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_view import Checks
 
-from tests.pace import TIMEOUT_S, growing_timeouts
-from tests.ports import free_port
+from tests.support.pace import TIMEOUT_S, growing_timeouts
+from tests.support.ports import free_port
 
 from .conftest import Run
 

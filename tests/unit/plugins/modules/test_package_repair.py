@@ -8,8 +8,8 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.system import service_policy
-from ansible_collections.nebula.ha.plugins.module_utils.system.dpkg import was_interrupted
+from ansible_collections.nebula.ha.plugins.module_utils._system import service_policy
+from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import was_interrupted
 
 POLICY = service_policy.PATH
 DEPENDS = {"base": "", "lib": "base (= {})", "app": "lib (= {})"}

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.system.proxy_files import CURLRC, RESTIC_DRIVER
+from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import CURLRC, RESTIC_DRIVER
 from ansible_collections.nebula.ha.plugins.modules import preflight_facts
 
 from .conftest import Run

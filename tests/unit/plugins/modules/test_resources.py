@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from lab.standin.oned.template import element, parse
+from tests.support.doubles.oned import SESSION, Answering
 
 from .conftest import Run
-from .oned import SESSION, Answering
 
 READY, LOCKED, ERROR = 1, 4, 5
 LAN = {"vn_mad": "bridge", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}}

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 import pytest
 import yaml
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import KINDS
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS
 
 from lab.standin.tests import zone as double
 from lab.standin.tests.conftest import maria  # noqa: F401

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Declared VM groups are reached in one run, as far as oned allows."""
 
-from ansible_collections.nebula.ha.plugins.module_utils.declarations.vm_groups import declared_groups
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.resources import KINDS, parse_one
-from ansible_collections.nebula.ha.plugins.module_utils.opennebula.vm_groups import plan_group
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, parse_one
+from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import plan_group
+from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_reader import declared_groups
 
 from .test_resources_stored import maria, server, values, zone  # noqa: F401
 

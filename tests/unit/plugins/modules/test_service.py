@@ -218,7 +218,7 @@ def test_ruby_service_settings_are_edited_once(run: Run, machine: Machine, tmp_p
 @pytest.fixture
 def drop_in(tmp_path, monkeypatch):
     """The first drop-in of chrony, written before the service started."""
-    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils.system.systemd.UNITS", f"{tmp_path}/")
+    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils._system.systemd.UNITS", f"{tmp_path}/")
     path = tmp_path / "chrony.service.d/nebula-ha.conf"
     path.parent.mkdir()
     path.write_text("x\n")

@@ -4,7 +4,7 @@
 import subprocess
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.system.service_policy import PATH, VARIABLE
+from ansible_collections.nebula.ha.plugins.module_utils._system.service_policy import PATH, VARIABLE
 
 OWN = '#!/bin/sh\n[ "$1" != forbidden ] || exit 101\nexit 104\n'
 

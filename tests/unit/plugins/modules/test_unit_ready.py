@@ -8,11 +8,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils.system import journal
-from ansible_collections.nebula.ha.plugins.module_utils.system import systemd as units
+from ansible_collections.nebula.ha.plugins.module_utils._system import journal
+from ansible_collections.nebula.ha.plugins.module_utils._system import systemd as units
 from ansible_collections.nebula.ha.plugins.modules import unit_ready
 
-from tests.pace import TIMEOUT_S
+from tests.support.pace import TIMEOUT_S
 
 ERROR = "oneflow-server.rb:70:in `require': cannot load such file -- sinatra (LoadError)"
 

@@ -30,7 +30,7 @@ def systemd(monkeypatch: pytest.MonkeyPatch) -> Systemd:
 
         monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda *_arguments, **_more: "/bin/systemctl")
         monkeypatch.setattr(AnsibleModule, "run_command", answer)
-        monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils.system.systemd.PAUSE", 0.01)
+        monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils._system.systemd.PAUSE", 0.01)
         return orders
 
     return prepare

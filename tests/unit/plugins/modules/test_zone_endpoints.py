@@ -7,7 +7,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.database import mariadb
+from ansible_collections.nebula.ha.plugins.module_utils._database import mariadb
 from ansible_collections.nebula.ha.plugins.modules import zone_endpoints
 
 from .conftest import Run

@@ -10,21 +10,21 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
-from ansible_collections.nebula.ha.plugins.module_utils.zone import client
-from ansible_collections.nebula.ha.plugins.module_utils.zone.judge import Verdict, judge
-from ansible_collections.nebula.ha.plugins.module_utils.zone.model import LogFacts, MachineFacts, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._api import client
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import LogFacts, MachineFacts, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import Verdict, judge
 from ansible_collections.nebula.ha.plugins.modules import zone_health
 from ansible_collections.nebula.ha.plugins.modules.zone_health import PERSIST_SECONDS, watch
 
-from tests.pace import TIMEOUT_S
-from tests.ports import free_port
+from tests.support.doubles.oned import SESSION, Oned
+from tests.support.doubles.servers import Fake
+from tests.support.pace import TIMEOUT_S
+from tests.support.ports import free_port
 
-from ..module_utils.zone.clock import Clock, clock
-from ..module_utils.zone.servers import Fake
-from ..module_utils.zone.test_look import agent, status
-from ..module_utils.zone.zones import down, up, zone
+from ..module_utils._api.clock import Clock, clock
+from ..module_utils._api.test_polling import agent, status
+from ..module_utils._api.zones import down, up, zone
 from .conftest import Run
-from .oned import SESSION, Oned
 
 __all__ = ["clock"]
 pytestmark = pytest.mark.usefixtures("clock")

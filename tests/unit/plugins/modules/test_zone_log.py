@@ -9,11 +9,12 @@ from pathlib import Path
 
 import pymysql
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils.zone.refused import packed, unpacked
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import packed, unpacked
+
+from tests.support.doubles.mariadb import Server, needs_mariadb
+from tests.support.doubles.oned import SESSION, Oned
 
 from .conftest import Run
-from .mariadb import Server, needs_mariadb
-from .oned import SESSION, Oned
 
 pytestmark = needs_mariadb
 

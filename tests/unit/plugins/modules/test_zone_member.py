@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.modules import zone_member
 
+from tests.support.doubles.mariadb import ZONE_SCHEMA, Server, needs_mariadb
+from tests.support.doubles.oned import SESSION, Oned
+
 from .conftest import Run
-from .mariadb import ZONE_SCHEMA, Server, needs_mariadb
-from .oned import SESSION, Oned
 
 BODY = (
     "<ZONE><ID>0</ID><NAME>OpenNebula</NAME><STATE>0</STATE><TEMPLATE/><SERVER_POOL><SERVER>"

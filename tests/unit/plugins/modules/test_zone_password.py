@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from tests.ports import free_port
+from tests.support.doubles.oned import SESSION, Oned
+from tests.support.ports import free_port
 
 from .conftest import Run
-from .oned import SESSION, Oned
 
 NEXT = "the-next-password"
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from tests.ports import free_port
+from tests.support.doubles.oned import SESSION, Oned
+from tests.support.ports import free_port
 
 from .conftest import Run
-from .oned import SESSION, Oned
 
 FE1 = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2"}
 # Nothing listens at the other servers' address, so connections are refused at once.

@@ -1,0 +1,106 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the Raft log records that the local MariaDB rejects, and replace them with no-ops."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any, Iterator, List, Optional, Sequence, Type
+
+from .._raft.rejected_records import DUPLICATE, NOTHING, OWN_ERRORS, TRIABLE, Record, described, packed, unpacked
+
+# Maximum number of records tried in one transaction. All stay in memory until the rollback.
+TRIED = 5000
+# Upper bound of real log indexes. It excludes the marker -1, which reads as 2^64 - 1 in an unsigned column.
+ABOVE = 2**63 - 1
+
+
+class LogError(Exception):
+    """A record cannot be tested, because it fails for a reason other than its contents."""
+
+
+class LogTable:
+    """Access to the logdb table.
+
+    `connection` is a root connection to OpenNebula's database, and `fault` is the driver's exception class.
+    """
+
+    def __init__(self, connection: Any, fault: Type[Exception]) -> None:
+        self._connection = connection
+        self._fault = fault
+
+    def applied(self) -> int:
+        """Return the index of the last applied record."""
+        return int(self._rows(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
+
+    def next_change(self) -> Optional[Record]:
+        """Describe the first unapplied record, if there is one."""
+        rows = self._waiting(ABOVE, 1)
+        return Record(int(rows[0][0]), described(_text(unpacked(rows[0][1])))) if rows else None
+
+    def refused(self, last: int) -> List[Record]:
+        """Return the records up to index `last` that the database rejects, by running them and rolling back."""
+        found: List[Record] = []
+        self._connection.begin()
+        try:
+            for index, kept in self._waiting(last, TRIED):
+                statement = unpacked(kept)
+                if not TRIABLE.match(_text(statement[:20])):
+                    break
+                try:
+                    self._connection.query(statement)
+                except self._fault as error:
+                    code, detail = error.args[0], str(error.args[-1])
+                    if code == DUPLICATE:
+                        continue
+                    if code not in OWN_ERRORS:
+                        if found:
+                            break
+                        raise LogError(
+                            f"record {index} cannot be applied for a reason other than its contents: {detail} ({code})"
+                        ) from None
+                    found.append(Record(int(index), described(_text(statement)), OWN_ERRORS[code]))
+        finally:
+            self._connection.rollback()
+        return found
+
+    def skip_records(self, records: Sequence[Record]) -> None:
+        """Replace the records' statements with no-ops, so that oned can apply them and continue."""
+        indexes = ", ".join(str(record.index) for record in records)
+        with self._connection.cursor() as cursor:
+            cursor.execute(
+                f"UPDATE logdb SET sqlcmd = %s WHERE applied = 0 AND log_index IN ({indexes})", (packed(NOTHING),)
+            )
+        self._connection.commit()
+
+    pass_over = skip_records  # former name
+
+    def _waiting(self, last: int, count: int) -> Sequence[Sequence[Any]]:
+        return self._rows(
+            f"SELECT log_index, sqlcmd FROM logdb WHERE log_index > {self.applied()} AND log_index <= {last} "
+            f"AND log_index < {ABOVE} ORDER BY log_index LIMIT {count}"
+        )
+
+    def _rows(self, query: str) -> Sequence[Sequence[Any]]:
+        with self._connection.cursor() as cursor:
+            cursor.execute(query)
+            rows: Sequence[Sequence[Any]] = cursor.fetchall()
+            return rows
+
+
+@contextlib.contextmanager
+def open_log(driver: Any, socket: str, database: str) -> Iterator[LogTable]:
+    """Open the log table with the database's own character set, as oned does. `driver` is the PyMySQL module."""
+    connection = driver.connect(unix_socket=socket, user="root", database=database, connect_timeout=5, autocommit=True)
+    with connection:
+        with connection.cursor() as cursor:
+            cursor.execute("SET innodb_lock_wait_timeout = 10")
+            cursor.execute("SELECT @@character_set_database")
+            # Safe to interpolate: the name comes from the server.
+            cursor.execute(f"SET NAMES {_text(cursor.fetchone()[0])}")
+        yield LogTable(connection, driver.MySQLError)
+
+
+def _text(value: Any) -> str:
+    return value.decode("utf-8", "replace") if isinstance(value, bytes) else str(value)

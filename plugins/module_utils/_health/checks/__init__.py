@@ -1,0 +1,75 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Cloud health checks, one file per component.
+
+Each file contains, in order: its problem catalog, the probes that run on the hosts, the functions that detect problems
+in the results, and CHECKS, which registers all of these.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from ..probes import Probes, confirm_timeout
+from . import (
+    backup,
+    balancer,
+    bmc_access,
+    cache,
+    ceph,
+    ceph_cluster,
+    certificate,
+    frontend,
+    host,
+    monitoring,
+    node,
+    storage,
+    vms,
+    web,
+    zone,
+)
+
+# Problems of equal severity are reported in this order, which puts causes before their effects.
+CHECKS = (
+    zone.CHECKS,
+    host.CHECKS,
+    balancer.CHECKS,
+    certificate.CHECKS,
+    cache.CHECKS,
+    web.CHECKS,
+    ceph_cluster.CHECKS,
+    storage.CHECKS,
+    ceph.CHECKS,
+    node.CHECKS,
+    bmc_access.CHECKS,
+    frontend.CHECKS,
+    vms.CHECKS,
+    backup.CHECKS,
+    monitoring.CHECKS,
+)
+
+# The catalog of all cloud and zone problems, by code.
+KINDS = {code: kind for checks in CHECKS for code, kind in checks.kinds.items()}
+
+
+def probes(params: Mapping[str, Any]) -> Probes:
+    """Return the probes that the machine_info options select, each with its time limit."""
+    asked: Probes = {}
+    timeout: float = params["timeout"]
+    for probe in (probe for checks in CHECKS for probe in checks.probes):
+        own = params[probe.of] if probe.of else params
+        if own is not None:
+            options = {**params["settings"], **own, "timeout": timeout}
+            ask, seconds = partial(probe.ask, options), timeout * probe.times
+            if probe.confirm:
+                ask, seconds = partial(confirm_timeout, ask), 2 * seconds
+            # Allow a little extra time, because a probe's own timeout error is more specific than being killed.
+            asked[probe.name] = (ask, seconds + 0.5)
+    return asked
+
+
+# Former names, kept for code outside this collection.
+questions = probes

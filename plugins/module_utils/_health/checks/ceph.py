@@ -1,0 +1,96 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check Ceph from each host that uses it."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+from ..._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..problems import WARNING, YOU, listed, row
+
+# A pool counts as full when less than this fraction is free.
+FULL = 0.05
+
+KINDS = {
+    "ceph_silent": row(
+        WARNING,
+        YOU,
+        "Ceph unresponsive",
+        "Run `ceph status` on a Ceph monitor. Blocked I/O resumes when Ceph responds again.",
+        "Run nebula.ha.site to install the Ceph client.",
+    ),
+    "ceph_blocklisted": row(
+        WARNING,
+        YOU,
+        "blocklisted in Ceph",
+        "If {name} has just returned from a failure, wait: VM failover removes the entry. Otherwise first destroy "
+        "every VM in its `virsh list` that `onevm list` shows on another host. Then run `{commands}` on a "
+        "Ceph monitor. Finally power-cycle its VMs with disks in Ceph (onevm poweroff --hard, onevm resume).",
+    ),
+    "ceph_full": row(WARNING, YOU, "Ceph pool full", "Delete unused images and VMs, or add capacity to Ceph."),
+}
+
+
+def _run_ceph(options: probes.Options, *words: str) -> str:
+    access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", str(int(options["timeout"]))]
+    return probes.output("ceph", *access, *words)
+
+
+def probe_blocklist(options: probes.Options) -> probes.ProbeValues:
+    """Read the addresses and ranges on Ceph's blocklist."""
+    return {"networks": list(Blocklist.parse(_run_ceph(options, *LIST_COMMAND)).networks)}
+
+
+def probe_ceph(options: probes.Options) -> probes.ProbeValues:
+    """Read the pool's used and free space."""
+    pool = options["pool"]
+    message = json.loads(_run_ceph(options, "df", "--format", "json"))
+    of = {one["name"]: one["stats"] for one in message["pools"]}
+    if pool not in of:
+        raise probes.ProbeError(f"the pool {pool} does not exist")
+    return {"pool": pool, "used": of[pool]["stored"], "free": of[pool]["max_avail"]}
+
+
+def ceph(view: View) -> Iterator[Problem]:
+    """Report hosts that cannot reach Ceph, and a full pool."""
+    for host in view.machines:
+        result = host.get_result("ceph")
+        if result is None:
+            continue
+        if result.failure is not None:
+            message = f"{host.name} cannot access Ceph: {result.failure}."
+            yield view.problem("ceph_silent", host, None, message, int(result.failure.endswith("is not installed")))
+        elif result.values["free"] < FULL * (result.values["free"] + result.values["used"]):
+            yield view.problem("ceph_full", host, None, f"Ceph's pool {result.values['pool']} is nearly full.")
+
+
+def blocklisted(view: View) -> Iterator[Problem]:
+    """Report running hosts that are blocklisted, whoever added the entry. `ceph df` still succeeds on such a host."""
+    blocklist = Blocklist(tuple({one for host in view.machines for one in host.value("blocklist", "networks", ())}))
+    for host in view.machines:
+        if host.get_result("blocklist") is None:
+            continue
+        entries = blocklist.covering([host.address, *host.value("addresses", "addresses", ())])
+        if entries:
+            commands = "; ".join(f"ceph osd blocklist {'range rm' if '/' in one else 'rm'} {one}" for one in entries)
+            message = f"{host.name} is running but blocklisted in Ceph ({listed(entries)}): it cannot use disks there."
+            yield view.problem("ceph_blocklisted", host, None, message, commands=commands)
+        elif host.failed("blocklist") and not host.failed("ceph"):
+            message = f"{host.name} cannot read Ceph's blocklist: {host.failed('blocklist')}."
+            yield view.problem("ceph_silent", host, None, message)
+
+
+CHECKS = Checks(
+    KINDS,
+    problems=(blocklisted, ceph),
+    probes=(probes.Probe("ceph", probe_ceph, of="ceph"), probes.Probe("blocklist", probe_blocklist, of="ceph")),
+)
+
+
+# Former names, kept for code outside this collection.
+ask_ceph = probe_ceph

@@ -1,0 +1,199 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the cloud's own Ceph cluster, from what its monitors report."""
+
+from __future__ import annotations
+
+import importlib
+import json
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..model import Host
+from ..problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
+
+GROUP, PROBE = "ceph_hosts", "ceph_cluster"
+
+KINDS = {
+    "ceph_no_quorum": row(
+        WARNING,
+        YOU,
+        "Ceph unreachable",
+        "Start the Ceph hosts that are down, and check the network between them. VMs wait until most monitors are up.",
+        "Run nebula.ha.site to install Ceph.",
+    ),
+    "ceph_daemon_down": row(
+        WARNING,
+        RUN,
+        "Ceph daemon down",
+        "Start {name} if it is off. Otherwise run nebula.ha.site, and read on {name}: journalctl -u 'ceph-*'",
+    ),
+    "ceph_osd_down": row(
+        WARNING,
+        YOU,
+        "Ceph OSD down",
+        "Start {name} if it is off, or read `journalctl -u 'ceph-osd@*'` there. If the disk has failed, replace it, "
+        "update one_ceph_disks and run nebula.ha.site.",
+    ),
+    "ceph_unavailable": row(
+        WARNING,
+        YOU,
+        "Ceph data unavailable",
+        "Bring back the hosts and OSDs that are down. I/O resumes when two replicas are up; do not remove any OSD.",
+    ),
+    "ceph_degraded": row(
+        WARNING,
+        YOU,
+        "Ceph degraded",
+        "Bring back or replace the OSDs that are down, and stop no other host until `ceph status` shows the recovery "
+        "as complete.",
+    ),
+    "ceph_osd_full": row(
+        WARNING,
+        YOU,
+        "Ceph full",
+        "Add a disk to each host and run nebula.ha.site. To delete images or VMs instead, first run "
+        "`ceph osd set-full-ratio 0.97`, and set it back to 0.95 afterwards.",
+    ),
+    "ceph_nearly_full": row(
+        WARNING,
+        YOU,
+        "Ceph nearly full",
+        "Delete unused images and VMs, or add a disk to each host and run nebula.ha.site. All writes stop at 95%.",
+    ),
+    "ceph_error": row(WARNING, YOU, "Ceph reports an error", "Run on a Ceph host: ceph health detail"),
+    "ceph_noout": row(
+        ADVICE,
+        YOU,
+        "Ceph host in maintenance",
+        "When the work is done, run nebula.ha.maintain -e maintain_host=HOST -e maintain_done=true",
+    ),
+    "ceph_warning": row(ADVICE, YOU, "Ceph reports a warning", "Run on a Ceph host: ceph health detail"),
+}
+# Ceph's health checks (doc/rados/operations/health-checks.rst) with our code and the consequence.
+KNOWN = {
+    "PG_AVAILABILITY": ("ceph_unavailable", "VMs that need that data wait"),
+    "FS_DEGRADED": ("ceph_unavailable", "VMs cannot start or migrate"),
+    "MDS_ALL_DOWN": ("ceph_unavailable", "VMs cannot start or migrate"),
+    "PG_DEGRADED": ("ceph_degraded", "another failure can stop all writes"),
+    "OSD_FULL": ("ceph_osd_full", "VMs cannot write"),
+    "POOL_FULL": ("ceph_osd_full", "VMs cannot write"),
+    "OSD_BACKFILLFULL": ("ceph_nearly_full", "Ceph cannot restore lost replicas there"),
+    "OSD_NEARFULL": ("ceph_nearly_full", "little space is left"),
+    "MON_DISK_CRIT": ("ceph_error", "the monitor stops"),
+    "OSD_FLAGS": ("ceph_noout", "Ceph does not replace their replicas"),
+}
+# These repeat what the checks of the daemons and the codes above report.
+REPEATED = frozenset(
+    ("MON_DOWN", "MGR_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_ROOT_DOWN", "MDS_INSUFFICIENT_STANDBY")
+) | {"POOL_NEARFULL", "POOL_BACKFILLFULL"}
+QUERIES = ("health", "quorum_status", "osd tree", "mgr dump", "fs dump")
+
+
+def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: Any) -> probes.ProbeValues:
+    """Reduce the JSON output of the QUERIES to what the checks need."""
+    nodes = {node["id"]: node for node in tree["nodes"]}
+    ranked = [info for one in file_systems["filesystems"] for info in one["mdsmap"]["info"].values()]
+    active = [managers["active_name"]] if managers["available"] else []
+    return {
+        "members": [one["name"] for one in quorum["monmap"]["mons"]],
+        "running": {
+            "mon": quorum["quorum_names"],
+            "mgr": [*active, *(one["name"] for one in managers["standbys"])],
+            **(
+                {"mds": [one["name"] for one in (*ranked, *file_systems["standbys"])]}
+                if file_systems["filesystems"]
+                else {}
+            ),
+        },
+        "osds": {
+            node["name"]: {str(osd): nodes[osd]["status"] == "up" for osd in sorted(node["children"])}
+            for node in nodes.values()
+            if node["type"] == "host"
+        },
+        "checks": {
+            name: {"error": check["severity"] == "HEALTH_ERR", "message": check["summary"]["message"]}
+            for name, check in health["checks"].items()
+            if not check.get("muted") or name in KNOWN
+        },
+    }
+
+
+def probe_cluster(options: probes.Options) -> probes.ProbeValues:
+    """Read the cluster's daemons and health checks. The monitors alone respond to these queries.
+
+    The ceph command would need twenty times the CPU time of its library, beside all other probes of the host.
+    """
+    try:
+        rados = importlib.import_module("rados")
+    except ImportError:
+        raise probes.ProbeError("python3-rados is not installed") from None
+    responses = []
+    try:
+        with rados.Rados(conffile="", conf={"client_mount_timeout": str(int(options["timeout"]))}) as cluster:
+            for prefix in QUERIES:
+                status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": "json"}), b"")
+                if status:
+                    raise probes.ProbeError(f"ceph {prefix}: {error}")
+                responses.append(json.loads(output))
+    except rados.Error as error:
+        raise probes.ProbeError(str(error)) from None
+    return {"monitors": options["monitors"], **summarize(*responses)}
+
+
+def _read_cluster(view: View) -> Mapping[str, Any]:
+    results = (host.get_result(PROBE) for host in view.of(GROUP))
+    return next((result.values for result in results if result and result.failure is None), {})
+
+
+def access(view: View) -> Iterator[Problem]:
+    """Report the cluster's hosts that get no response from the monitors."""
+    for host in view.of(GROUP):
+        if failure := host.failed(PROBE):
+            message = f"{host.name} gets no response from Ceph's monitors: {failure}."
+            yield view.problem("ceph_no_quorum", host, GROUP, message, int(failure.endswith("is not installed")))
+
+
+def daemons(view: View) -> Iterator[Problem]:
+    """Report each daemon that should run and does not. Ceph itself is content with a single manager."""
+    cluster = _read_cluster(view)
+    for name in dict.fromkeys((*cluster.get("monitors", ()), *cluster.get("members", ()))):
+        kinds = cluster["running"] if name in cluster["monitors"] else ("mon",)
+        down = [f"{kind}.{name}" for kind in kinds if name not in cluster["running"][kind]]
+        if down:
+            message = f"Ceph's {listed(down)} {'is' if len(down) == 1 else 'are'} down."
+            yield view.problem("ceph_daemon_down", view.by_name.get(name), GROUP, message, name=name)
+    for name, osds in cluster.get("osds", {}).items():
+        if down := [osd for osd, is_up in osds.items() if not is_up]:
+            message = (
+                f"Ceph's {listed([f'osd.{osd}' for osd in down])} on {name} {'is' if len(down) == 1 else 'are'} down."
+            )
+            yield view.problem("ceph_osd_down", view.by_name.get(name), GROUP, message, name=name)
+
+
+def cluster_health(view: View) -> Iterator[Problem]:
+    """Report Ceph's own health checks. Unknown ones are advice, unless Ceph rates them as errors."""
+    for name, check in _read_cluster(view).get("checks", {}).items():
+        if name not in REPEATED:
+            code, consequence = KNOWN.get(name, ("ceph_error" if check["error"] else "ceph_warning", ""))
+            message = f"Ceph reports {name}, {check['message']}{': ' if consequence else ''}{consequence}."
+            yield view.problem(code, None, GROUP, message)
+
+
+def describe(view: View, host: Host) -> str:
+    """Summarize a healthy host's daemons."""
+    cluster = _read_cluster(view)
+    count = len(cluster.get("osds", {}).get(host.name, ()))
+    monitor = ["a monitor"] if host.name in cluster.get("monitors", ()) else []
+    return f"runs {' and '.join([*monitor, counted(count, 'OSD')])}"
+
+
+CHECKS = Checks(
+    KINDS,
+    problems=(access, daemons, cluster_health),
+    probes=(probes.Probe(PROBE, probe_cluster, of=PROBE, times=2),),
+    does={GROUP: describe},
+)

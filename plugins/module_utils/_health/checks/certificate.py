@@ -1,0 +1,99 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of the TLS certificate on each load balancer."""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+import ssl
+from collections.abc import Iterator, Sequence
+
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, counted, row
+
+DAY = 86400
+SOON = 7 * DAY
+AGING = 30 * DAY
+
+RENEW = "Run nebula.ha.site to renew the certificate. If you supply your own, replace one_certificate first."
+
+KINDS = {
+    "certificate_expired": row(FATAL, RUN, "certificate has expired", RENEW),
+    "certificate_unknown": row(
+        WARNING, RUN, "certificate cannot be read", "Run nebula.ha.site to reinstall the certificate."
+    ),
+    "certificate_names": row(
+        WARNING,
+        RUN,
+        "certificate name mismatch",
+        "Run nebula.ha.site. If you supply your own certificate, it must include one_service_name, "
+        "or the IP address if that is not set.",
+    ),
+    "certificate_ending": row(WARNING, RUN, "certificate expires within a week", RENEW),
+    "certificate_aging": row(ADVICE, YOU, "certificate expires within a month", RENEW),
+}
+
+
+def probe_certificate(options: probes.Options) -> probes.ProbeValues:
+    """Read the names and expiry time of the certificate file."""
+    command = ("openssl", "x509", "-in", options["certificate"], "-noout", "-enddate", "-ext", "subjectAltName")
+    return read_certificate(probes.output(*command))
+
+
+def read_certificate(text: str) -> probes.ProbeValues:
+    """Parse the expiry time and subject alternative names from the output of `openssl x509`."""
+    until = re.search(r"^notAfter=(.+)$", text, re.MULTILINE)
+    if until is None:
+        raise ValueError("openssl printed no expiry date")
+    names = re.findall(r"DNS:([^,\s]+)", text)
+    names += [str(ipaddress.ip_address(name)) for name in re.findall(r"IP Address:([^,\s]+)", text)]
+    return {"not_after": ssl.cert_time_to_seconds(until.group(1).strip()), "names": names}
+
+
+def certificates(view: View) -> Iterator[Problem]:
+    """Check that each certificate is readable, does not expire soon and matches the service name."""
+    for host in view.of("balancers"):
+        result = host.get_result("certificate")
+        if result is None:
+            continue
+        if result.failure is not None:
+            message = f"The certificate on {host.name} cannot be read: {result.failure}."
+            yield view.problem("certificate_unknown", host, "balancers", message)
+            continue
+        left = float(result.values["not_after"]) - view.now
+        days = counted(int(abs(left) // DAY), "day")
+        if left <= AGING:
+            code = "certificate_aging"
+            if left <= SOON:
+                code = "certificate_ending" if left > 0 else "certificate_expired"
+            message = f"expires in {days}" if left > 0 else "expired" + (f" {days} ago" if left <= -DAY else "")
+            yield view.problem(code, host, "balancers", f"The certificate on {host.name} {message}.")
+        if view.host and not names_host(result.values["names"], view.host):
+            yield view.problem(
+                "certificate_names",
+                host,
+                "balancers",
+                f"The certificate on {host.name} is valid for {', '.join(result.values['names']) or 'no name'}, "
+                f"but users connect to {view.host}.",
+            )
+
+
+def names_host(names: Sequence[str], wanted: str) -> bool:
+    """Return whether a certificate's names match a host name, exactly or by wildcard."""
+    wanted = wanted.lower()
+    return bool({wanted, f"*.{wanted.partition('.')[2]}"} & {name.lower() for name in names})
+
+
+CHECKS = Checks(
+    KINDS,
+    problems=(certificates,),
+    probes=(probes.Probe("certificate", probe_certificate, of="balancer"),),
+)
+
+
+# Former names, kept for code outside this collection.
+ANEW = RENEW
+ask_certificate = probe_certificate

@@ -1,0 +1,67 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks that apply to every host."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..problems import WARNING, YOU, row
+
+KINDS = {
+    "machine_unreachable": row(
+        WARNING,
+        YOU,
+        "unreachable",
+        "Check the host's power and network. When it is back, run nebula.ha.site.",
+    ),
+    "machine_unknown": row(
+        WARNING, YOU, "probe failed", "Fix the error and check again: nebula.ha.health --limit {name}"
+    ),
+}
+
+# Probes whose failure the other checks ignore, so it is reported here.
+UNREPORTED = {
+    "addresses": "the IP addresses",
+    "units": "the state of the systemd units",
+    "services": "the state of the leader services",
+}
+
+
+def probe_addresses(_options: probes.Options) -> probes.ProbeValues:
+    """List the IP addresses of the host's interfaces."""
+    return {"addresses": interface_addresses(probes.output("ip", "-json", "address", "show"))}
+
+
+def interface_addresses(text: str) -> list[str]:
+    """Parse all addresses from the output of `ip -json address`."""
+    return [str(item["local"]) for link in json.loads(text) for item in link.get("addr_info", ()) if "local" in item]
+
+
+def reach(view: View) -> Iterator[Problem]:
+    """Report hosts that are unreachable or could not be probed."""
+    for host in view.machines:
+        for probe, what in UNREPORTED.items():
+            why = host.failed(probe)
+            if why is not None:
+                yield view.problem("machine_unknown", host, None, f"Cannot read {what} on {host.name}: {why}.")
+        if not host.asked or host.failure is None:
+            continue
+        if host.reached:
+            message = f"{host.name} could not be probed: {host.failure}."
+            yield view.problem("machine_unknown", host, None, message)
+        else:
+            message = f"{host.name} ({host.address}) is unreachable over {host.via}: {host.failure}."
+            yield view.problem("machine_unreachable", host, None, message)
+
+
+CHECKS = Checks(KINDS, problems=(reach,), probes=(probes.Probe("addresses", probe_addresses),))
+
+
+# Former names, kept for code outside this collection.
+UNTOLD = UNREPORTED
+ask_addresses = probe_addresses

@@ -1,0 +1,197 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Node checks: state in OpenNebula, libvirt, VM failover and name resolution."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
+from ..._api.model import HostState, host_dict
+from ..._punctuation import end_sentence
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..model import Host
+from ..problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
+
+KINDS = {
+    "node_missing": row(
+        WARNING,
+        RUN,
+        "not registered in OpenNebula",
+        "Run nebula.ha.site to register the host.",
+        down=True,
+        after=("machine_unreachable",),
+    ),
+    "node_error": row(
+        WARNING,
+        RUN,
+        "ERROR in OpenNebula",
+        "Test the connection as oneadmin on the leader: ssh {host} virsh -c qemu:///system list",
+        down=True,
+        after=("machine_unreachable",),
+    ),
+    "node_unmonitored": row(
+        WARNING,
+        RUN,
+        "not MONITORED",
+        "Wait about 10 s for the first monitoring probe, then check: onehost show {id}",
+        "onehost enable {id}",
+        after=("machine_unreachable",),
+    ),
+    "hypervisor_down": row(WARNING, RUN, "libvirt unresponsive", "On {name}: systemctl status libvirtd", down=True),
+    "failover_waits": row(
+        WARNING,
+        YOU,
+        "VM failover needs attention",
+        "Follow the message. For details, run on {name}: journalctl -u nebula-vm-failover",
+    ),
+    "names_lost": row(WARNING, RUN, "cannot resolve node names", "Run nebula.ha.site to rewrite /etc/hosts on {name}."),
+    "host_unknown": row(
+        ADVICE, YOU, "not in the inventory", "Add the host to the group 'nodes', or remove it: onehost delete {id}"
+    ),
+}
+
+
+# Written by the VM failover service on the leader.
+FAILOVER = "/run/nebula-vm-failover/waits"
+
+
+# Probes
+
+
+def probe_failover(_options: probes.Options) -> probes.ProbeValues | None:
+    """Read the VM failover problems that need an operator."""
+    try:
+        with open(FAILOVER, encoding="utf-8") as handle:
+            return {"waits": handle.read().splitlines()}
+    except FileNotFoundError:
+        return None
+
+
+def probe_libvirt(options: probes.Options) -> probes.ProbeValues:
+    """Check that libvirt responds, and count the running VMs."""
+    return {"running": len(probes.output("virsh", "--connect", options["uri"], "list", "--name").split())}
+
+
+def probe_hosts(options: probes.Options) -> probes.ProbeValues:
+    """Read the host pool from the local oned."""
+    try:
+        session = read_session(options["auth_file"])
+        found = Client(endpoint_url(options["address"], options["port"]), session, options["timeout"]).hosts()
+    except (CallError, CredentialsError) as error:
+        raise probes.ProbeError(str(error)) from None
+    return {"hosts": [host_dict(host) for host in found]}
+
+
+def probe_names(options: probes.Options) -> probes.ProbeValues | None:
+    """List the host names that this host cannot resolve."""
+    lost = []
+    for name in options["names"]:
+        try:
+            socket.getaddrinfo(name, None)
+        except OSError:
+            lost.append(name)
+    return {"lost": lost} if options["names"] else None
+
+
+# Checks
+
+
+def nodes(view: View) -> Iterator[Problem]:
+    """Check that each node runs libvirt and is monitored by OpenNebula."""
+    hosts = _hosts(view)
+    for machine in view.of("nodes"):
+        why = machine.failed("libvirt")
+        if why is not None:
+            message = f"libvirt on {machine.name} does not respond: {why}."
+            yield view.problem("hypervisor_down", machine, "nodes", message)
+        if hosts is None:
+            continue
+        host = _host_of(machine, hosts)
+        if host is None:
+            message = f"{machine.name} is not registered in OpenNebula: no VMs are scheduled on it."
+            yield view.problem("node_missing", machine, "nodes", message)
+            continue
+        state = HostState[host["state"]]
+        if state.failed:
+            why = (str(host.get("error") or "").strip() or "no error message").rstrip(".")
+            message = f"OpenNebula reports {machine.name} as {state.name}: {why}."
+            yield view.problem("node_error", machine, "nodes", message, host=host["name"])
+        elif not state.monitored:
+            message = f"{machine.name} is {state.name} in OpenNebula: no VMs are scheduled on it."
+            yield view.problem("node_unmonitored", machine, "nodes", message, int(state.disabled), id=host["id"])
+
+
+def failover(view: View) -> Iterator[Problem]:
+    """Report why VMs of a failed node have not been restarted."""
+    for host in view.of("frontends"):
+        result = host.get_result("failover")
+        for message in () if result is None else result.values.get("waits", ()):
+            yield view.problem("failover_waits", host, "nodes", end_sentence(message))
+
+
+def unknown_hosts(view: View) -> Iterator[Problem]:
+    """Report OpenNebula hosts that are not in the inventory."""
+    ours = {value for machine in view.of("nodes") for value in (machine.name, machine.address)}
+    for host in _hosts(view) or ():
+        if host["name"] not in ours:
+            message = f"OpenNebula's host {host['name']} ({host['state']}) is not in the inventory."
+            yield view.problem("host_unknown", None, "nodes", message, id=host["id"])
+
+
+def names(view: View) -> Iterator[Problem]:
+    """Check that node names resolve on the hosts that deploy or migrate VMs."""
+    for host in view.machines:
+        result = host.get_result("names")
+        lost = [] if result is None else result.values.get("lost", [node.name for node in view.of("nodes")])
+        if lost:
+            yield view.problem(
+                "names_lost",
+                host,
+                "frontends" if "frontends" in host.parts else "nodes",
+                f"{host.name} cannot resolve {listed(lost)}, so it cannot deploy or migrate VMs there.",
+            )
+
+
+def does(view: View, machine: Host) -> str:
+    """Summarize a node's state in OpenNebula and its number of VMs."""
+    host = _host_of(machine, _hosts(view) or ())
+    return "runs libvirt" if host is None else f"{host['state']}, {counted(len(host['vms']), 'VM')}"
+
+
+def _hosts(view: View) -> list[Mapping[str, Any]] | None:
+    """Return the host pool from the leader, or else from any front-end. None if no front-end returned it."""
+    for host in sorted(view.of("frontends"), key=lambda host: host.name != view.leader):
+        found = host.value("hosts", "hosts")
+        if found is not None:
+            return list(found)
+    return None
+
+
+def _host_of(machine: Host, hosts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
+    return next((host for host in hosts if host["name"] in (machine.name, machine.address)), None)
+
+
+CHECKS = Checks(
+    KINDS,
+    problems=(nodes, failover, unknown_hosts, names),
+    probes=(
+        probes.Probe("libvirt", probe_libvirt, of="node"),
+        probes.Probe("hosts", probe_hosts, of="frontend"),
+        probes.Probe("failover", probe_failover, of="frontend"),
+        probes.Probe("names", probe_names),
+    ),
+    does={"nodes": does},
+)
+
+
+# Former names, kept for code outside this collection.
+ask_failover = probe_failover
+ask_libvirt = probe_libvirt
+ask_hosts = probe_hosts
+ask_names = probe_names
+strange_hosts = unknown_hosts

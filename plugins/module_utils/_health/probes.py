@@ -1,0 +1,242 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run health probes on a host, and provide the I/O helpers that the probes in checks/ share.
+
+All probes run in parallel, each in a child process. A child that times out is abandoned. A process blocked on
+unavailable shared storage cannot be killed, but it holds none of the module's resources and exits when the storage
+returns.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import select
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Callable, Optional
+
+from .._system.dpkg import installed
+
+ProbeValues = dict[str, Any]
+Options = Mapping[str, Any]
+# Each probe's function and time limit in seconds, by name.
+Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
+
+# Seconds to wait for the next chunk of a partly received result.
+CHUNK_TIMEOUT = 0.5
+TIMED_OUT = "timed out"
+
+
+@dataclass(frozen=True)
+class Probe:
+    """A probe. It runs on hosts for which machine_info gets the option `of`, or on all hosts if `of` is empty.
+
+    `ask` receives that option's values, `settings` and `timeout`, and returns None if the probe does not apply. `times`
+    is the probe's time limit as a multiple of the timeout. A probe whose failure can be fatal sets `confirm`, so that
+    one slow response of a busy host is not reported as an outage.
+    """
+
+    name: str
+    ask: Callable[[Options], ProbeValues | None]
+    of: str = ""
+    times: int = 1
+    confirm: bool = False
+
+
+class ProbeError(Exception):
+    """A probe failed. `values` holds its partial results."""
+
+    def __init__(self, why: str, **values: Any) -> None:
+        super().__init__(why)
+        self.values = values
+
+
+def confirm_timeout(probe: Callable[[], ProbeValues | None]) -> ProbeValues | None:
+    """Run a probe, and run it a second time if it times out."""
+    try:
+        return probe()
+    except (OSError, ProbeError) as error:
+        if reason(error) != TIMED_OUT:
+            raise
+    return probe()
+
+
+def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[str, ProbeValues]:
+    """Run all probes in parallel and return each one's values, or its `failure`.
+
+    A caller that repeats probes passes the same `abandoned` each time. It holds the process group of each probe that
+    timed out. Such a probe fails without a new process until that group has exited, or blocked ones would pile up.
+    """
+    start = time.monotonic()
+    abandoned = {} if abandoned is None else abandoned
+    for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:
+        del abandoned[name]
+    children = {name: _fork_probe(probe) for name, (probe, _seconds) in probes.items() if name not in abandoned}
+    results = {name: _describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
+    for name, (pid, pipe) in children.items():
+        seconds = probes[name][1]
+        text = _read(pipe, start + seconds)
+        if text is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(pid, signal.SIGKILL)
+            os.waitpid(pid, os.WNOHANG)
+            abandoned[name] = pid
+            results[name] = _describe_timeout(seconds)
+            continue
+        os.waitpid(pid, 0)
+        answer = json.loads(text) if text else {"failure": "the probe exited without a result"}
+        if answer is not None:
+            results[name] = answer
+    return results
+
+
+def _describe_timeout(seconds: float) -> ProbeValues:
+    return {"failure": f"no response within {seconds:.3g} s"}
+
+
+def _has_exited(pid: int) -> bool:
+    """Collect an abandoned child, and return whether its whole process group is gone."""
+    with contextlib.suppress(ChildProcessError):
+        os.waitpid(pid, os.WNOHANG)
+    try:
+        os.killpg(pid, 0)
+    except ProcessLookupError:
+        return True
+    return False
+
+
+def _fork_probe(probe: Callable[[], ProbeValues | None]) -> tuple[int, int]:
+    ours, theirs = os.pipe()
+    pid = os.fork()
+    if pid == 0:
+        try:
+            _run_probe(probe, theirs)
+        finally:
+            os._exit(0)
+    os.close(theirs)
+    # Parent and child both set the process group, so that it exists before it may have to be killed.
+    with contextlib.suppress(PermissionError, ProcessLookupError):
+        os.setpgid(pid, pid)
+    return pid, ours
+
+
+def _run_probe(probe: Callable[[], ProbeValues | None], pipe: int) -> None:
+    """Run a probe in the child and write its result to the pipe.
+
+    Inherited descriptors are closed first, or the reader of the module's output would wait for an abandoned child.
+    """
+    os.setpgid(0, 0)
+    nowhere = os.open(os.devnull, os.O_RDWR)
+    for number in (0, 1, 2):
+        os.dup2(nowhere, number)
+    os.closerange(3, pipe)
+    os.closerange(pipe + 1, 1024)
+    try:
+        answer = probe()
+        if answer is not None:
+            answer = {**answer, "failure": None}
+    except ProbeError as error:
+        answer = {**error.values, "failure": str(error)}
+    except (OSError, ValueError, subprocess.SubprocessError) as error:
+        answer = {"failure": reason(error)}
+    os.write(pipe, json.dumps(answer).encode())
+
+
+def _read(pipe: int, deadline: float) -> str | None:
+    """Read a child's output until it exits. Return None on timeout."""
+    chunks: list[bytes] = []
+    try:
+        # A result larger than the pipe buffer is completed only once reading starts. That can be after the deadline,
+        # because other probes are read first.
+        while select.select([pipe], [], [], max(deadline - time.monotonic(), CHUNK_TIMEOUT if chunks else 0))[0]:
+            chunk = os.read(pipe, 65536)
+            if not chunk:
+                return b"".join(chunks).decode()
+            chunks.append(chunk)
+    finally:
+        os.close(pipe)
+    return None
+
+
+def reason(error: BaseException) -> str:
+    """Return a short description of an exception."""
+    if isinstance(error, ConnectionRefusedError):
+        return "connection refused"
+    if isinstance(error, socket.timeout):
+        return TIMED_OUT
+    if isinstance(error, OSError) and error.strerror:
+        return error.strerror[0].lower() + error.strerror[1:]
+    return str(error) or type(error).__name__
+
+
+def output(*command: str) -> str:
+    """Run a command and return its output. On failure, raise ProbeError with the last line of stderr."""
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, check=False, env={**os.environ, "LC_ALL": "C"})
+    except FileNotFoundError:
+        raise ProbeError(f"{command[0]} is not installed") from None
+    if done.returncode:
+        message = done.stderr.strip().splitlines() or [f"exit status {done.returncode}"]
+        raise ProbeError(f"{command[0]}: {message[-1]}")
+    return done.stdout
+
+
+def units(names: Sequence[str]) -> dict[str, str]:
+    """Return the ActiveState of systemd units by name."""
+    return unit_states(output("systemctl", "show", "--property=Id,ActiveState", *names))
+
+
+def unit_states(text: str) -> dict[str, str]:
+    """Parse each unit's state from the output of `systemctl show --property=Id,ActiveState`."""
+    states = {}
+    for block in text.strip().split("\n\n"):
+        values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
+        if "Id" in values:
+            states[values["Id"].removesuffix(".service")] = values.get("ActiveState", "unknown")
+    return states
+
+
+def package(name: str) -> str | None:
+    """Return the version of a package, or None if it is not installed."""
+    command = ("dpkg-query", "--show", "--showformat", "${db:Status-Abbrev} ${Version}", name)
+    try:
+        state, _space, version = output(*command).partition(" ")
+    except ProbeError:
+        return None
+    return version.strip() if installed(state) else None
+
+
+def http_request(
+    connection: http.client.HTTPConnection,
+    method: str,
+    path: str,
+    headers: Mapping[str, str] | None = None,
+    body: str | None = None,
+) -> tuple[int, http.client.HTTPMessage, str]:
+    """Send one HTTP request, close the connection, and return the status, headers and body."""
+    try:
+        connection.request(method, path, body, dict(headers or {}))
+        answer = connection.getresponse()
+        return answer.status, answer.headers, answer.read().decode("utf-8", "replace")
+    except http.client.HTTPException as error:
+        raise ProbeError(f"the response is not HTTP ({type(error).__name__})") from None
+    finally:
+        connection.close()
+
+
+# Former names, kept for code outside this collection.
+ask_all = run_probes
+Answer = ProbeValues
+Questions = Probes
+REST = CHUNK_TIMEOUT
+Question = Probe
+LookError = ProbeError
+http_answer = http_request

@@ -1,0 +1,97 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Format health results as text for the terminal. No I/O."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping, Sequence
+
+from ..model import PARTS
+from .grouping import group_problems
+
+MARKS = {"fatal": "!!", "warning": "!", "advice": "-"}
+NUMERIC = ("ID", "TERM", "INDEX", "LAG")
+
+
+def health_lines(verdict: Mapping[str, Any]) -> list[str]:
+    """Format a zone's health: summary, server table, and problems with next steps."""
+    lines = [str(verdict["sentence"])]
+    known = verdict.get("zone_id") is not None
+    lines += _table([_row(server, known) for server in verdict.get("servers") or []])
+    return lines + _problem_lines(verdict.get("problems") or [])
+
+
+def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
+    """Format a cloud's health: summary, host and server tables, problems with next steps, and service URLs."""
+    lines = [str(verdict["sentence"])]
+    lines += protection_lines(verdict)
+    lines += _table([_machine_row(host) for host in verdict["machines"]])
+    zone = verdict["zone"] or {}
+    lines += _table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
+    lines += _problem_lines(group_problems(verdict["problems"]))
+    labels = {"Web": "web", "API": "api", "Reads": "reads", "OneFlow": "flow", "OneGate": "gate"}
+    labels |= {"Leader": "leader", "Active LB": "holder"}
+    found = [f"{title:<13}{verdict[key]}" for title, key in labels.items() if verdict[key]]
+    if verdict["holder"]:
+        found[-1] += f", at {verdict['address']}"
+    return [*lines, "", *found] if found else lines
+
+
+def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
+    """Return the lines on VM protection, unless that is unknown or no VMs run, and on backups, if there are any."""
+    protection, backups = verdict.get("protection"), verdict.get("backups")
+    return [
+        str(part["sentence"]) for part in (protection if protection and protection["total"] else None, backups) if part
+    ]
+
+
+def _machine_row(host: Mapping[str, Any]) -> dict[str, str]:
+    return {
+        "HOST": str(host["name"]),
+        "ROLES": ", ".join(PARTS[part["part"]] for part in host["parts"]),
+        "ADDRESS": str(host["address"]),
+        "HEALTH": str(host["state"]),
+        "STATUS": str(host["does"]),
+    }
+
+
+def _problem_lines(problems: Sequence[Mapping[str, Any]]) -> list[str]:
+    lines = [""] if problems else []
+    for problem in problems:
+        mark = MARKS.get(problem["severity"], "!")
+        lines.append(f"{mark:>2} {problem['sentence']}")
+        lines.append(f"     {problem['next_step']} [{problem['code']}]")
+    return lines
+
+
+def _row(server: Mapping[str, Any], known: bool) -> dict[str, str]:
+    state = str(server["state"])
+    if known and not server.get("in_zone", True):
+        state += " (not in the zone)"
+    return {
+        "SERVER": str(server["name"]),
+        "ID": _cell(server["id"]),
+        "STATE": state,
+        "TERM": _cell(server["term"]),
+        "INDEX": _cell(server["index"]),
+        "LAG": _cell(server["lag"]),
+        "VERSION": _cell(server["version"]),
+        "ENDPOINT": str(server["endpoint"]),
+    }
+
+
+def _cell(value: Any) -> str:
+    return "-" if value is None else str(value)
+
+
+def _table(rows: list[dict[str, str]]) -> list[str]:
+    if not rows:
+        return []
+    names = list(rows[0])
+    widths = {name: max(len(name), *(len(row[name]) for row in rows)) for name in names}
+    lines = [""]
+    for row in [dict(zip(names, names)), *rows]:
+        cells = [row[name].rjust(widths[name]) if name in NUMERIC else row[name].ljust(widths[name]) for name in names]
+        lines.append("  ".join(["", *cells]).rstrip())
+    return lines

@@ -1,0 +1,187 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The table of all differences between OpenNebula release series. No I/O.
+
+Roles read it with the of_series filter. Every field is in use, and every series defines all fields.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Dict, Mapping, Optional, Tuple
+
+from .._network.ports import ITSELF, LOOPBACK, OWN, PORTS, YIELDING, Port
+
+# Operating system releases, oldest first, by the ID in os-release.
+Systems = Mapping[str, Tuple[str, ...]]
+
+
+@dataclass(frozen=True)
+class Service:
+    """An OpenNebula service that runs only on the leader."""
+
+    name: str
+    unit: str
+    package: str
+    # The HTTP port, or 0 if the service has none.
+    port: int = 0
+
+
+@dataclass(frozen=True)
+class Series:
+    """A release series: X.Y."""
+
+    name: str
+    # The operating systems for which OpenNebula provides packages.
+    systems: Systems
+    # The operating systems on which this collection has been tested with the series.
+    tried: Systems
+    # Systems that preflight accepts with a warning: distributions.py has their values, which are untested.
+    untested: Systems
+    # The packages that the roles install. Each list starts with OpenNebula's own package.
+    frontend_packages: Tuple[str, ...]
+    node_packages: Tuple[str, ...]
+    web_packages: Tuple[str, ...]
+    leader_packages: Tuple[str, ...]
+    ssh_packages: Tuple[str, ...]
+    leader_services: Tuple[Service, ...]
+    # The name of OneGate's listen address setting.
+    gate_address: str
+    # The protocols of oned's API.
+    api_protocols: Tuple[str, ...]
+    # The role that installs the web interface.
+    web: str
+    # Ports in addition to those common to all series (_network/ports.py).
+    own_ports: Tuple[Port, ...]
+    # Whether oned has the optimizer OneDRS.
+    has_drs: bool = False
+    # Whether the role backup supports the series.
+    has_backups: bool = False
+
+    @property
+    def ports(self) -> Tuple[Port, ...]:
+        """All ports of a cloud of this series."""
+        return (*PORTS, *self.own_ports)
+
+
+# The roles install without Recommends, and the dependencies of OpenNebula's packages have had gaps. So these lists name
+# every package whose unit, program or library the roles or OpenNebula's drivers use.
+# The datastore and transfer drivers run on front-ends and nodes.
+_DRIVERS = (
+    *("ruby", "sudo", "iproute2", "procps", "openssl", "netcat-openbsd", "jq", "libxml2-utils"),
+    *("file", "qemu-utils", "rsync"),
+    # For disks with a file system (SUPPORTED_FS in datastore.conf).
+    *("e2fsprogs", "xfsprogs"),
+)
+# Both lists are the same for all series, because roles also read them on hosts whose series is unknown.
+_FRONTEND = (
+    *("opennebula", "opennebula-tools", *_DRIVERS),
+    # To download and unpack images.
+    *("curl", "wget", "bzip2", "unzip", "xz-utils"),
+    # From 7.4 on, for a VM's context disk.
+    "xorriso",
+)
+_NODE = (
+    *("opennebula-node-kvm", "libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", *_DRIVERS),
+    # UEFI firmware for VMs, which OpenNebula finds through OVMF_UEFIS and OVMF_NVRAM.
+    "ovmf",
+    # Virtual TPMs, which Windows 11 requires.
+    *("swtpm", "swtpm-tools"),
+    # For the monitoring probes. From 7.0 on, they forecast a node's load with NumPy.
+    *("pciutils", "python3-numpy", "ruby-sqlite3", "uuid-runtime"),
+    # For the network drivers and security groups.
+    *("ethtool", "ipset", "iptables", "nftables"),
+)
+# The first package creates the oneadmin user and its key pair.
+_SSH = ("opennebula-common", "openssh-server")
+_LEADER_PACKAGES = ("opennebula-flow", "opennebula-gate")
+_LEADER = (
+    Service("OneFlow", "opennebula-flow.service", "opennebula-flow", 2474),
+    Service("OneGate", "opennebula-gate.service", "opennebula-gate", 5030),
+    Service("the hook manager", "opennebula-hem.service", "opennebula"),
+    Service("the showback timer", "opennebula-showback.timer", "opennebula"),
+)
+
+
+def _web_port(role: str, service: str, number: int, purpose: str, variable: str = "") -> Port:
+    """Build a port on the web hosts to which the load balancers connect."""
+    return Port(role, service, number, ("tcp",), OWN, ("balancers",), purpose, ("sunstones",), variable)
+
+
+# Oldest first. A new cloud gets the last series.
+_TABLE = (
+    Series(
+        name="6.10",
+        systems={"debian": ("11", "12"), "ubuntu": ("22.04", "24.04")},
+        tried={"debian": ("12",)},
+        untested={},
+        frontend_packages=_FRONTEND,
+        node_packages=_NODE,
+        web_packages=(
+            "opennebula-sunstone",
+            # Sunstone needs Ruby libraries that are packaged with oned. oned does not run on a dedicated web host.
+            "opennebula",
+            # Sessions in memcached need both; without the second Sunstone does not start.
+            "ruby-dalli",
+            "ruby-connection-pool",
+        ),
+        leader_packages=_LEADER_PACKAGES,
+        ssh_packages=_SSH,
+        leader_services=_LEADER,
+        gate_address="host",
+        api_protocols=("xmlrpc",),
+        has_drs=False,
+        web="sunstone",
+        own_ports=(
+            _web_port("sunstone", "Sunstone", 9869, "web interface", "one_sunstone_port"),
+            _web_port("sunstone", "noVNC", 29876, "VM consoles"),
+        ),
+    ),
+    Series(
+        name="7.4",
+        systems={"debian": ("12", "13"), "ubuntu": ("22.04", "24.04", "26.04")},
+        tried={"debian": ("12", "13")},
+        untested={"ubuntu": ("24.04",)},
+        frontend_packages=_FRONTEND,
+        node_packages=_NODE,
+        # FireEdge reads driver files that are packaged with oned. oned does not run on a dedicated web host.
+        web_packages=("opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"),
+        leader_packages=_LEADER_PACKAGES,
+        ssh_packages=_SSH,
+        leader_services=_LEADER,
+        gate_address="server.bind",
+        api_protocols=("xmlrpc", "grpc"),
+        has_drs=True,
+        has_backups=True,
+        web="fireedge",
+        own_ports=(
+            Port(
+                "frontend",
+                "oned",
+                2634,
+                ("tcp",),
+                YIELDING,
+                ("frontends", "balancers", "sunstones"),
+                "gRPC API of 7.4, unencrypted",
+                ("frontends",),
+                required=False,
+            ),
+            _web_port("fireedge", "FireEdge", 9869, "web interface and consoles", "one_sunstone_port"),
+            Port("fireedge", "guacd", 4822, ("tcp",), LOOPBACK, (ITSELF,), "consoles, for FireEdge", ("sunstones",)),
+        ),
+    ),
+)
+SERIES: Dict[str, Series] = {series.name: series for series in _TABLE}
+NEWEST = _TABLE[-1]
+
+
+def of_every(field: str) -> Tuple[Any, ...]:
+    """Return the distinct items of a field across all series."""
+    return tuple(dict.fromkeys(item for series in SERIES.values() for item in getattr(series, field)))
+
+
+def series_of(*releases: str) -> Optional[Series]:
+    """Return the series of the first argument that belongs to a known one. Each is a release, a series or empty."""
+    names = (".".join(release.split(".")[:2]) for release in releases)
+    return next((SERIES[name] for name in names if name in SERIES), None)

@@ -1,0 +1,143 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive a host's firewall rules from the port table and the inventory's addresses. No I/O.
+
+The first matching rule wins. Public ports come first, because another service may use the same port on a different
+address. Single ports come next, and then ranges, which may contain them. Ports without a rule stay open.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+from dataclasses import asdict, dataclass
+from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple, Union
+
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
+    FLOATING,
+    GROUPS,
+    SCRAPERS,
+    SYSTEM,
+    USERS,
+    Port,
+    listening,
+    map_host_groups,
+    number_of,
+)
+
+Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
+
+
+@dataclass(frozen=True)
+class Rule:
+    """A firewall rule. An open rule accepts all sources; any other accepts only the listed ones."""
+
+    purpose: str
+    protocol: str
+    # A port or port range. Empty for a protocol without ports.
+    ports: str
+    open: bool
+    # The destination address of an open rule. Empty means all addresses.
+    to: str = ""
+    to_family: str = ""
+    # The allowed sources of a restricted rule.
+    ip: Tuple[str, ...] = ()
+    ip6: Tuple[str, ...] = ()
+
+
+def networks(sources: Iterable[str]) -> Tuple[Tuple[str, ...], Tuple[str, ...]]:
+    """Return sorted IPv4 and IPv6 networks without nested ones, because nftables rejects overlaps in a set."""
+    ipv4: Set[ipaddress.IPv4Network] = set()
+    ipv6: Set[ipaddress.IPv6Network] = set()
+    for source in sources:
+        network = ipaddress.ip_network(str(source).strip(), strict=False)
+        if isinstance(network, ipaddress.IPv4Network):
+            ipv4.add(network)
+        else:
+            ipv6.add(network)
+    return (
+        tuple(
+            _format_network(net)
+            for net in sorted(ipv4)
+            if not any(net != other and net.subnet_of(other) for other in ipv4)
+        ),
+        tuple(
+            _format_network(net)
+            for net in sorted(ipv6)
+            if not any(net != other and net.subnet_of(other) for other in ipv6)
+        ),
+    )
+
+
+def _format_network(network: Network) -> str:
+    return str(network.network_address if network.prefixlen == network.max_prefixlen else network)
+
+
+def rules(
+    table: Sequence[Port],
+    name: str,
+    groups: Mapping[str, Sequence[str]],
+    addresses: Mapping[str, str],
+    values: Mapping[str, Any],
+    floating: str = "",
+    leaving: Sequence[str] = (),
+    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
+) -> List[Dict[str, Any]]:
+    """Return a host's rules as dicts, in evaluation order.
+
+    `addresses` maps every host to its address, and `dedicated` does so for each dedicated network. Hosts in `leaving`
+    get no access.
+    """
+    staying = {group: [host for host in groups.get(group, ()) if host not in leaving] for group in GROUPS}
+    parts = set(map_host_groups(groups).get(name, ()))
+    opened: List[Rule] = []
+    closed: Dict[Tuple[str, str], Tuple[Port, List[str], List[str]]] = {}
+    for port in table:
+        if not listening(port, parts) or port.service in SYSTEM or not port.is_enabled(values):
+            continue
+        numbers = _format_ports(port, values)
+        if USERS in port.sources:
+            destination = (floating or addresses[name]) if port.listens == FLOATING else ""
+            opened += [_build_open_rule(port, protocol, numbers, destination) for protocol in port.protocols]
+        elif set(port.sources) & set(GROUPS):
+            for protocol in port.protocols:
+                _port, purposes, sources = closed.setdefault((protocol, numbers), (port, [], []))
+                purposes.append(f"{port.service}: {port.purpose}")
+                hosts = [host for group in port.sources for host in staying.get(group, ()) if host != name]
+                # A host without a route on the dedicated network connects from its main address.
+                for book in (addresses, (dedicated or {}).get(port.network, addresses)):
+                    sources += [book[host] for host in hosts]
+                sources += values.get(SCRAPERS, ()) if SCRAPERS in port.sources else ()
+    # Ranges come last, because they may contain single ports.
+    ordered = sorted(closed.items(), key=lambda item: item[1][0].last is not None)
+    restricted = [
+        _build_restricted_rule(protocol, numbers, "; ".join(dict.fromkeys(purposes)), sources)
+        for (protocol, numbers), (_port, purposes, sources) in ordered
+    ]
+    return [asdict(rule) for rule in [*opened, *restricted]]
+
+
+def _format_ports(port: Port, values: Mapping[str, Any]) -> str:
+    number: Optional[int] = number_of(port, values)
+    if number is None:
+        if port.number is None:
+            return ""
+        raise ValueError(f"{port.variable} is '{values.get(port.variable)}', which is not a valid port")
+    return f"{number}-{port.last}" if port.last is not None else str(number)
+
+
+def _build_open_rule(port: Port, protocol: str, numbers: str, destination: str) -> Rule:
+    family = "ip6" if destination and ipaddress.ip_address(destination).version == 6 else "ip"
+    return Rule(
+        f"{port.service}, for users: {port.purpose}",
+        protocol,
+        numbers,
+        True,
+        destination,
+        family if destination else "",
+    )
+
+
+def _build_restricted_rule(protocol: str, numbers: str, purpose: str, sources: Sequence[str]) -> Rule:
+    ipv4, ipv6 = networks(sources)
+    return Rule(purpose, protocol, numbers, False, ip=ipv4, ip6=ipv6)

@@ -1,0 +1,545 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validate the hosts using the facts gathered by preflight_facts."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
+
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
+
+from .cloud import PRIVATE_NETWORKS
+from .findings import Finding, format_value
+from .other_firewall import Network, check_firewalls
+
+# Maximum clock skew in seconds. Raft timers and expiring credentials are affected before a person would notice.
+CLOCK_TOLERANCE = 2.0
+
+
+# Minimum resources for the base system, plus an amount for each group that a host is in.
+MEMORY_MB = {"system": 150, "frontends": 750, "sunstones": 300, "nodes": 350, "caches": 100, "balancers": 50}
+DISK_MB = {"system": 300, "frontends": 1900, "sunstones": 850, "nodes": 700, "caches": 100, "balancers": 100}
+# The part of DISK_MB that OpenNebula's logs can use under the rotation rules of the logs role.
+LOGS_MB = {"frontends": 200, "sunstones": 150}
+
+
+@dataclass(frozen=True)
+class Limits:
+    """The minimum memory and disk space by group, and the maximum clock skew."""
+
+    memory_mb: Mapping[str, int] = field(default_factory=lambda: MEMORY_MB)
+    disk_mb: Mapping[str, int] = field(default_factory=lambda: DISK_MB)
+    clock_tolerance: float = CLOCK_TOLERANCE
+
+    @staticmethod
+    def needed(by_part: Mapping[str, int], parts: Iterable[str]) -> int:
+        """Return the total requirement of the base system and the given groups."""
+        return by_part.get("system", 0) + sum(by_part.get(part, 0) for part in parts)
+
+
+# Matches mount options that select NFS 3.
+NFS3 = re.compile(r"(^|,)(v|vers=|nfsvers=)3(,|$)")
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The selected release and the inventory settings against which the hosts are checked."""
+
+    version: str = ""
+    source: str = ""
+    allow_standin: bool = False
+    adopt: bool = False
+    database: str = "opennebula"
+    database_user: str = "oneadmin"
+    floating: str = ""
+    share: str = ""
+    share_options: str = ""
+    images_without_share: bool = False
+    addresses: Mapping[str, str] = field(default_factory=dict)
+    # The collection's groups that each host is in.
+    parts: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    subnet: str = ""
+    # The values of configurable ports and of the variables that enable ports, by variable name.
+    ports: Mapping[str, Any] = field(default_factory=dict)
+    # The subnet of each dedicated network, and each host's address in it.
+    subnets: Mapping[str, str] = field(default_factory=dict)
+    dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+
+    @property
+    def series(self) -> Series:
+        """The series of the selected release."""
+        return series_of(self.version) or NEWEST
+
+    @property
+    def network(self) -> Network:
+        """The network settings from which the required connections are derived."""
+        return Network(
+            self.series.ports,
+            self.addresses,
+            self.parts,
+            self.subnet,
+            self.floating,
+            self.ports,
+            self.subnets,
+            self.dedicated,
+        )
+
+    def in_group(self, name: str, part: str) -> bool:
+        """Return whether a host is in a group."""
+        return part in self.parts.get(name, ())
+
+
+def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()) -> List[Finding]:
+    """Return the errors of all hosts. `found` has each host's facts, or a reason under `unreachable` or `failed`."""
+    findings = [finding for name, facts in found.items() for finding in _check_reachable(name, facts, settings)]
+    found = {name: facts for name, facts in found.items() if not {"unreachable", "failed"} & set(facts)}
+    known = {
+        key
+        for facts in found.values()
+        for key in SECRETS_IN_USE
+        if facts.get("database", {}).get("populated") and facts.get("opennebula", {}).get(key)
+    }
+    for name, facts in found.items():
+        findings += _check_system(name, facts, settings)
+        findings += _check_capacity(name, facts, settings, limits)
+        findings += _check_host_address(name, facts, settings.addresses.get(name))
+        if settings.in_group(name, "frontends"):
+            findings += _check_existing_installation(name, facts, settings, known)
+        findings += _check_version(
+            name, packaged(str(facts.get("opennebula", {}).get("version") or "")), parse(settings.version)
+        )
+        findings += _check_test_double(name, facts, settings)
+        findings += _check_mounted_storage(name, facts, settings)
+        if not facts.get("deployed"):
+            findings += check_firewalls(name, facts.get("firewalls") or (), settings.network)
+    findings += _check_image_storage(found, settings)
+    findings += _check_virtual_ip(found, settings)
+    findings += check_clocks(found, limits.clock_tolerance)
+    return findings
+
+
+def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+    """Report a host from which no facts could be gathered."""
+    alternative = f"or exclude it from this run with --limit '!{name}'"
+    if settings.in_group(name, "frontends"):
+        alternative = "because front-ends cannot be excluded from a run individually"
+    if "unreachable" in facts:
+        problem = f"the host is unreachable ({facts['unreachable']})"
+        return [Finding("ssh", "", name, problem, f"restore SSH access, {alternative}")]
+    if "failed" in facts:
+        problem = f"they could not be gathered ({facts['failed']})"
+        return [
+            Finding(
+                "facts", "", name, problem, f"make sure that Ansible can run Python as root on the host, {alternative}"
+            )
+        ]
+    return []
+
+
+def _check_system(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+    findings = []
+    problem = "" if facts.get("deployed") else _validate_system(facts, settings, name)
+    if problem:
+        fix = f"install {_describe_systems(settings.series.tried)}"
+        if settings.series.untested:
+            fix += f", or {_describe_systems(settings.series.untested)} (untested)"
+        findings.append(Finding("system", _describe_system(facts), name, problem, fix))
+    if facts.get("init") != "systemd":
+        fix = "use a host or container that boots with systemd"
+        findings.append(
+            Finding("init", format_value("", facts.get("init") or "unknown"), name, "the services require systemd", fix)
+        )
+    return findings
+
+
+def _describe_system(facts: Mapping[str, Any]) -> str:
+    return f"{facts.get('system') or 'unknown'} {facts.get('release', '')}".strip()
+
+
+def _describe_systems(known: Mapping[str, Sequence[str]]) -> str:
+    return ", ".join(f"{system} {'/'.join(releases)}" for system, releases in known.items())
+
+
+def _validate_system(facts: Mapping[str, Any], settings: Settings, name: str) -> str:
+    """Return why a host's operating system is unsupported, or an empty string."""
+    system, release = str(facts.get("system", "")), str(facts.get("release", ""))
+    needs_packages = any(settings.in_group(name, part) for part in PACKAGED)
+    if needs_packages and release not in settings.series.systems.get(system, ()):
+        return f"OpenNebula {settings.series.name} is not packaged for it"
+    if release not in settings.series.tried.get(system, ()) and not _is_untested(facts, settings):
+        return "this collection has not been tested on it"
+    return ""
+
+
+def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Return warnings about hosts that work but could be improved.
+
+    On a deployed cloud, an unsupported operating system or a blocking firewall is only a warning, because the cloud is
+    in service, though perhaps without one of its hosts.
+    """
+    systems: Dict[Tuple[str, str], List[str]] = {}
+    for name, facts in found.items():
+        problem = _validate_system(facts, settings, name) if facts.get("deployed") else ""
+        if problem:
+            systems.setdefault((_describe_system(facts), problem), []).append(name)
+    return (
+        [
+            f"{', '.join(names)}: the system is {system}, and {problem}; reinstall the hosts one at a time with "
+            f"{_describe_systems(settings.series.tried)}."
+            for (system, problem), names in systems.items()
+        ]
+        + [
+            finding.sentence
+            for name, facts in found.items()
+            if facts.get("deployed")
+            for finding in check_firewalls(name, facts.get("firewalls") or (), settings.network)
+        ]
+        + _warn_about_untested(found, settings)
+        + _warn_about_mixed_frontends(found, settings)
+        + _warn_about_mixed_nodes(found, settings)
+        + _warn_about_moved_frontends(found, settings)
+        + _warn_about_hung_cephfs(found, settings)
+        + _warn_about_sunstone_sessions(settings)
+    )
+
+
+def _is_untested(facts: Mapping[str, Any], settings: Settings) -> bool:
+    return str(facts.get("release", "")) in settings.series.untested.get(str(facts.get("system", "")), ())
+
+
+def _hosts_by_system(found: Mapping[str, Mapping[str, Any]], names: Iterable[str]) -> Dict[str, List[str]]:
+    systems: Dict[str, List[str]] = {}
+    for name in names:
+        if found[name].get("system"):
+            systems.setdefault(_describe_system(found[name]), []).append(name)
+    return systems
+
+
+def _warn_about_untested(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Warn once for each system that is accepted but untested."""
+    untested = (name for name, facts in found.items() if _is_untested(facts, settings))
+    return [
+        f"Warning: {system} on {', '.join(names)} is untested. Its support is based on documentation only, so test "
+        f"failover before production use, or install {_describe_systems(settings.series.tried)}."
+        for system, names in _hosts_by_system(found, untested).items()
+    ]
+
+
+def _describe_mix(found: Mapping[str, Mapping[str, Any]], settings: Settings, group: str) -> str:
+    """List a group's hosts by system; empty if all run the same system."""
+    systems = _hosts_by_system(found, (name for name in found if settings.in_group(name, group)))
+    return "; ".join(f"{', '.join(names)}: {system}" for system, names in systems.items()) if len(systems) > 1 else ""
+
+
+def _warn_about_mixed_nodes(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Warn that VMs cannot move freely between nodes with different systems."""
+    mix = _describe_mix(found, settings, "nodes")
+    message = (
+        f"The nodes run different systems ({mix}), with different QEMU releases and UEFI firmware: live migration "
+        "between them can fail, and a UEFI VM can lose its boot entries. Keep each system in its own cluster "
+        "(kvm_node_cluster)."
+    )
+    return [message] if mix else []
+
+
+def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Warn if the front-ends run different operating systems, as they do during a rolling replacement."""
+    summary = _describe_mix(found, settings, "frontends")
+    if not summary:
+        return []
+    sentence = (
+        f"The front-ends run different systems ({summary}), with different releases of MariaDB and of the libraries "
+        "that OpenNebula uses. Reinstall them one at a time until all run the same system."
+    )
+    return [sentence]
+
+
+def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Warn if the zone has outdated server addresses, which keep the servers apart until site.yml has run."""
+    port = settings.ports.get("one_rpc_port", 2633)
+    endpoints = {name: f"http://{address}:{port}/RPC2" for name, address in settings.addresses.items()}
+    moved: Dict[str, str] = {}
+    for facts in found.values():
+        listed = enumerate(facts.get("opennebula", {}).get("servers") or ())
+        servers = [ZoneServer(number, server["name"], server["endpoint"]) for number, server in listed]
+        old = {server.name: server.endpoint for server in servers}
+        moved.update({name: old[name] for name in find_moved_servers(servers, endpoints)})
+    if not moved:
+        return []
+    summary = ", ".join(f"{name} at {old} (now {endpoints[name]})" for name, old in moved.items())
+    sentence = (
+        f"The zone has outdated front-end addresses: {summary}. Run nebula.ha.site with this inventory to update "
+        "them on all front-ends without data loss."
+    )
+    return [sentence]
+
+
+def _check_capacity(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> List[Finding]:
+    findings = []
+    parts = settings.parts.get(name, ())
+    subject = f"the host's groups ({', '.join(parts) or 'none'})"
+    monitors = "frontends" in parts and monitoring.runs_servers(settings.ports)
+    subject += " and monitoring" if monitors else ""
+    memory, needed = facts.get("memory_mb"), limits.needed(limits.memory_mb, parts) + monitors * monitoring.MEMORY_MB
+    if memory is not None and memory < needed:
+        problem = f"{subject} require at least {needed} MiB"
+        findings.append(Finding("memory", f"{memory} MiB", name, problem, "add memory to the host"))
+    # Directories on one file system share its free space, so report them together.
+    paths_by_space: Dict[int, List[str]] = {}
+    needed = limits.needed(limits.disk_mb, parts) + monitors * monitoring.DISK_MB
+    if facts.get("deployed"):
+        # Packages, database and logs already occupy their part.
+        needed //= 2
+    for path, free in sorted(facts.get("free_mb", {}).items()):
+        if free < needed:
+            paths_by_space.setdefault(free, []).append(path)
+    for free, paths in paths_by_space.items():
+        problem = f"{subject} require at least {needed} MiB"
+        fix = "free up space or enlarge the disk"
+        findings.append(Finding(f"free space in {', '.join(paths)}", f"{free} MiB", name, problem, fix))
+    return findings
+
+
+def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> List[Finding]:
+    addresses = facts.get("addresses")
+    if not address or not addresses or address in addresses:
+        return []
+    others = ", ".join(sorted(item for item in addresses if not item.startswith(("127.", "::1", "fe80:"))))
+    fix = f"set one_address to an address of the host ({others or 'only loopback'}), or configure this address"
+    return [Finding("one_address", format_value("", address), name, "no interface of the host has this address", fix)]
+
+
+def _check_existing_installation(
+    name: str, facts: Mapping[str, Any], settings: Settings, known: AbstractSet[str]
+) -> List[Finding]:
+    findings = []
+    database = facts.get("database", {})
+    nebula = facts.get("opennebula", {})
+    # A manually installed zone may use a different database name.
+    adopted = (nebula.get("database") or {}).get("DB_NAME") if settings.adopt and not nebula.get("ours") else None
+    others = sorted(set(database.get("names", ())) - {settings.database, adopted})
+    if others and not database.get("ours"):
+        fix = "choose a host without an existing MariaDB, or move those databases elsewhere"
+        findings.append(
+            Finding("MariaDB", f"a server with {', '.join(others)}", name, "another application uses it", fix)
+        )
+    if nebula.get("sqlite") and not nebula.get("ours"):
+        fix = "choose another host, or back up and then remove OpenNebula and /var/lib/one/one.db"
+        findings.append(Finding("OpenNebula", "a zone on SQLite", name, "this collection did not create it", fix))
+    if database.get("populated") and not nebula.get("ours") and not settings.adopt:
+        fix = (
+            "set one_adopt: true to adopt the existing zone, choose another host, or back up and then drop "
+            "that database"
+        )
+        value = f"a zone in the database {settings.database}"
+        findings.append(Finding("OpenNebula", value, name, "this collection did not create it", fix))
+    elif database.get("populated") and nebula.get("ours"):
+        findings += _check_zone_passwords(name, nebula, known)
+    elif adopted in database.get("names", ()):
+        findings += _check_adoption(name, nebula, settings)
+    return findings
+
+
+def _check_adoption(name: str, nebula: Mapping[str, Any], settings: Settings) -> List[Finding]:
+    """Report where the inventory contradicts a zone being adopted, in settings that cannot be changed live."""
+    findings = []
+    for key, (variable, where) in SECRETS_IN_USE.items():
+        if nebula.get(key) is False:
+            fix = f"store that password in the vault (ansible-vault edit group_vars/all/vault.yml) as {variable}"
+            findings.append(Finding(variable, "", name, f"the zone uses a different password, stored in {where}", fix))
+    block = nebula.get("database") or {}
+    wanted = {"USER": ("one_db_user", settings.database_user), "DB_NAME": ("one_db_name", settings.database)}
+    for key, (variable, value) in wanted.items():
+        if block.get(key, value) != value:
+            problem = f"the zone uses {block[key]} (/etc/one/oned.conf)"
+            findings.append(Finding(variable, format_value("", value), name, problem, f"set it to {block[key]}"))
+    if block.get("SERVER", "localhost") not in ("localhost", "127.0.0.1", "::1"):
+        problem = "this collection requires a local MariaDB on each front-end"
+        fix = "copy the database to this host first, and set the DB server in its oned.conf to localhost"
+        findings.append(Finding("MariaDB", str(block["SERVER"]), name, problem, fix))
+    names = {address: host for host, address in settings.addresses.items()}
+    for server in nebula.get("servers") or ():
+        host = names.get(str(endpoint_key(server["endpoint"])[1]))
+        if host == name and server["name"] != name:
+            problem = f"this host is named {server['name']} in the zone, and zone servers cannot be renamed"
+            findings.append(
+                Finding("inventory", f"'{name}'", name, problem, f"rename it to {server['name']} in the inventory")
+            )
+    return findings
+
+
+def _check_version(name: str, installed: Optional[Release], wanted: Optional[Release]) -> List[Finding]:
+    if installed is None or wanted is None:
+        return []
+    if installed.series == wanted.series and (wanted.is_series or installed <= wanted):
+        return []  # a later release of the same series is a rolling upgrade
+    problem = f"the cloud is set to {wanted}, but only upgrades within a series are supported"
+    fix = f"set one_version to '{installed}', or reinstall the host"
+    return [Finding("OpenNebula", str(installed), name, problem, fix)]
+
+
+# For each password comparison of preflight_facts: the variable, and the file that holds the password in use.
+SECRETS_IN_USE = {
+    "oneadmin_password_fits": ("one_oneadmin_password", "/var/lib/one/.one/one_auth"),
+    "db_password_fits": ("one_db_password", "/etc/one/oned.conf"),
+}
+
+
+def _check_zone_passwords(name: str, nebula: Mapping[str, Any], known: AbstractSet[str]) -> List[Finding]:
+    """Report passwords that differ from the running zone's, as with a second controller or a regenerated vault.
+
+    A password that matches on another front-end is correct. This host's file was then edited by hand and will be
+    repaired.
+    """
+    findings = []
+    for key, (variable, where) in SECRETS_IN_USE.items():
+        if nebula.get(key) is False and key not in known:
+            problem = f"the running zone uses a different password ({where}), which this run does not change"
+            fix = "use the inventory and the vault of the controller that deployed the zone"
+            findings.append(Finding(variable, "", name, problem, fix))
+    return findings
+
+
+def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+    if settings.allow_standin:
+        return []
+    findings = []
+    nebula = facts.get("opennebula", {})
+    fix = "use OpenNebula's own packages, or set one_allow_standin: true in a lab inventory"
+    if "standin" in str(nebula.get("version") or ""):
+        problem = "it is the lab's test double, which cannot run VMs"
+        findings.append(Finding("OpenNebula", str(nebula["version"]), name, problem, fix))
+    if facts.get("source_is_standin"):
+        problem = "it contains the lab's test double, which cannot run VMs"
+        findings.append(Finding("one_source", format_value("", settings.source), name, problem, fix))
+    return findings
+
+
+def _has_hung_cephfs(facts: Mapping[str, Any], settings: Settings) -> bool:
+    """Return whether the cloud's own CephFS is unresponsive. The stage `storage` rechecks it after Ceph's repair."""
+    share = facts.get("share") or {}
+    return settings.share == CEPHFS_SOURCE and bool(share.get("mounted")) and share.get("writable") is None
+
+
+def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    names = ", ".join(name for name, facts in found.items() if _has_hung_cephfs(facts, settings))
+    if not names:
+        return []
+    return [f"{names}: CephFS is unresponsive. nebula.ha.site tries to repair Ceph, and stops if that does not help."]
+
+
+def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
+    """Check the load balancers' addresses. The inventory alone does not show whether a cloud has Ruby Sunstone."""
+    if settings.series.web != "sunstone" or not any("sunstones" in groups for groups in settings.parts.values()):
+        return []
+    public = ", ".join(
+        name
+        for name, address in settings.addresses.items()
+        if "balancers" in settings.parts.get(name, ()) and not PRIVATE_NETWORKS.match(address)
+    )
+    if not public:
+        return []
+    problem = f"Sunstone trusts forwarded client addresses only from private networks, not from {public}"
+    return [f"{problem}: all users must log in again when the virtual IP fails over."]
+
+
+def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+    """Check shared storage that is already mounted. Otherwise the datastore role checks it after mounting."""
+    share = facts.get("share") or {}
+    if not settings.share or not share.get("mounted") or share.get("writable") or _has_hung_cephfs(facts, settings):
+        return []
+    problem = describe_storage_error(share.get("writable"))
+    return [Finding("one_datastore_source", format_value("", settings.share), name, *problem)]
+
+
+def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+    """Reject storage with which a new cloud would not survive a host failure. Running clouds only get advice."""
+    frontends = [facts for name, facts in found.items() if settings.in_group(name, "frontends")]
+    new = frontends and not any(facts.get("database", {}).get("populated") for facts in frontends)
+    guests = any("nodes" in parts for parts in settings.parts.values())
+    if not new or not guests:
+        return []
+    if settings.share and NFS3.search(settings.share_options):
+        problem = "NFS 3 keeps the locks of a failed node, so its VMs may not restart on another node"
+        options = format_value("", settings.share_options)
+        return [Finding("one_datastore_options", options, None, problem, "use vers=4.2, or omit the version")]
+    if settings.share or settings.images_without_share:
+        return []
+    problem = "without shared storage, each image is stored on only one front-end and is lost if that host fails"
+    fix = (
+        "set it to storage for all front-ends and nodes, add the group ceph_hosts, or accept the risk with "
+        "one_images_without_share: true"
+    )
+    return [Finding("one_datastore_source", "", None, problem, fix)]
+
+
+def describe_storage_error(writable: Optional[bool]) -> Tuple[str, str]:
+    """Return the problem and fix for unusable mounted storage. `writable` is None if it did not respond."""
+    if writable is None:
+        return "it is mounted but unresponsive", "check the storage server and the network path to it"
+    return (
+        "oneadmin (9869) cannot write to it",
+        "change the directory's owner to 9869:9869 on the server, and export it read-write without all_squash",
+    )
+
+
+def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+    """Report a virtual IP that is in use by a host that is not one of the cloud's load balancers."""
+    variable, value = "one_floating_address", format_value("", settings.floating)
+    fix = "remove the address from that host, or choose an unused address"
+    balancers = [name for name in settings.parts if settings.in_group(name, "balancers")]
+    findings = []
+    foreign_macs = set()
+    owners = {mac: name for name, facts in found.items() for mac in facts.get("hardware") or ()}
+    for name, facts in found.items():
+        if settings.floating and settings.floating in (facts.get("addresses") or ()) and name not in balancers:
+            findings.append(Finding(variable, value, name, "this host has the address but is not a load balancer", fix))
+        foreign_macs |= {mac for mac in facts.get("floating_answers") or () if mac not in owners}
+    # An unknown MAC address is foreign only if the facts of all load balancers are available.
+    if foreign_macs and set(balancers) <= set(found):
+        problem = f"it is in use by a host that is not one of the load balancers ({', '.join(sorted(foreign_macs))})"
+        findings.append(Finding(variable, value, None, problem, fix))
+    return findings
+
+
+def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> List[Finding]:
+    """Report hosts whose clock skew is certain to exceed the tolerance.
+
+    Each host's time was read between two readings of the controller's clock, so its offset is known only as an
+    interval. Only a gap between two intervals proves skew.
+    """
+    intervals: Dict[str, Tuple[float, float]] = {}
+    for name, facts in found.items():
+        epoch, readings = facts.get("epoch"), facts.get("controller")
+        if epoch is not None and readings:
+            intervals[name] = (float(epoch) - float(readings["after"]), float(epoch) - float(readings["before"]))
+    if len(intervals) < 2:
+        return []
+    # Compare with the median host, so that the outlier is reported and not its peers.
+    median = sorted(intervals, key=lambda name: sum(intervals[name]))[len(intervals) // 2]
+    low, high = intervals[median]
+    findings = []
+    for name, (own_low, own_high) in intervals.items():
+        gap = max(own_low - high, low - own_high)
+        if gap > tolerance:
+            way = "ahead of" if own_low > high else "behind"
+            problem = f"it is {gap:.1f} s or more {way} {median}, and {tolerance:g} s is the limit"
+            fix = "synchronize both hosts with the same NTP servers (one_ntp_servers)"
+            findings.append(Finding("clock", "", name, problem, fix))
+    return findings
+
+
+# Former names, kept for code outside this collection.
+machine_faults = check_hosts
+machine_advice = collect_host_warnings
+share_problem = describe_storage_error
+clock_faults = check_clocks

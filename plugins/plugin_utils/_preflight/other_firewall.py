@@ -1,0 +1,131 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report third-party firewalls that block required ports, which this collection's rules cannot reopen. No I/O."""
+
+from __future__ import annotations
+
+import ipaddress
+from dataclasses import dataclass, field
+from typing import Any, Dict, Iterator, List, Mapping, Sequence, Tuple
+
+from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import Packet, drops
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS, SYSTEM, Port, listening
+
+from .._network.firewall import rules
+from .findings import Finding
+
+
+@dataclass(frozen=True)
+class Network:
+    """The port table and the inventory settings from which the required connections are derived."""
+
+    table: Sequence[Port]
+    addresses: Mapping[str, str]
+    # The collection's groups that each host is in.
+    parts: Mapping[str, Sequence[str]]
+    subnet: str = ""
+    floating: str = ""
+    # The values of configurable ports, by variable name.
+    ports: Mapping[str, Any] = field(default_factory=dict)
+    # The subnet of each dedicated network, and each host's address in it.
+    subnets: Mapping[str, str] = field(default_factory=dict)
+    dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+
+    def find_subnet(self, address: str) -> str:
+        """Return the subnet to which a host's address belongs."""
+        found = (self.subnets[name] for name, hosts in self.dedicated.items() if address in hosts.values())
+        return self.subnet if address in self.addresses.values() else next(found, self.subnet)
+
+    @property
+    def groups(self) -> Dict[str, List[str]]:
+        """The hosts of each group."""
+        return {group: [name for name, parts in self.parts.items() if group in parts] for group in GROUPS}
+
+
+def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
+    """Return an error for each firewall found by preflight_facts that drops required traffic."""
+    needed = list(_list_required_connections(name, network)) if filters else []
+    findings = []
+    for item in filters:
+        closed = [(ports, source) for ports, source, packet in needed if drops(item, packet)]
+        peers = list(dict.fromkeys(ports for ports, source in closed if source))
+        users = list(dict.fromkeys(ports for ports, source in closed if not source))
+        if not closed:
+            continue
+        blocked = " and ".join(
+            f"{who} on {', '.join(ports)}" for who, ports in (("other hosts", peers), ("users", users)) if ports
+        )
+        problem = f"it blocks {blocked}, and this collection's rules cannot override another firewall"
+        numbers = [ports.partition("/")[0] for ports in users]
+        subnets = list(dict.fromkeys(network.find_subnet(source) for _ports, source in closed if source))
+        findings.append(
+            Finding(
+                "firewall",
+                item["name"],
+                name,
+                problem,
+                _suggest_commands(item, list(filter(None, subnets)), numbers),
+            )
+        )
+    return findings
+
+
+def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[str, str, Packet]]:
+    """Yield a host's required connections: port label, source address (empty for users) and a sample packet."""
+    own = ipaddress.ip_address(network.addresses[name]).version
+    groups = network.groups
+    for port in network.table:
+        if port.service in SYSTEM and listening(port, set(network.parts[name])):
+            for host in dict.fromkeys(host for group in port.sources for host in groups.get(group, ()) if host != name):
+                source = network.addresses[host]
+                yield f"{port.number}/tcp", source, Packet(own, source, "tcp", port.number)
+    required = [port for port in network.table if port.required]
+    for rule in rules(
+        required, name, groups, network.addresses, network.ports, network.floating, (), network.dedicated
+    ):
+        ports, protocol = rule["ports"], rule["protocol"]
+        label = f"{ports}/{protocol}" if ports else protocol
+        first = int(ports.partition("-")[0]) if ports else None
+        for source in [""] if rule["open"] else [*rule["ip"], *rule["ip6"]]:
+            yield label, source, Packet(own, source or None, protocol, first)
+
+
+def _suggest_commands(item: Mapping[str, Any], subnets: Sequence[str], ports: Sequence[str]) -> str:
+    """Return advice with the commands that allow the subnets and open the public ports in a firewall."""
+    kind, port_list = item["name"], ",".join(ports)
+    place = f"{item['family']} {item['table']} {item['entry']}"
+    family = "ip6" if ":" in "".join(subnets) else "ip"
+    program = "ip6tables" if item["family"] == "ip6" else "iptables"
+    allow_subnet, open_ports = {
+        "ufw": ["ufw allow from SUBNET", f"ufw allow {port_list}/tcp"],
+        "firewalld": [
+            "firewall-cmd --permanent --zone=trusted --add-source=SUBNET",
+            f"firewall-cmd --permanent {' '.join(f'--add-port={port}/tcp' for port in ports)}",
+        ],
+        "iptables": [
+            f"{program} -I INPUT -s SUBNET -j ACCEPT",
+            f"{program} -I INPUT -p tcp -m multiport --dports {port_list} -j ACCEPT",
+        ],
+        "nftables": [
+            f"nft insert rule {place} {family} saddr SUBNET accept",
+            f"nft insert rule {place} tcp dport '{{ {port_list} }}' accept",
+        ],
+    }[kind]
+    chosen = [allow_subnet.replace("SUBNET", subnet) for subnet in subnets] + ([open_ports] if ports else [])
+    if kind == "firewalld":
+        chosen.append("firewall-cmd --reload")
+    return f"allow the traffic with `{' && '.join(f'sudo {command}' for command in chosen)}`, {_FOLLOW_UP[kind]}"
+
+
+_DISABLE = "or disable it with `{}`: this collection restricts the cloud's ports with its own rules"
+_FOLLOW_UP = {
+    "ufw": _DISABLE.format("sudo ufw disable"),
+    "firewalld": _DISABLE.format("sudo systemctl disable --now firewalld"),
+    "iptables": "and make the change persistent, for example with `sudo netfilter-persistent save`",
+    "nftables": "and add the same rules to the persistent ruleset, such as /etc/nftables.conf",
+}
+
+
+# Former names, kept for code outside this collection.
+firewall_faults = check_firewalls

@@ -1,0 +1,341 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validate the OpenNebula release and package source against the inventory and the hosts' repositories."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field, replace
+from typing import Any, Dict, List, Mapping, Optional, Sequence
+
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import (
+    PackageHost,
+    Release,
+    choose,
+    declared,
+    is_standin,
+    list_directories,
+    outdated,
+    packaged,
+    parse,
+    reason_kind,
+    running,
+    select_hosts_to_query,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, SERIES, series_of
+
+from .findings import Finding, format_value
+
+VERSION, SOURCE, KEY, TOKEN = "one_version", "one_source", "one_source_key", "one_enterprise_token"
+
+
+def warn_about_source(values: Mapping[str, Any]) -> List[str]:
+    """Warn about a password in a repository URL, which every local user can read in apt's sources."""
+    return [
+        f"{variable} contains a password, which all users on the hosts can read: remove it from the URL, and store "
+        f"user:password in the vault as {TOKEN}."
+        for variable in (SOURCE, KEY)
+        if re.match(r"\w+://[^/]*@", str(values.get(variable)))
+    ]
+
+
+def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
+    """Return the errors in one_version and the package source settings."""
+    findings = _check_version(values.get(VERSION))
+    source = values.get(SOURCE)
+    if source is not None and not _is_source(source):
+        fix = "write upstream, an http(s):// URL, or the absolute path of a directory on the hosts"
+        findings.append(Finding(SOURCE, format_value("", source), None, "it is not a valid package source", fix))
+    key = values.get(KEY)
+    if key and not (isinstance(key, str) and (key.startswith("/") or re.match(r"https?://[^/\s]+/\S+$", key))):
+        fix = "write an http(s):// URL or an absolute path on the hosts, or leave it empty"
+        findings.append(Finding(KEY, format_value("", key), None, "it is not a valid key location", fix))
+    return findings + _check_token(values.get(TOKEN), source)
+
+
+def _check_version(version: Any) -> List[Finding]:
+    text = "" if version is None else str(version).strip()
+    release = parse(text)
+    if not text or (release is not None and release.series in SERIES):
+        return []
+    # YAML parses an unquoted 6.10 as the number 6.1.
+    intended = next((series for series in SERIES if isinstance(version, float) and float(series) == version), "")
+    if intended:
+        problem = f"without quotes, YAML reads it as the number {text} instead of the series {intended}"
+        fix = f"write '{intended}' in quotes, or leave it empty"
+    elif release is None:
+        problem = "it is not a valid version"
+        fix = f"write a series ('{NEWEST.name}') or a release ('{NEWEST.name}.0.1') in quotes, or leave it empty"
+    else:
+        problem = "this collection does not support that series"
+        fix = f"choose one of {', '.join(SERIES)}, in quotes, or leave it empty"
+    return [Finding(VERSION, format_value("", text), None, problem, fix)]
+
+
+def _is_source(source: Any) -> bool:
+    if not isinstance(source, str):
+        return False
+    return (
+        source == "upstream" or bool(re.match(r"https?://[^/\s]+(/\S*)?$", source)) or bool(re.match(r"/\S+$", source))
+    )
+
+
+def _check_token(token: Any, source: Any) -> List[Finding]:
+    if not token:
+        return []
+    if not isinstance(token, str) or not re.fullmatch(r"[^:\s]+:\S+", token):
+        fix = "write it as user:password, in quotes and without spaces"
+        return [Finding(TOKEN, "", None, "it is not a valid token", fix)]
+    if str(source).startswith("http://"):
+        fix = "use an https:// URL in one_source, or leave the token empty"
+        return [Finding(TOKEN, "", None, f"one_source is {source}, so the token would be sent unencrypted", fix)]
+    return []
+
+
+@dataclass(frozen=True)
+class Offer:
+    """The result of one host's repository query."""
+
+    address: str
+    # Versions of the package opennebula at `address`, and elsewhere in the same series.
+    versions: Sequence[str] = ()
+    others: Sequence[str] = ()
+    # The errors from fetching the index and the signing key.
+    problem: str = ""
+    key_problem: str = ""
+
+    @property
+    def failed(self) -> bool:
+        """Whether the query failed, so that the repository's contents are unknown."""
+        return bool(self.key_problem or (self.problem and reason_kind(self.problem) != "absent"))
+
+    def releases(self, allow_standin: bool) -> List[Release]:
+        """Return the releases that may be installed from the repository."""
+        return _releases(self.versions, allow_standin)
+
+
+def _releases(versions: Sequence[str], allow_standin: bool) -> List[Release]:
+    found = {packaged(version) for version in versions if allow_standin or not is_standin(version)}
+    return sorted(release for release in found if release is not None)
+
+
+@dataclass(frozen=True)
+class PackageSettings:
+    """The inventory's settings for OpenNebula's packages."""
+
+    version: str = ""
+    source: str = ""
+    key: str = ""
+    token: bool = False
+    allow_standin: bool = False
+
+    @property
+    def release(self) -> Optional[Release]:
+        """The series or release, if one is declared."""
+        return declared(self.version)
+
+    @property
+    def version_text(self) -> str:
+        """The value of one_version, formatted for an error message."""
+        return format_value("", self.version) if self.version else "empty"
+
+
+@dataclass(frozen=True)
+class Choice:
+    """The release selected for all hosts, with the resulting errors, warnings and upgrades."""
+
+    release: Optional[Release] = None
+    faults: Sequence[Finding] = ()
+    advice: Sequence[str] = ()
+    # The packages of a different release, by host.
+    outdated: Mapping[str, List[str]] = field(default_factory=dict)
+
+
+def select_package_hosts(
+    found: Mapping[str, Mapping[str, Any]],
+    parts: Mapping[str, Sequence[str]],
+    elsewhere: Optional[Mapping[str, str]] = None,
+) -> Dict[str, PackageHost]:
+    """Return the hosts that need OpenNebula packages, from the results of preflight_facts.
+
+    `elsewhere` has the versions on front-ends outside this run, which determine the cloud's current release.
+    """
+    hosts = {
+        name: PackageHost({"opennebula": version}, frontend=True)
+        for name, version in (elsewhere or {}).items()
+        if version
+    }
+    for name, facts in found.items():
+        groups = parts.get(name, ())
+        if "opennebula" in facts and set(PACKAGED) & set(groups):
+            packages = facts["opennebula"].get("packages") or {}
+            zone = bool(facts.get("database", {}).get("populated"))
+            hosts[name] = PackageHost(packages, "frontends" in groups, zone, facts["opennebula"].get("held") or ())
+    return hosts
+
+
+def plan_queries(
+    version: Any, machines: Mapping[str, PackageHost], found: Mapping[str, Mapping[str, Any]]
+) -> Dict[str, List[str]]:
+    """Return the repository directories to query by host, skipping hosts whose system has no packages."""
+    wanted, current = declared(version), running(machines.values())
+    systems = (series_of(str(wanted or current or "")) or NEWEST).systems
+    return {
+        name: list_directories(wanted, current)
+        for name in sorted(select_hosts_to_query(wanted, machines) & set(found))
+        if str(found[name].get("release", "")) in systems.get(str(found[name].get("system", "")), ())
+    }
+
+
+def select_release(
+    wanted: PackageSettings,
+    machines: Mapping[str, PackageHost],
+    offers: Mapping[str, Offer],
+    unreachable: Sequence[str] = (),
+) -> Choice:
+    """Select the release and report the hosts on which it is unavailable.
+
+    `machines` are the hosts that need OpenNebula packages. `unreachable` are the front-ends whose version is unknown.
+    """
+    release, current = wanted.release, running(machines.values())
+    if unreachable and current is None and (release is None or release.is_series):
+        problem = f"the cloud's current release cannot be read from {', '.join(unreachable)}"
+        fix = "retry when a front-end is reachable, or set it to the current release"
+        return Choice(None, [Finding(VERSION, wanted.version_text, None, problem, fix)])
+    if release is not None and current is not None and release.series != current.series:
+        return Choice(None, [_describe_series_change(wanted, current)])
+    failed = [name for name, offer in offers.items() if offer.failed]
+    answers = {name: offers[name].releases(wanted.allow_standin) for name in offers if name not in failed}
+    advice = []
+    # For a running cloud, a failed check for newer patches is only a warning.
+    if release is not None and release.is_series and current is not None and failed:
+        reasons = sorted({_describe_query_failure(offers[name], wanted).problem for name in failed})
+        advice.append(
+            f"The cloud keeps OpenNebula {current}, because the check for patches failed: {'; '.join(reasons)}."
+        )
+        chosen = choose(release, machines, {})
+    else:
+        chosen = choose(release, machines, answers)
+    left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
+    findings = []
+    for name, offer in offers.items():
+        if machines[name].release is not None and not left[name]:
+            continue
+        held = [package for package in left[name] if package in machines[name].held]
+        if held:
+            findings.append(replace(_describe_hold(held, chosen, current), host=name))
+        if name in failed:
+            findings.append(replace(_describe_query_failure(offer, wanted), host=name))
+        elif chosen is None or chosen not in answers[name]:
+            findings.append(replace(_describe_missing_release(offer, wanted, chosen, current), host=name))
+    return Choice(
+        chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}
+    )
+
+
+def _describe_series_change(wanted: PackageSettings, current: Release) -> Finding:
+    """Build the error for a change of series, which needs OpenNebula's own upgrade tools."""
+    problem = f"the cloud runs {current}, and the playbooks cannot change its series"
+    fix = f"leave it empty to keep {current}; the collection's docs/series.md describes how to change the series"
+    return Finding(VERSION, wanted.version_text, None, problem, fix)
+
+
+def _describe_hold(held: Sequence[str], chosen: Optional[Release], current: Optional[Release]) -> Finding:
+    """Build the error for held packages, on which apt would fail after the host's services have been stopped."""
+    names = " ".join(held)
+    fix = f"run `sudo apt-mark unhold {names}` on the host (this collection already pins the release)"
+    if current is not None and chosen != current:
+        fix += f", or set {VERSION} to '{current}'"
+    problem = f"{', '.join(held)} cannot be changed to {chosen}, because it is on hold"
+    return Finding("apt", "", None, problem, fix)
+
+
+def _describe_query_failure(offer: Offer, wanted: PackageSettings) -> Finding:
+    """Build the error for a repository that could not be read."""
+    network_fix = "check the host's network access, set one_http_proxy or one_no_proxy, or use a reachable mirror"
+    if reason_kind(offer.key_problem or offer.problem) == "proxy":
+        problem = f"the proxy refuses a request for {offer.address} ({offer.key_problem or offer.problem})"
+        fix = "write it as http://USER:PASSWORD@HOST:PORT, and check what the proxy allows"
+        return Finding("one_http_proxy", "", None, problem, fix)
+    if offer.key_problem:
+        problem = f"the signing key of {offer.address} cannot be fetched ({offer.key_problem})"
+        return Finding(KEY, format_value("", wanted.key), None, problem, network_fix)
+    kind = reason_kind(offer.problem)
+    if kind == "login" and wanted.token:
+        fix = "store your subscription token in the vault (ansible-vault edit group_vars/all/vault.yml)"
+        return Finding(TOKEN, "", None, f"{offer.address} rejects it", fix)
+    if kind == "login":
+        problem = f"it is not set, and {offer.address} requires authentication"
+        return Finding(TOKEN, "", None, problem, "store user:password in the vault, or choose another one_source")
+    if kind == "key":
+        problem = f"it does not match the signature of {offer.address} ({offer.problem})"
+        return Finding(KEY, format_value("", wanted.key), None, problem, "set it to that repository's signing key")
+    if kind == "certificate":
+        problem = f"the certificate of {offer.address} is not trusted ({offer.problem})"
+        fix = "check the host's clock, and install ca-certificates or your own CA's certificate on it"
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, fix)
+    problem = f"{offer.address} cannot be reached ({offer.problem})"
+    return Finding(SOURCE, format_value("", wanted.source), None, problem, network_fix)
+
+
+def _describe_missing_release(
+    offer: Offer, wanted: PackageSettings, chosen: Optional[Release], current: Optional[Release]
+) -> Finding:
+    """Build the error for a release that the repository does not offer, listing the alternatives."""
+    versions = [*offer.versions, *offer.others]
+    available = _releases(versions, wanted.allow_standin)
+    if not available:
+        problem = f"{offer.address} has no OpenNebula packages for this operating system"
+        if any(is_standin(version) for version in versions):
+            problem = f"{offer.address} has only the lab's test double, which cannot run VMs"
+        return Finding(
+            SOURCE, format_value("", wanted.source), None, problem, "use a repository with OpenNebula's own packages"
+        )
+    if chosen is not None and chosen in _releases(offer.others, wanted.allow_standin):
+        problem = f"{offer.address} does not have {chosen}"
+        if wanted.release is None:
+            problem += ", which is in a separate directory"
+            return Finding(VERSION, "empty", None, problem, f"set it to '{chosen}'")
+        series = offer.address.replace(f"/{chosen}/", f"/{chosen.series}/")
+        problem += ", but the directory of its series does"
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, f"set it to {series}")
+    if current is not None:
+        # Releases of another series are not an option for a running cloud.
+        available = [release for release in available if release.series == current.series] or available
+    names = ", ".join(str(release) for release in available)
+    if chosen is None and any(release.series == NEWEST.name for release in available):
+        problem = f"{offer.address} offers {names}, but the hosts' repositories have no release in common"
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, "use the same repository on all hosts")
+    want = str(chosen or wanted.release or NEWEST.name)
+    problem = f"{offer.address} offers {names}, but not {want}"
+    if chosen is not None and chosen == current:
+        problem += ", which the cloud runs"
+    # Never suggest a downgrade.
+    behind = current is not None and (max(available) < current or available[0].series != current.series)
+    fix = "use a repository that has this release" if behind else "set it to one of these"
+    if wanted.version and not behind:
+        fix += ", or leave it empty for the newest" if current is None else f", or leave it empty to keep {current}"
+    if wanted.source == "upstream" and not wanted.token:
+        fix += f"; other releases require a subscription token, stored in the vault as {TOKEN}"
+    if behind:
+        return Finding(SOURCE, format_value("", wanted.source), None, problem, fix)
+    return Finding(VERSION, wanted.version_text, None, problem, fix)
+
+
+def _merge_hosts(findings: Sequence[Finding]) -> List[Finding]:
+    """Merge identical errors of several hosts into one."""
+    hosts: Dict[Finding, List[str]] = {}
+    for finding in findings:
+        hosts.setdefault(replace(finding, host=None), []).append(finding.host or "")
+    return [replace(finding, host=", ".join(names)) for finding, names in hosts.items()]
+
+
+# Former names, kept for code outside this collection.
+Wanted = PackageSettings
+packaged_machines = select_package_hosts
+asked_folders = plan_queries
+source_advice = warn_about_source
+release_faults = check_release_settings
+judge_releases = select_release

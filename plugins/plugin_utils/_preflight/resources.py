@@ -1,0 +1,83 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the declared virtual networks against the hosts."""
+
+from __future__ import annotations
+
+from typing import Any, Iterator, List, Mapping, Optional, Sequence, Set
+
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
+
+from .findings import Finding
+
+VARIABLE = "one_networks"
+# These drivers add PHYDEV itself to the bridge; 802.1Q adds the VLAN interface on top of it.
+_UNTAGGED = ("bridge", "fw", "ovswitch", "elastic", "nodeport")
+
+Interfaces = Mapping[str, Mapping[str, Any]]
+
+
+def check_networks(
+    networks: Mapping[str, Attributes],
+    found: Mapping[str, Mapping[str, Any]],
+    addresses: Mapping[str, str],
+    groups: Mapping[str, Sequence[str]],
+    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
+) -> List[Finding]:
+    """Find networks that cannot be created or would disconnect a node.
+
+    `found`, `addresses` and `groups` are keyed by host. `dedicated` has the addresses by network, then by host.
+    """
+    protected = {"address": addresses, **{f"{kind} address": own for kind, own in (dedicated or {}).items()}}
+    databases = [facts.get("database") for host, facts in found.items() if "frontends" in groups.get(host, ())]
+    new_cloud = databases and all(database and not database.get("populated") for database in databases)
+    findings = []
+    for name, network in networks.items():
+        # In a running cloud, a declaration may set just a few attributes of an existing network.
+        if new_cloud and "VN_MAD" not in network:
+            findings.append(
+                Finding(VARIABLE, "", None, f"{name} has no VN_MAD", "set a driver, such as VN_MAD: bridge")
+            )
+        for host, facts in found.items():
+            if "nodes" in groups.get(host, ()):
+                for label, own in protected.items():
+                    findings += _check_uplink(
+                        name, network, host, label, own.get(host, ""), facts.get("interfaces") or {}
+                    )
+    return list(dict.fromkeys(findings))
+
+
+def _check_uplink(
+    name: str, network: Attributes, host: str, label: str, address: str, interfaces: Interfaces
+) -> Iterator[Finding]:
+    carriers = _find_carriers(address, interfaces)
+    # An address range can override these attributes of its network.
+    for override in get_vectors(network, "AR") or [{}]:
+        driver, device, vlan, bridge = (
+            override.get(key) or get_string(network, key) for key in ("VN_MAD", "PHYDEV", "VLAN_ID", "BRIDGE")
+        )
+        port = device if driver in _UNTAGGED else f"{device}.{vlan}" if driver == "802.1Q" else ""
+        interface = interfaces.get(port, {})
+        master = interface.get("master")
+        if address in interface.get("addresses", ()) or (master in carriers and master != bridge):
+            yield Finding(
+                VARIABLE,
+                "",
+                host,
+                f"{name} has PHYDEV {device}, and {port} carries the node's {label} {address}: the first VM would "
+                f"move {port} into a bridge and disconnect the node",
+                "create the bridge first, with the address on it (see one_bridge and one_interfaces), then declare "
+                "VN_MAD: bridge and that BRIDGE without PHYDEV, or use another interface or VLAN",
+            )
+
+
+def _find_carriers(address: str, interfaces: Interfaces) -> Set[str]:
+    """Return the interface that has the address and all below it: bridge ports, bond members and VLAN parents."""
+    carriers: Set[str] = set()
+    layer = {name for name, interface in interfaces.items() if address in interface["addresses"]}
+    while layer:
+        carriers |= layer
+        parents = {interfaces[name].get("parent") for name in layer}
+        layer = {name for name, item in interfaces.items() if name in parents or item.get("master") in layer} - carriers
+    return carriers

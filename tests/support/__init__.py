@@ -1,0 +1,1 @@
+"""What the tests and scenarios share: clients, fault injection, simulators and test doubles."""

@@ -1,0 +1,1 @@
+"""A backup server, and the backup and restore steps of the scenarios."""

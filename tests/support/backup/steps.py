@@ -1,0 +1,66 @@
+"""Backup and restore steps for the scenarios, run through the playbooks."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.drift.play import ROOT, Run, run
+from tests.support.guests import client
+from tests.support.guests.cloud import Guest, Site
+from tests.support.zone.api import wait_for
+
+CONFIG = "/etc/nebula-ha/backup/config.json"
+SOURCE = Path("/var/lib/nebula-lab/hci/source")
+real = pytest.mark.skipif(
+    not SOURCE.exists() or json.loads(SOURCE.read_text())["kind"] == "standin",
+    reason="needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb",
+)
+
+
+def back_up(inventory: Path) -> str:
+    """Run a backup, and return the ID of the control-plane backup."""
+    listed = "\n".join(run("playbooks/backup.yml", inventory, seconds=900).must_succeed().said)
+    return re.findall(r"^  ([0-9a-f]{8}) ", listed, re.MULTILINE)[-1]
+
+
+def restore(inventory: Path, *options: str, **variables: object) -> Run:
+    """Run the playbook restore."""
+    given = (f"--extra-vars=restore_{name}={value}" for name, value in variables.items())
+    return run("playbooks/restore.yml", inventory, *given, *options, seconds=2400)
+
+
+@contextlib.contextmanager
+def edited_config(site: Site, expression: str) -> Iterator[None]:
+    """Apply a sed expression to the leader's settings, for values that preflight would refuse."""
+    leader, restart = site.leader().name, "systemctl restart nebula-backup"
+    site.shell(leader, f"cp -p {CONFIG} /root/; sed -i '{expression}' {CONFIG}; {restart}")
+    try:
+        yield
+    finally:
+        site.shell(leader, f"cp -p /root/config.json {CONFIG}; {restart}")
+
+
+def kill_when(moment: Callable[[], object], playbook: str, inventory: Path, *variables: str) -> None:
+    """Run a playbook, and kill its controller as soon as a condition holds."""
+    command = ["ansible-playbook", f"--inventory={inventory}", playbook, *(f"--extra-vars={one}" for one in variables)]
+    with subprocess.Popen(command, cwd=ROOT, start_new_session=True) as controller:
+        reached = wait_for(lambda: controller.poll() is not None or moment(), bool, 600)
+        assert controller.returncode is None, f"{playbook} finished before the kill point"
+        os.killpg(controller.pid, signal.SIGKILL)
+    assert reached
+
+
+def ask(guest: Guest, what: str) -> str:
+    """Have a VM write a record ("record"), or read all from its disk ("records")."""
+    answer = wait_for(lambda: client.ask(guest.address, what, 10), bool, 180)
+    assert answer, f"{guest} does not respond"
+    return answer

@@ -1,0 +1,153 @@
+"""Abort many calls with a TCP reset, bounded in count, time and concurrency.
+
+python -m tests.support.client.abort --url https://ADDRESS:PORT/RPC2 --ca FILE    KINDS lists the points of abort
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import itertools
+import socket
+import ssl
+import struct
+import sys
+import threading
+import time
+import urllib.parse
+import xmlrpc.client
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.support.client.rpc import must_be_next_door
+
+MOST = 5000
+LONGEST = 60.0
+AT_ONCE = 40
+PATIENCE = 5.0  # timeout for connecting and for the TLS handshake
+LATE = 0.02  # seconds after which the balancer has forwarded a call
+# With this SO_LINGER value, closing a socket sends RST instead of FIN.
+LINGER_NOT = struct.pack("ii", 1, 0)
+
+
+class Target:
+    """An endpoint and the harmless call to abort there, which needs no session and changes nothing."""
+
+    def __init__(self, url: str, ca: str = "") -> None:
+        """Reject an address that is not in a lab on this host."""
+        parts = urllib.parse.urlsplit(url)
+        self.host, self.port = parts.hostname or "", parts.port or 443
+        must_be_next_door(self.host)
+        self._context = ssl.create_default_context(cafile=ca) if parts.scheme == "https" else None
+        body = xmlrpc.client.dumps(("one.zone.info",), "system.methodExist").encode()
+        head = f"POST {parts.path or '/'} HTTP/1.1\r\nHost: {self.host}\r\nContent-Type: text/xml\r\n"
+        self.call = f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body
+
+    @contextlib.contextmanager
+    def connected(self) -> Iterator[socket.socket]:
+        """Open a connection that is closed with a reset."""
+        with socket.create_connection((self.host, self.port), PATIENCE) as connection:
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, LINGER_NOT)
+            yield connection
+
+    @contextlib.contextmanager
+    def greeted(self) -> Iterator[socket.socket]:
+        """Open a connection like `connected`, and complete the TLS handshake if the URL is https."""
+        with self.connected() as connection:
+            if self._context is None:
+                yield connection
+                return
+            with self._context.wrap_socket(connection, server_hostname=self.host) as secure:
+                yield secure
+
+
+def connect(target: Target) -> None:
+    """Reset right after the TCP handshake."""
+    with target.connected():
+        pass
+
+
+def handshake(target: Target) -> None:
+    """Reset right after the TLS handshake."""
+    with target.greeted():
+        pass
+
+
+def half(target: Target) -> None:
+    """Reset in the middle of the headers."""
+    with target.greeted() as connection:
+        connection.sendall(target.call[:30])
+
+
+def headers(target: Target) -> None:
+    """Reset in the middle of the body."""
+    with target.greeted() as connection:
+        connection.sendall(target.call[:-20])
+
+
+def whole(target: Target) -> None:
+    """Reset right after a complete request."""
+    with target.greeted() as connection:
+        connection.sendall(target.call)
+
+
+def late(target: Target) -> None:
+    """Reset while a complete request is being forwarded or answered."""
+    with target.greeted() as connection:
+        connection.sendall(target.call)
+        time.sleep(LATE)
+
+
+KINDS: dict[str, Callable[[Target], None]] = {
+    kind.__name__: kind for kind in (connect, handshake, half, headers, whole, late)
+}
+
+
+def abort(
+    url: str, ca: str = "", count: int = 600, seconds: float = 20.0, kinds: Sequence[str] = tuple(KINDS)
+) -> Counter[str]:
+    """Abort `count` calls, or as many as fit in `seconds`. Return the counts by kind, with failures as `refused`."""
+    if not 0 < count <= MOST or not 0 < seconds <= LONGEST:
+        raise ValueError(f"{count} aborts in {seconds:g} s: the limit is {MOST} in {LONGEST:g} s")
+    target = Target(url, ca)
+    end = time.monotonic() + seconds
+    turns = itertools.islice(itertools.cycle(kinds), count)
+    told: Counter[str] = Counter()
+    lock = threading.Lock()
+
+    def work() -> None:
+        while time.monotonic() < end:
+            with lock:
+                kind = next(turns, None)
+            if kind is None:
+                return
+            try:
+                KINDS[kind](target)
+            except OSError:
+                kind = "refused"
+            with lock:
+                told[kind] += 1
+
+    with ThreadPoolExecutor(AT_ONCE) as pool:
+        for future in [pool.submit(work) for _ in range(AT_ONCE)]:
+            future.result()
+    return told
+
+
+def main() -> int:
+    """Parse the arguments, run the aborts and print the counts."""
+    parser = argparse.ArgumentParser(prog="python -m tests.support.client.abort", description=__doc__)
+    parser.add_argument("--url", required=True, help="endpoint of the API, at a lab's address")
+    parser.add_argument("--ca", default="", help="CA certificate file for HTTPS")
+    parser.add_argument("--count", type=int, default=600, help=f"number of aborts, at most {MOST}")
+    parser.add_argument("--seconds", type=float, default=20.0, help=f"maximum duration in seconds, at most {LONGEST:g}")
+    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS), help="kinds of abort, used in turn")
+    options = parser.parse_args()
+    print(dict(abort(options.url, options.ca, options.count, options.seconds, options.kinds)))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,80 @@
+"""Connections that stay open during a change: one idle between two pages, and others in the middle of a call."""
+
+from __future__ import annotations
+
+import http.client
+import threading
+import urllib.parse
+import xmlrpc.client
+from collections import Counter
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+
+from tests.support.client.rpc import Connection, must_be_next_door
+
+CALLS = 3
+PAUSE = 1.5  # seconds between pages, and between the halves of a call, so that a call is always in progress
+
+Wait = Callable[[float], bool]
+
+
+@contextmanager
+def held(web: str, api: str, ca: str) -> Iterator[Counter[str]]:
+    """Keep the connections busy during the block. The outcomes of all requests are counted when it ends."""
+    over, told = threading.Event(), Counter[str]()
+
+    def count(kind: str, ask: Callable[[], int]) -> None:
+        try:
+            told[f"{kind}: {ask()}"] += 1
+        except (OSError, http.client.HTTPException) as error:
+            told[f"{kind}: {type(error).__name__} {error}"] += 1
+
+    def pages() -> None:
+        with closing(_connection(web, ca)) as connection:
+            while not over.wait(PAUSE):
+                count("page", lambda: _page(connection, urllib.parse.urlsplit(web).path or "/"))
+
+    def calls(number: int) -> None:
+        over.wait(number * PAUSE / CALLS)
+        while not over.is_set():
+            with closing(_connection(api, ca)) as connection:
+                count("call", lambda: _call(connection, over.wait))
+
+    with ThreadPoolExecutor(CALLS + 1) as pool:
+        jobs = [pool.submit(pages), *(pool.submit(calls, number) for number in range(CALLS))]
+        try:
+            yield told
+        finally:
+            over.set()
+    for job in jobs:
+        job.result()
+
+
+def _connection(url: str, ca: str) -> Connection:
+    connection = Connection(urllib.parse.urlsplit(url), 10, ca)
+    must_be_next_door(connection.host)
+    return connection
+
+
+def _status(connection: Connection) -> int:
+    answer = connection.getresponse()
+    answer.read()
+    return answer.status
+
+
+def _page(connection: Connection, path: str) -> int:
+    """Request a page on the previous page's connection, unless the server announced that it would close it."""
+    connection.request("GET", path)
+    return _status(connection)
+
+
+def _call(connection: Connection, wait: Wait) -> int:
+    """Send the start of a request, pause, and send the rest."""
+    body = xmlrpc.client.dumps(("nobody:nothing",), methodname="one.zone.raftstatus").encode()
+    connection.putrequest("POST", "/RPC2")
+    connection.putheader("Content-Length", str(len(body)))
+    connection.endheaders(body[:20])
+    wait(PAUSE)
+    connection.send(body[20:])
+    return _status(connection)

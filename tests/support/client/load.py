@@ -1,0 +1,87 @@
+"""External web requests at a constant rate, independent of the responses, and bounded in rate and time."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import threading
+import time
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+
+from tests.support.client.rpc import SERVED_BY, request
+
+AT_ONCE = 40
+MOST_PER_SECOND = 50
+LONGEST = 600.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Asked:
+    """One request: its send time and duration, the responding host, and the error (empty on success)."""
+
+    sent: float
+    seconds: float
+    served_by: str
+    wrong: str
+
+
+class Load:
+    """A load generator and the results of its requests."""
+
+    def __init__(self, url: str, ca: str, per_second: int, timeout: float) -> None:
+        """Reject a rate outside the limit for tests."""
+        if not 0 < per_second <= MOST_PER_SECOND:
+            raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MOST_PER_SECOND}")
+        self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
+        self._stop = threading.Event()
+        self._under_way: list[Future[Asked]] = []
+
+    def ask(self) -> Asked:
+        """Send one request. Only a complete response with status 200 is a success."""
+        sent = time.time()
+        try:
+            response = request("GET", self._url, self._timeout, ca=self._ca)
+        except OSError as error:
+            return Asked(sent, time.time() - sent, "", str(error))
+        wrong = "" if response.status == 200 else f"HTTP {response.status}"
+        return Asked(sent, time.time() - sent, response.headers.get(SERVED_BY, ""), wrong)
+
+    def pace(self) -> None:
+        """Send requests at the fixed rate until stopped, without waiting for responses."""
+        start = time.monotonic()
+        with ThreadPoolExecutor(AT_ONCE) as pool:
+            while not self._stop.is_set() and time.monotonic() - start < LONGEST:
+                self._under_way.append(pool.submit(self.ask))
+                self._stop.wait(max(0.0, start + len(self._under_way) * self._pause - time.monotonic()))
+
+    def stop(self) -> None:
+        """Stop sending requests."""
+        self._stop.set()
+
+    @property
+    def asked(self) -> list[Asked]:
+        """All completed requests."""
+        return [one.result() for one in self._under_way if one.done()]
+
+    @property
+    def wrong(self) -> list[Asked]:
+        """The failed requests."""
+        return [one for one in self.asked if one.wrong]
+
+    def served(self, since: float = 0.0) -> set[str]:
+        """Return the hosts that served the requests sent at or after `since`."""
+        return {one.served_by for one in self.asked if one.sent >= since and one.served_by}
+
+
+@contextlib.contextmanager
+def load(url: str, ca: str, per_second: int, timeout: float = 10.0) -> Iterator[Load]:
+    """Send requests for the duration of the block. All have completed when it exits."""
+    asking = Load(url, ca, per_second, timeout)
+    thread = threading.Thread(target=asking.pace)
+    thread.start()
+    try:
+        yield asking
+    finally:
+        asking.stop()
+        thread.join()

@@ -1,0 +1,1 @@
+"""Test doubles for oned, MariaDB and a mail server."""

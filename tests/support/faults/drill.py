@@ -1,0 +1,468 @@
+"""The failover drill: inject a leader fault under client load, undo it, and collect data for every guarantee."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import json
+import os
+import subprocess
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from tests.support.client import rpc, trial
+from tests.support.client.abort import abort
+from tests.support.client.calls import Call
+from tests.support.client.evaluation import Fault
+from tests.support.drift.play import ROOT, run
+from tests.support.faults import evaluation
+from tests.support.faults.evaluation import Look, none_runs
+from tests.support.faults.injectors import (
+    Strike,
+    cut_link,
+    freeze_machine,
+    freeze_unit,
+    kill_machine,
+    kill_unit,
+    stop_unit,
+)
+from tests.support.faults.site import Site, term
+from tests.support.faults.watch import ANSWER, SERVERS, UNITS, asking, watch
+from tests.support.zone import api, database
+from tests.support.zone.raft import FOLLOWER, Server, leader
+
+KILLED = "oned killed"
+STOPPED = "oned stopped"
+CUT = "link cut"
+FROZEN = "machine frozen"
+# Beyond the four guaranteed faults: a freeze of oned alone, and a power cut during mass client aborts.
+HUNG = "oned frozen"
+ABORTS = "machine killed under aborts"
+FAULTS = (FROZEN, CUT, STOPPED, KILLED, ABORTS)
+
+ONED = "opennebula"
+LOG = "/var/log/one/oned.log"
+SERVICES = ("opennebula-flow.service", "opennebula-gate.service", "opennebula-hem.service", "opennebula-showback.timer")
+BALANCERS_SOCKET = "/run/haproxy/admin.sock"
+HOOK, HOOKS_LOG = "/usr/local/bin/drill-hook", "/var/lib/one/drill-hook.log"
+
+WHOLE_WITHIN = 90.0
+# A newly started server does not request votes yet, so its election timeout would not determine the outage.
+WARMED_UP = 18.0
+SERVICES_WITHIN = 15.0
+STAYS_STRUCK = 8.0  # minimum seconds before the fault is undone
+FOLLOWS_WITHIN = 30.0
+LATE = 15.0  # extra seconds to wait beyond a guaranteed limit; the test decides whether the limit was met
+PATIENCE = 15.0  # timeout in seconds of the second, long-timeout client
+AFTERWARDS = 5.0  # seconds that the clients keep running after the old leader has rejoined
+HOOK_WITHIN = 30.0
+MONITORED_WITHIN = 300.0
+ABORTS_PER_SECOND = 60
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    """One trial of one fault with one timing profile."""
+
+    profile: str
+    fault: str
+    number: int
+    thorough: bool = False  # also run the checks that take minutes: a hook, and node monitoring
+
+    def __str__(self) -> str:
+        """Return the case as a test ID."""
+        return f"{self.profile}-{self.fault.replace(' ', '-')}-{self.number + 1}"
+
+
+def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Case]:
+    """Parse `fast:10,upstream:3`. A profile without a count gets `trials`. The first KILLED case is thorough."""
+    found: list[Case] = []
+    for word in profiles.split(","):
+        name, _, count = word.strip().partition(":")
+        found += [Case(name, fault, number) for number in range(int(count or trials)) for fault in faults]
+    first = next((case for case in found if case.fault == KILLED), None)
+    return [dataclasses.replace(case, thorough=case is first) for case in found]
+
+
+def write_interval(environment: Mapping[str, str] = os.environ) -> float:
+    """Return the seconds between the writes of each of the two clients.
+
+    On two cores the test double serves about 20 writes per second, so at that rate it never clears an outage's backlog.
+    """
+    return 0.1 if environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.25
+
+
+def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
+    """Return the trials that the environment selects; by default each fault once, with default timing."""
+    asked = tuple(filter(None, environment.get("DRILL_FAULTS", "").split(",")))
+    faults = asked or FAULTS
+    unknown = set(faults) - {*FAULTS, HUNG}
+    if unknown:
+        raise ValueError(f"DRILL_FAULTS names {', '.join(sorted(unknown))}: choose from {', '.join((*FAULTS, HUNG))}")
+    return cases(environment.get("DRILL_PROFILES", "default"), int(environment.get("DRILL_TRIALS", "1")), faults)
+
+
+@dataclasses.dataclass(frozen=True)
+class Before:
+    """The state of the cloud before the fault."""
+
+    servers: Mapping[str, Server | None]
+    leading: str
+    timers: Mapping[str, float]
+    processes: Mapping[str, str]
+    lines: Mapping[str, int]  # length of each oned.log
+    measured: Mapping[str, int]
+
+
+@dataclasses.dataclass
+class Trial:
+    """A fault, the observations of the clients and watchers, and the cloud's state before, during and after it."""
+
+    case: Case
+    before: Before
+    struck: str
+    proof: str
+    calls: list[Call]
+    patient: list[Call]
+    prefix: str
+    fault: Fault
+    healed: float
+    followed: float | None  # seconds from undoing the fault until the old leader was a follower
+    elected: tuple[str, float] | None
+    during: Mapping[str, Server | None]
+    after: Mapping[str, Server | None]
+    holders: tuple[list[str], list[str]]  # hosts with the virtual IP, during and after the fault
+    units: Mapping[str, list[Look]]
+    units_after: Mapping[str, Mapping[str, str]]
+    balanced: list[Look]
+    agent: list[Look]
+    logs: Mapping[str, str] = dataclasses.field(repr=False)  # new oned.log lines of the survivors
+    processes: Mapping[str, str]
+    held: Mapping[str, list[str]]
+    unapplied: Mapping[str, list[str]]
+    said: Mapping[str, Any]  # the log facts that each server's agent reports
+    named: Mapping[str, set[str]]  # the servers that each agent reports for skipped records
+    aborted: Counter[str]
+    ran: list[float]  # times at which the hook ran on the new leader
+    measured: Mapping[str, int]
+    wrong: list[str]
+    differing: list[str]
+
+    @property
+    def survivors(self) -> list[str]:
+        """The servers that had no fault injected."""
+        return [name for name in self.before.timers if name != self.struck]
+
+    @property
+    def reached(self) -> list[str]:
+        """The hosts that stayed reachable throughout, which excludes a partitioned, frozen or powered-off one."""
+        return [*self.survivors, *([self.struck] if self.case.fault in (KILLED, STOPPED, HUNG) else [])]
+
+    @property
+    def timer(self) -> float:
+        """The lowest election timeout among the survivors."""
+        return min(self.before.timers[name] for name in self.survivors)
+
+
+class Drill:
+    """Run trials one after another in one cloud."""
+
+    def __init__(self, site: Site, inventory: Path, auth_file: Path, variables: Mapping[str, Any], write: Any) -> None:
+        """Start with the timing profile that the cloud's inventory sets."""
+        self._site, self._inventory, self._auth_file, self._write = site, inventory, auth_file, write
+        self._profile = str(variables["one_timing"])
+        self._health_port = int(variables["one_health_port"])
+        self._read_port = int(variables["one_api_read_port"])
+
+    def switch(self, profile: str) -> None:
+        """Change the timing profile by running site.yml, as a user would. The front-ends apply it one at a time."""
+        if profile != self._profile:
+            run("playbooks/site.yml", self._inventory, "--extra-vars", f"one_timing={profile}").must_succeed()
+            self._profile = profile
+
+    def strike(self, fault: str, name: str) -> Strike:
+        """Prepare the fault."""
+        host, machine = self._site.lab.host(name), self._site.machines[name]
+        ways: dict[str, Callable[[], Strike]] = {
+            KILLED: lambda: kill_unit(machine, ONED),
+            STOPPED: lambda: stop_unit(machine, ONED, wait=False),
+            CUT: lambda: cut_link(host),
+            FROZEN: lambda: freeze_machine(host),
+            HUNG: lambda: freeze_unit(machine, ONED),
+            ABORTS: lambda: kill_machine(self._site.lab, host),
+        }
+        return ways[fault]()
+
+    def trial(self, case: Case, folder: Path) -> Trial:
+        """Run one trial: check that the zone is healthy, inject the fault under load, undo it, and await recovery."""
+        site = self._site
+        before = self._look_before(case)
+        struck, prefix = before.leading, f"drill-{case}-{time.time_ns()}-"
+        survivors = {name: endpoint for name, endpoint in site.endpoints.items() if name != struck}
+        balancer = site.lab.host(site.active())
+        address = str(site.lab.host(struck).address)
+        asked = trial.Asked(
+            site.cloud.api,
+            self._auth_file,
+            ca=site.cloud.ca,
+            read_server=f"{site.cloud.web}:{self._read_port}/RPC2",
+            interval=write_interval(),
+            read_interval=0.2,
+        )
+        with contextlib.ExitStack() as stack:
+            units = {
+                name: stack.enter_context(watch(site.lab.host(name), UNITS, *SERVICES, every=0.5))
+                for name in site.endpoints
+            }
+            balanced = stack.enter_context(watch(balancer, SERVERS, BALANCERS_SOCKET, every=0.1))
+            question = (address, str(self._health_port), "/leader")
+            agent = stack.enter_context(watch(site.lab.host(struck), ANSWER, *question, every=0.1))
+            states = stack.enter_context(asking(lambda: api.raft_states(survivors, site.session), 0.25))
+            if case.thorough:
+                stack.enter_context(self._hook(struck))
+            client = stack.enter_context(trial.client(folder, prefix, asked))
+            waits = dataclasses.replace(asked, timeout=PATIENCE, read_interval=1.0)
+            (folder / "patient").mkdir()
+            patient = stack.enter_context(
+                trial.client(folder / "patient", f"{prefix}patient-", waits, kinds=("write",))
+            )
+            if case.thorough:
+                assert api.wait_for(lambda: self._ran(struck), bool, HOOK_WITHIN), (
+                    "the hook did not run before the fault"
+                )
+            strike = self.strike(case.fault, struck)
+            storm: Counter[str] = Counter()
+            if case.fault == ABORTS:
+                stack.enter_context(self._aborts(storm))
+            try:
+                ordered = time.time()
+                strike.do()
+                fault = Fault(ordered, time.time())
+                proof = strike.prove()
+                seen = api.wait_for(lambda: evaluation.elected(states.looks, term(before.servers)), bool, WHOLE_WITHIN)
+                assert seen, f"no survivor leads within {WHOLE_WITHIN:g} s"
+                self._wait_for_services(case, struck, seen, units)
+                # The fault must last for a minimum time, so this is a fixed wait.
+                time.sleep(max(0.0, fault.hit + STAYS_STRUCK - time.time()))
+                during, holding = site.servers(but=struck), site.holders()
+            finally:
+                strike.heal()
+            healed = time.time()
+            follows = api.wait_for(lambda: self._follows(struck, seen[0]), bool, FOLLOWS_WITHIN + LATE)
+            followed = time.time() - healed if follows else None
+            if case.thorough:
+                api.wait_for(lambda: [at for at in self._ran(seen[0]) if at >= seen[1]], bool, HOOK_WITHIN)
+            end = time.time() + AFTERWARDS
+            client.stop_at(end)
+            patient.stop_at(end)
+            calls = client.ended(AFTERWARDS + trial.SLACK)
+            patience = patient.ended(AFTERWARDS + trial.SLACK)
+            ran = self._ran(seen[0]) if case.thorough else []
+        servers = api.wait_for(
+            site.servers, lambda found: all(found.values()) and leader(found) is not None, WHOLE_WITHIN
+        )
+        leading = leader(servers)
+        assert leading, servers
+        # In an idle zone, a lagging server catches up only with the next write.
+        self._write(site.endpoints[leading], "settle")
+        wrong = site.wrong(WHOLE_WITHIN)
+        after = site.servers()
+        unapplied = {name: database.unapplied(host) for name, host in self._frontends().items()}
+        skipping = {name for name, records in unapplied.items() if records}
+        named = api.wait_for(self._named, lambda found: all(names == skipping for names in found.values()), 10)
+        result = Trial(
+            case=case,
+            before=before,
+            struck=struck,
+            proof=proof,
+            calls=calls,
+            patient=patience,
+            prefix=prefix,
+            fault=fault,
+            healed=healed,
+            followed=followed,
+            elected=seen,
+            during=during,
+            after=after,
+            holders=(holding, site.holders()),
+            units={name: found.looks for name, found in units.items()},
+            units_after=self._units(),
+            balanced=balanced.looks,
+            agent=agent.looks,
+            logs=self._logs(before),
+            processes=self._processes(),
+            held={name: database.documents(host, prefix) for name, host in self._frontends().items()},
+            unapplied=unapplied,
+            said={name: self._told(name, "/status")["machine"]["log"] for name in site.endpoints},
+            named=named,
+            aborted=Counter(storm),
+            ran=ran,
+            measured=self._measured(leading, seen[1], seen[1]) if case.thorough else {},
+            wrong=wrong,
+            differing=[],
+        )
+        for name in skipping - {leading}:
+            self.rebuild(name, leading)
+        result.wrong += site.wrong(WHOLE_WITHIN)
+        contents = api.wait_for(
+            lambda: {name: database.contents(host) for name, host in self._frontends().items()},
+            lambda found: not database.differing(found),
+            20,
+        )
+        result.differing = database.differing(contents)
+        return result
+
+    def rebuild(self, name: str, source: str) -> None:
+        """Replace a diverged server's database with the leader's: stop oned, load a fresh dump, and start oned."""
+        machine = self._site.machines[name]
+        machine.check_output("systemctl stop %s", ONED)
+        clone = [
+            "ansible",
+            name,
+            f"--inventory={self._inventory}",
+            "--become",
+            "--module-name=nebula.ha.database_clone",
+        ]
+        done = subprocess.run(
+            [*clone, f"--args=source={source}"], cwd=ROOT, capture_output=True, text=True, timeout=120, check=False
+        )
+        assert done.returncode == 0, f"{name} has no copy of {source}'s database: {done.stdout[-2000:]}{done.stderr}"
+        machine.check_output("systemctl start %s", ONED)
+        endpoint = self._site.endpoints[source]
+        server = api.wait_for(lambda: self._site.servers()[name], bool, FOLLOWS_WITHIN)
+        assert server, f"{name} does not respond after it was rebuilt"
+        api.ask(endpoint, self._site.session, "one.zone.resetserver", 0, server.server_id)
+        self._write(endpoint, "rebuilt")
+
+    def _look_before(self, case: Case) -> Before:
+        site = self._site
+        assert site.wrong(WHOLE_WITHIN) == [], "the zone was not healthy before the fault"
+        ages = api.wait_for(self._ages, lambda found: min(found.values()) > WARMED_UP, 2 * WARMED_UP)
+        assert min(ages.values()) > WARMED_UP, ages
+        servers = site.servers()
+        leading = leader(servers)
+        assert leading, servers
+        conf = {name: host.file("/etc/one/oned.conf").content_string for name, host in self._frontends().items()}
+        return Before(
+            servers=servers,
+            leading=leading,
+            timers={name: evaluation.election_timeout(text) for name, text in conf.items()},
+            processes=self._processes(),
+            lines={name: int(host.check_output(f"wc -l < {LOG}")) for name, host in self._frontends().items()},
+            # A leader has only the monitoring data that it received itself, so none right after its election.
+            measured=self._measured(leading, 0, time.time()) if case.thorough else {},
+        )
+
+    def _frontends(self) -> dict[str, Any]:
+        return {name: self._site.machines[name] for name in self._site.endpoints}
+
+    def _ages(self) -> dict[str, float]:
+        """Return the uptime of each oned in seconds."""
+        command = f"ps --quick-pid $(systemctl show --property MainPID --value {ONED}) --format etimes="
+        return {name: float(host.check_output(command)) for name, host in self._frontends().items()}
+
+    def _processes(self) -> dict[str, str]:
+        command = f"systemctl show --property MainPID,NRestarts {ONED}"
+        return {name: host.check_output(command) for name, host in self._frontends().items()}
+
+    def _units(self) -> dict[str, dict[str, str]]:
+        """Return the state of the leader's services on every front-end."""
+        command = f"systemctl show --property ActiveState --value {' '.join(SERVICES)}"
+        told = {name: host.check_output(command).split() for name, host in self._frontends().items()}
+        return {name: dict(zip(SERVICES, found, strict=True)) for name, found in told.items()}
+
+    def _logs(self, before: Before) -> dict[str, str]:
+        """Return the lines that each survivor's oned has logged since `before`."""
+        return {
+            name: host.check_output(f"tail --lines=+{before.lines[name] + 1} {LOG}")
+            for name, host in self._frontends().items()
+            if name != before.leading
+        }
+
+    def _follows(self, name: str, new: str) -> bool:
+        """Return whether a server is a follower in the new leader's term."""
+        servers = self._site.servers()
+        one, other = servers[name], servers[new]
+        return bool(one and other and one.state == FOLLOWER and one.term == other.term)
+
+    def _wait_for_services(self, case: Case, struck: str, seen: tuple[str, float], units: Mapping[str, Any]) -> None:
+        """Wait until the leader's services run on the new leader and nowhere else, or until the timeout."""
+        silent = [name for name in units if name != seen[0] and (name != struck or case.fault not in (FROZEN, ABORTS))]
+
+        def settled() -> bool:
+            last = {name: found.looks[-1].saw if found.looks else None for name, found in units.items()}
+            return evaluation.all_run(last[seen[0]]) and all(none_runs(last[name]) for name in silent)
+
+        api.wait_for(settled, bool, seen[1] + SERVICES_WITHIN + LATE - time.time())
+
+    def _told(self, name: str, path: str) -> Any:
+        """Query an agent from the lab's bridge, which is one of the cloud's trusted sources."""
+        url = f"http://{self._site.lab.host(name).address}:{self._health_port}{path}"
+        return json.loads(rpc.request("GET", url, 3).body)
+
+    def _named(self) -> dict[str, set[str]]:
+        """Return, for each agent, the servers that it reports for skipped records."""
+        return {
+            name: {
+                problem["server"]
+                for problem in self._told(name, "/health")["problems"]
+                if problem["code"] == "record_skipped"
+            }
+            for name in self._site.endpoints
+        }
+
+    @contextlib.contextmanager
+    def _hook(self, leading: str) -> Iterator[None]:
+        """Create a hook on the given leader for the duration of the block, and remove all traces of it afterwards."""
+        for host in self._frontends().values():
+            script = f"#!/bin/sh\ndate +%s.%N >> {HOOKS_LOG}\n"
+            host.check_output(f"rm -f {HOOKS_LOG}; printf %%s %s > {HOOK}; chmod 755 {HOOK}", script)
+        template = f'NAME = "drill"\nTYPE = "api"\nCALL = "one.document.allocate"\nCOMMAND = "{HOOK}"\nREMOTE = "NO"\n'
+        site = self._site
+        try:
+            hook = api.ask(site.endpoints[leading], site.session, "one.hook.allocate", template)
+            try:
+                yield
+            finally:
+                gone = rpc.call(site.cloud.api, "one.hook.delete", (site.session, hook), 5, site.cloud.ca)
+            assert gone.outcome == "acknowledged", gone.reason
+        finally:
+            for host in self._frontends().values():
+                host.check_output(f"rm -f {HOOKS_LOG} {HOOK}")
+
+    def _ran(self, name: str) -> list[float]:
+        """Return the times at which the hook ran on a host."""
+        return [float(line) for line in self._frontends()[name].run(f"cat {HOOKS_LOG}").stdout.split()]
+
+    def _measured(self, leading: str, since: float, begun: float) -> dict[str, int]:
+        """Wait until every node has been monitored after `since`, for up to MONITORED_WITHIN from `begun`."""
+        site = self._site
+        return api.wait_for(
+            lambda: api.measured(site.endpoints[leading], site.session),
+            lambda found: min(found.values()) > since,
+            begun + MONITORED_WITHIN - time.time(),
+        )
+
+    @contextlib.contextmanager
+    def _aborts(self, told: Counter[str]) -> Iterator[None]:
+        """Abort calls to the virtual IP for the duration of the block, in batches of one second."""
+        stop = threading.Event()
+
+        def storm() -> None:
+            while not stop.is_set():
+                began = time.monotonic()
+                told.update(abort(self._site.cloud.api, self._site.cloud.ca, ABORTS_PER_SECOND, 5))
+                stop.wait(max(0.0, began + 1 - time.monotonic()))
+
+        with ThreadPoolExecutor(1) as pool:
+            under_way = pool.submit(storm)
+            try:
+                yield
+            finally:
+                stop.set()
+            under_way.result()

@@ -1,0 +1,128 @@
+"""Evaluate a drill's observations: who led when, where the leader's services ran, and the outage limits. No I/O."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import statistics
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+from tests.support.zone.raft import LEADER, Server
+
+# A candidate's log messages for a lost election and for a vote given to another, in both oned and the test double.
+LOST = "No leader found"
+TAKEN = "Already voted for another candidate"
+ENDED = ("inactive", "failed")
+
+
+@dataclasses.dataclass(frozen=True)
+class Look:
+    """An observation and its time."""
+
+    at: float
+    saw: Any
+
+
+def election_timeout(conf: str) -> float:
+    """Return the election timeout in seconds from the text of oned.conf."""
+    lines = "\n".join(line.split("#")[0] for line in conf.splitlines())
+    found = re.findall(r"^\s*RAFT\s*=\s*\[[^\]]*?\bELECTION_TIMEOUT_MS\s*=\s*\"?(\d+)", lines, re.MULTILINE)
+    if len(found) != 1:
+        raise ValueError(f"oned.conf gives {len(found)} values of ELECTION_TIMEOUT_MS, not one")
+    return int(found[0]) / 1000
+
+
+def collided(logs: Mapping[str, str]) -> bool:
+    """Return whether the logs show a split vote.
+
+    An election can also be lost legitimately: no server votes for a candidate that lacks the leader's last record.
+    """
+    return any(TAKEN in log for log in logs.values())
+
+
+def elected(looks: Iterable[Look], after: int) -> tuple[str, float] | None:
+    """Return the first server seen to lead in a term above `after`, and when. Observations map names to statuses."""
+    for look in looks:
+        servers: Mapping[str, Server | None] = look.saw
+        leading = [
+            name for name, server in servers.items() if server and server.state == LEADER and server.term > after
+        ]
+        if leading:
+            return leading[0], look.at
+    return None
+
+
+def holds_since(looks: Sequence[Look], true: Callable[[Any], bool]) -> float | None:
+    """Return the time from which a condition held until the end, or None if it is false in the last observation.
+
+    Earlier observations without a response are ignored, because a busy host may miss a poll.
+    """
+    since: float | None = None
+    for look in [*(look for look in looks[:-1] if look.saw), *looks[-1:]]:
+        if not true(look.saw):
+            since = None
+        elif since is None:
+            since = look.at
+    return since
+
+
+def all_run(units: Mapping[str, str] | None) -> bool:
+    """Return whether every unit is active."""
+    return bool(units) and all(state == "active" for state in (units or {}).values())
+
+
+def none_runs(units: Mapping[str, str] | None) -> bool:
+    """Return whether every unit is stopped. An unresponsive host counts as neither running nor stopped."""
+    return bool(units) and all(state in ENDED for state in (units or {}).values())
+
+
+def taken(looks: Iterable[Look], server: str) -> list[Look]:
+    """Return the observations in which HAProxy would route to this server, ignoring polls without a response."""
+    return [look for look in looks if look.saw is not None and str(look.saw.get(server, "UP")).startswith("UP")]
+
+
+@dataclasses.dataclass(frozen=True)
+class Record:
+    """The measurements of one trial."""
+
+    profile: str
+    fault: str
+    trial: int
+    struck: str
+    led: str  # the leader after the fault
+    timer: float  # the lowest election timeout among the survivors
+    failing: float | None  # seconds from the first failed write to the next successful one
+    back: float | None  # seconds from triggering the fault to that successful write
+    gap: float  # longest time without a successful write
+    read_gap: float
+    risen: int  # increase of the Raft term
+    lost: int  # elections without a winner, in the logs of the survivors
+    collided: bool
+    services: float | None  # seconds from the election until all leader services run on the new leader
+    skipped: int  # records that the old leader never applied
+    acknowledged: int
+    missing: int  # acknowledged writes missing from the leader's database or from a majority of databases
+    unanswered: int  # unacknowledged writes that were applied
+    impatient: int  # failed writes of the client with a 1.5 s timeout
+    patient: int  # failed writes of the client with a 15 s timeout
+
+    @property
+    def ratio(self) -> float:
+        """The outage in multiples of the election timeout; infinite if it never ended."""
+        return float("inf") if self.failing is None else self.failing / self.timer
+
+
+def broken(records: Iterable[Record], profile: str, bars: Mapping[str, float]) -> list[str]:
+    """Describe each fault of the profile that has no trial, or whose median ratio exceeds its limit."""
+    found = []
+    for fault, bar in bars.items():
+        ratios = [record.ratio for record in records if (record.profile, record.fault) == (profile, fault)]
+        if not ratios:
+            found.append(f"{profile}, {fault}: no trial")
+        elif statistics.median(ratios) > bar:
+            found.append(
+                f"{profile}, {fault}: the median of {len(ratios)} trials is {statistics.median(ratios):.2f} election "
+                f"timeouts, more than {bar:g}"
+            )
+    return found

@@ -1,0 +1,130 @@
+"""Fault injectors. Each is prepared in advance, so that no setup lies between its trigger and its effect."""
+
+from __future__ import annotations
+
+import socket
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.hosts import cgroups, machines, network
+from lab.hosts.plan import Host, Lab
+from tests.support.zone.api import wait_for
+
+STOPS_WITHIN = 30.0
+
+
+class Strike(NamedTuple):
+    """A prepared fault: functions to inject it, to verify that it took effect, and to undo it."""
+
+    do: Callable[[], object]
+    prove: Callable[[], str]
+    heal: Callable[[], object]
+
+
+def nothing() -> None:
+    """Do nothing, for a fault that the unit's automatic restart repairs."""
+
+
+def unreachable(host: Host) -> None:
+    """Assert that the host is unreachable, even on the SSH port."""
+    with pytest.raises(OSError, match=r"timed out|[Nn]o route|unreachable"):
+        socket.create_connection((str(host.address), 22), timeout=0.5)
+
+
+def kill_machine(lab: Lab, host: Host) -> Strike:
+    """Cut the host's power."""
+
+    def prove() -> str:
+        unreachable(host)
+        return f"nothing answers at {host.address}"
+
+    return Strike(lambda: machines.power_cut(host), prove, lambda: machines.power_on(lab, host))
+
+
+def cut_link(host: Host) -> Strike:
+    """Take the host's link down. The host keeps running with its old view of the zone."""
+
+    def prove() -> str:
+        assert not network.carrier(host)
+        assert cgroups.groups().running(host)
+        unreachable(host)
+        return f"{host.name} runs, and its link {host.link} is down"
+
+    return Strike(lambda: network.switch(host, "down"), prove, lambda: network.switch(host, "up"))
+
+
+def freeze_machine(host: Host) -> Strike:
+    """Freeze all processes of the host. Its kernel keeps acknowledging packets."""
+    ways = cgroups.groups()
+
+    def prove() -> str:
+        assert ways.frozen(host)
+        with socket.create_connection((str(host.address), 22), timeout=1) as connection:
+            connection.settimeout(0.5)
+            with pytest.raises(TimeoutError):
+                connection.recv(1)
+        return f"{host.name} takes connections and says nothing"
+
+    return Strike(lambda: ways.freeze(host), prove, lambda: ways.freeze(host, thaw=True))
+
+
+def main_process(machine: Machine, unit: str) -> int:
+    """Return the main PID of a running unit."""
+    pid = int(machine.check_output("systemctl show --property MainPID --value %s", unit))
+    assert pid > 1, f"{unit} is not running"
+    return pid
+
+
+def freeze_unit(machine: Machine, unit: str) -> Strike:
+    """Freeze all processes of a unit while the rest of the host, including its agent, keeps running."""
+    pid = main_process(machine, unit)
+
+    def prove() -> str:
+        state = machine.check_output("ps --quick-pid %s --format state=", str(pid)).strip()
+        assert state == "T", f"process {pid} of {unit} is in state {state}"
+        return f"process {pid} of {unit} is stopped by a signal"
+
+    return Strike(
+        lambda: machine.check_output("systemctl kill --signal STOP %s", unit),
+        prove,
+        lambda: machine.check_output("systemctl kill --signal CONT %s", unit),
+    )
+
+
+def kill_unit(machine: Machine, unit: str) -> Strike:
+    """Kill all processes of a unit. Verify that its main process is gone and that systemd logged the signal."""
+    pid = str(main_process(machine, unit))
+    before = int(time.time())
+
+    def strike() -> None:
+        gone = 'systemctl kill --signal KILL "$1"; while [ -d "/proc/$2" ]; do sleep 0.01; done'
+        machine.check_output("timeout 5 sh -c %s sh %s %s", gone, unit, pid)
+
+    def prove() -> str:
+        told = machine.check_output("journalctl --quiet --unit %s --output cat --since %s", unit, f"@{before}")
+        assert "status=9/KILL" in told
+        return f"process {pid} of {unit} is gone, killed by signal 9"
+
+    return Strike(strike, prove, nothing)
+
+
+def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Strike:
+    """Stop a unit as an operator would. Without `wait`, the fault counts from the command, not from the unit's exit."""
+
+    def state() -> str:
+        return str(machine.check_output("systemctl show --property ActiveState --value %s", unit))
+
+    def prove() -> str:
+        found = wait_for(state, lambda now: now in ("inactive", "failed"), STOPS_WITHIN)
+        assert found in ("inactive", "failed"), f"{unit} is {found} after {STOPS_WITHIN:g} s of stopping"
+        return f"{unit} is {found}"
+
+    return Strike(
+        lambda: machine.check_output("systemctl stop %s" if wait else "systemctl stop --no-block %s", unit),
+        prove,
+        lambda: machine.check_output("systemctl start %s", unit),
+    )

@@ -1,0 +1,38 @@
+"""Trial results for make bench, one per line. GUESTS_TRIALS sets the number of trials; recorded ones count
+toward it.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+from collections import Counter
+from collections.abc import Iterable
+from pathlib import Path
+
+from tests.support.drift.play import ROOT
+from tests.support.guests.trial import Trial
+
+TRIALS = os.environ.get("GUESTS_TRIALS", "")
+
+
+def _records(scenario: str) -> Path:
+    return ROOT / "tests" / "output" / f"{scenario}.jsonl"
+
+
+def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
+    """Return the faults that still need trials, or `otherwise` outside make bench."""
+    if not TRIALS:
+        return list(otherwise)
+    lines = _records(scenario).read_text().splitlines() if _records(scenario).exists() else []
+    there = Counter(json.loads(line)["fault"] for line in lines)
+    wanted = (one.split(":") for one in TRIALS.split(","))
+    return [fault for fault, times in wanted for _trial in range(int(times) - there[fault])]
+
+
+def keep(scenario: str, done: Trial) -> None:
+    """Record a trial if make bench is running."""
+    if TRIALS:
+        with _records(scenario).open("a") as lines:
+            lines.write(json.dumps(dataclasses.asdict(done)) + "\n")

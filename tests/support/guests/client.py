@@ -1,0 +1,98 @@
+"""An outside client that has a VM write records one by one, and the consistency checks on its responses."""
+
+from __future__ import annotations
+
+import dataclasses
+import itertools
+import threading
+import time
+from collections.abc import Sequence
+
+from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
+
+# A lost SYN is retransmitted after a second, so a longer timeout would measure that delay.
+EVERY_S, PATIENCE_S = 0.05, 0.4
+
+
+@dataclasses.dataclass(frozen=True)
+class Record:
+    """A record that the VM wrote: its number, and the boot that wrote it."""
+
+    number: int
+    boot: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Answer:
+    """A response, and the time at which it was complete."""
+
+    at: float
+    record: Record
+
+
+def parse(line: str) -> Record:
+    """Parse a record in the guest's format."""
+    number, boot = line.split()
+    return Record(int(number), boot)
+
+
+def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
+    """Send one request. Return the body, or an empty string without a complete, successful response."""
+    try:
+        response = request("GET", f"http://{address}/cgi-bin/{what}", patience)
+    except (NotReachedError, NotAnsweredError):
+        return ""
+    return response.body.decode() if response.status == 200 else ""
+
+
+class Client:
+    """Request records in a background thread until stopped."""
+
+    def __init__(self, address: str, patience: float = PATIENCE_S, interval: float = EVERY_S) -> None:
+        self.address = address
+        self._patience = patience
+        self.interval = interval
+        self.answers: list[Answer] = []
+        self._ends = threading.Event()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._thread.start()
+
+    def _run(self) -> None:
+        while not self._ends.wait(self.interval):
+            if told := ask(self.address, "record", self._patience).strip():
+                self.answers.append(Answer(time.monotonic(), parse(told)))
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        """Stop the requests, which would otherwise reach the next VM with this address."""
+        self._ends.set()
+        self._thread.join()
+
+    def end(self) -> list[str]:
+        """Stop the requests, and return the inconsistencies between the responses and the disk."""
+        self.__exit__()
+        # An unwritten block reads as zeros, so its record counts as missing.
+        disk = ask(self.address, "records", 10).replace("\0", "")
+        return wrong(self.answers, [parse(line) for line in disk.splitlines()])
+
+
+def pause(answers: Sequence[Answer]) -> float:
+    """Return the longest gap between two responses."""
+    return max((later.at - earlier.at for earlier, later in itertools.pairwise(answers)), default=0.0)
+
+
+def wrong(answers: Sequence[Answer], disk: Sequence[Record]) -> list[str]:
+    """Return the violations: acknowledged records missing from the disk, or signs of two concurrent instances."""
+    told = [answer.record for answer in answers]
+    found = [f"record {one.number} was acknowledged but is not on the disk" for one in told if one not in disk]
+    boots = [boot for boot, _group in itertools.groupby(one.boot for one in told)]
+    if len(boots) > len(set(boots)):
+        found.append("two instances of the VM responded alternately")
+    written = [boot for boot, _group in itertools.groupby(one.boot for one in disk)]
+    if len(written) > len(set(written)):
+        found.append("two instances of the VM wrote alternately")
+    if [one.number for one in told] != sorted({one.number for one in told}):
+        found.append("a record number was repeated")
+    return found

@@ -1,0 +1,244 @@
+"""The cloud as fault injection tests see it: its VMs, its nodes, and problems that need an operator."""
+
+from __future__ import annotations
+
+import dataclasses
+import subprocess
+import xml.etree.ElementTree as ET
+from collections.abc import Mapping
+from typing import Any
+
+from testinfra.host import Host as Machine
+
+from lab.guest import image
+from lab.hosts import access
+from lab.hosts.plan import BRIDGE, NODE, Host, Lab
+from tests.support.client.rpc import call
+from tests.support.guests import client
+from tests.support.guests.redfish import Boards
+from tests.support.zone import api as ask
+from tests.support.zone import raft
+
+NETWORK, IMAGE, TEMPLATE = "guests", "records", "recorder"
+# The paths of the guest's kernel on every node, and of its empty disk on every front-end.
+KERNEL, DISK = "srv/guest", "var/tmp/guest.img"
+EVERYBODYS, ALL = -2, -1
+RUNNING, POWEROFF = (3, 3), (8, 0)
+# State 1 is a monitored host that is being probed again.
+MONITORED = ("1", "2")
+CALL_S = 20.0
+WAITS = "/run/nebula-vm-failover/waits"
+
+
+def provide(lab: Lab) -> None:
+    """Copy the guest's files to the paths that the templates use."""
+    built = image.built()
+    for host in lab.of(NODE):
+        for name in ("kernel", "initrd"):
+            access.put(lab, host, f"{KERNEL}/{name}", (built / name).read_bytes())
+    for host in lab.of("frontends"):
+        access.put(lab, host, DISK, (built / "disk").read_bytes())
+
+
+def resources(lab: Lab, datastore: str = "default") -> dict[str, Any]:
+    """Return inventory variables that declare the guests' network, image and template."""
+    image = {"PATH": f"/{DISK}", "TYPE": "DATABLOCK", "FORMAT": "raw", "DEV_PREFIX": "vd", "DATASTORE": datastore}
+    return {
+        "one_networks": {
+            NETWORK: {
+                "VN_MAD": "bridge",
+                "BRIDGE": BRIDGE,
+                "AR": {"TYPE": "IP4", "IP": str(lab.subnet[130]), "SIZE": 20},
+            }
+        },
+        "one_images": {IMAGE: image},
+        "one_templates": {
+            TEMPLATE: {
+                "CPU": 0.1,
+                "MEMORY": 96,
+                "DISK": {"IMAGE": IMAGE},
+                "NIC": {"NETWORK": NETWORK, "MODEL": "virtio"},
+                "OS": {"KERNEL": f"/{KERNEL}/kernel", "INITRD": f"/{KERNEL}/initrd", "KERNEL_CMD": "quiet"},
+            }
+        },
+    }
+
+
+def hyperconverged_resources(lab: Lab) -> dict[str, Any]:
+    """Declare an image that names no datastore and a template with a context CD, like inventories/hyperconverged."""
+    declared = resources(lab)
+    del declared["one_images"][IMAGE]["DATASTORE"]
+    declared["one_templates"][TEMPLATE]["CONTEXT"] = {"NETWORK": True}
+    return declared
+
+
+def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
+    """Return inventory variables that give each node a BMC."""
+    address, port = boards.server_address[:2]
+    board = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
+    return {
+        "vm_failover_mode": "act",
+        "vm_failover_board": {
+            **board,
+            "ssl_insecure": 1,
+            "systems_uri": "/redfish/v1/Systems/{{ inventory_hostname }}",
+        },
+    }
+
+
+@dataclasses.dataclass(frozen=True)
+class Guest:
+    """A VM as OpenNebula reports it."""
+
+    number: int
+    name: str
+    state: tuple[int, int]
+    node: str
+    address: str
+    # Whether the VM has left all its earlier nodes. The pool document lacks this information.
+    came: bool
+    # The number of history records: one more for each migration, and for each start from POWEROFF.
+    records: int = 0
+
+    @classmethod
+    def read(cls, item: ET.Element) -> Guest:
+        """Parse a VM's XML document."""
+        stays = item.findall("HISTORY_RECORDS/HISTORY")
+        return cls(
+            int(item.findtext("ID", "")),
+            item.findtext("NAME", ""),
+            (int(item.findtext("STATE", "")), int(item.findtext("LCM_STATE", ""))),
+            stays[-1].findtext("HOSTNAME", "") if stays else "",
+            item.findtext("TEMPLATE/NIC/IP", ""),
+            all(stay.findtext("ETIME") != "0" for stay in stays[:-1]),
+            int(stays[-1].findtext("SEQ", "")) + 1 if stays else 0,
+        )
+
+
+@dataclasses.dataclass
+class Site:
+    """The deployed cloud on which a trial runs."""
+
+    lab: Lab
+    api: str
+    ca: str
+    session: str
+    endpoints: Mapping[str, str]
+    machines: Mapping[str, Machine]
+    boards: Boards | None = None
+    # Seconds in which a VM has to reach the state RUNNING.
+    timeout: float = 120
+
+    def call(self, method: str, *arguments: object) -> Any:
+        """Call the API at the VIP, require success, and return the payload."""
+        answer = call(self.api, method, (self.session, *arguments), CALL_S, self.ca)
+        assert answer.outcome == "acknowledged", f"{method}{arguments}: {answer.reason}"
+        return answer.payload
+
+    def guests(self) -> dict[str, Guest]:
+        """Return all VMs that are not terminated, by name."""
+        pool = ET.fromstring(self.call("one.vmpool.infoextended", EVERYBODYS, ALL, ALL, ALL))
+        return {guest.name: guest for guest in map(Guest.read, pool.iter("VM"))}
+
+    def shell(self, host: str, script: str, timeout: float = 60) -> str:
+        """Run a script as root over a new ssh connection, and return its output. The script has to succeed."""
+        command = access.ssh(self.lab, self.lab.host(host), "sudo", "sh", "-e")
+        done = subprocess.run(command, input=script, capture_output=True, text=True, timeout=timeout, check=False)
+        assert done.returncode == 0, f"{host}: `{script}` exited with {done.returncode}: {done.stderr}"
+        return done.stdout
+
+    def create(self, name: str, wishes: str = "", node: str = "") -> None:
+        """Create a VM from the template. If a node is given, deploy it there regardless of capacity."""
+        pool = ET.fromstring(self.call("one.templatepool.info", EVERYBODYS, ALL, ALL))
+        template = next(int(one.findtext("ID", "")) for one in pool if one.findtext("NAME") == TEMPLATE)
+        number = self.call("one.template.instantiate", template, name, bool(node), wishes, False)
+        if node:
+            self.call("one.vm.deploy", number, self.hosts()[node][0], False, -1, "")
+
+    def instantiate(self, name: str, wishes: str = "", node: str = "") -> Guest:
+        """Create a VM from the template, and wait until its qemu runs."""
+        self.create(name, wishes, node)
+        return self.running(name, node)
+
+    def reaches(self, guest: Guest, state: tuple[int, int], node: str = "", timeout: float = 120) -> Guest:
+        """Wait until a VM has a state, on a certain node if one is given."""
+
+        def there(found: Guest) -> bool:
+            return found.state == state and node in ("", found.node)
+
+        found = ask.wait_for(lambda: self.guests()[guest.name], there, timeout)
+        assert there(found), found
+        return found
+
+    def power_off(self, guest: Guest, action: str = "poweroff-hard") -> Guest:
+        """Power a VM off as a user."""
+        self.call("one.vm.action", action, guest.number)
+        return self.reaches(guest, POWEROFF)
+
+    def start(self, name: str, wishes: str = "", node: str = "") -> Guest:
+        """Create a VM from the template, and wait until it responds."""
+        found = self.instantiate(name, wishes, node)
+        assert ask.wait_for(lambda: client.ask(found.address, "record"), bool, 60), f"{found} does not respond"
+        return found
+
+    def kept(self) -> Guest:
+        """Return the VM named "kept", starting it unless an earlier test has."""
+        return self.running("kept") if "kept" in self.guests() else self.start("kept")
+
+    def running(self, name: str, node: str = "") -> Guest:
+        """Wait until a VM runs, on a certain node if one is given."""
+        number = self.guests()[name].number
+
+        def there(guest: Guest) -> bool:
+            return guest.state == RUNNING and guest.came and node in ("", guest.node)
+
+        found = ask.wait_for(
+            lambda: Guest.read(ET.fromstring(self.call("one.vm.info", number, False))), there, self.timeout
+        )
+        assert there(found), found
+        return found
+
+    def move(self, guest: Guest, node: str) -> Guest:
+        """Live-migrate a VM to a node, unless it is already there."""
+        if guest.node != node:
+            self.call("one.vm.migrate", guest.number, self.hosts()[node][0], True, False, -1, 0)
+        return self.running(guest.name, node)
+
+    def hosts(self) -> dict[str, tuple[int, bool, str]]:
+        """Return each node's ID, whether it is monitored, and its fencing marker."""
+        pool = ET.fromstring(self.call("one.hostpool.info"))
+        return {
+            one.findtext("NAME", ""): (
+                int(one.findtext("ID", "")),
+                one.findtext("STATE") in MONITORED,
+                one.findtext("TEMPLATE/NEBULA_HA_FENCED") or "",
+            )
+            for one in pool.iter("HOST")
+        }
+
+    def leader(self) -> Host:
+        """Return the leader."""
+        leads = raft.leader(ask.servers(list(self.endpoints.values()), self.session))
+        return next(self.lab.host(name) for name, endpoint in self.endpoints.items() if endpoint == leads)
+
+    def waits(self) -> str:
+        """Return the problems that the leader reports as needing an operator."""
+        told = self.machines[self.leader().name].file(WAITS)
+        return str(told.content_string) if told.exists else ""
+
+    def wait_for_api(self, seconds: float = 180) -> None:
+        """Wait until all front-ends follow a leader that responds at the virtual IP."""
+
+        def outcome() -> str:
+            return call(self.api, "one.system.version", (self.session,), CALL_S, self.ca).outcome
+
+        assert ask.wait_until_whole(list(self.endpoints.values()), self.session, seconds) == []
+        assert ask.wait_for(outcome, "acknowledged".__eq__, seconds) == "acknowledged"
+
+    def whole(self, seconds: float = 180) -> None:
+        """Wait until every node is monitored and has no fencing marker."""
+        self.wait_for_api(seconds)
+        found = ask.wait_for(
+            self.hosts, lambda hosts: all(serves and not mark for _number, serves, mark in hosts.values()), seconds
+        )
+        assert all(serves and not mark for _number, serves, mark in found.values()), found

@@ -1,0 +1,65 @@
+"""The qemu processes of VMs, read from this machine's /proc: independent of OpenNebula, libvirt and a node's sshd."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import time
+from pathlib import Path
+
+from lab.hosts.cgroups import groups
+from lab.hosts.plan import NODE
+from tests.support.guests.cloud import Guest, Site
+from tests.support.zone.api import wait_for
+
+# The position of starttime in /proc/PID/stat, after the command's name.
+STARTTIME = 19
+
+
+@dataclasses.dataclass(frozen=True)
+class Process:
+    node: str
+    pid: int
+    # On the clock of time.monotonic().
+    started: float = dataclasses.field(compare=False)
+
+
+def processes(site: Site, guest: Guest) -> list[Process]:
+    """List the VM's qemu processes on all nodes."""
+    found = []
+    for node in site.lab.of(NODE):
+        for pid in groups().pids(node):
+            with contextlib.suppress(OSError):  # the process has ended
+                name, _, fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
+                if "(qemu" in name and f"guest=one-{guest.number}," in Path(f"/proc/{pid}/cmdline").read_text():
+                    since_boot = int(fields.split()[STARTTIME]) / os.sysconf("SC_CLK_TCK")
+                    age = time.clock_gettime(time.CLOCK_BOOTTIME) - since_boot
+                    found.append(Process(node.name, pid, time.monotonic() - age))
+    return found
+
+
+def running(site: Site, guest: Guest) -> Process:
+    """Wait until OpenNebula shows the VM as running, and return its only process."""
+    site.running(guest.name)
+    (process,) = processes(site, guest)
+    return process
+
+
+def restarted(site: Site, guest: Guest, since: float, timeout: float) -> Process:
+    """Wait until the VM runs in a process that was started after `since`, and return that process."""
+    new = wait_for(lambda: any(one.started > since for one in processes(site, guest)), bool, timeout)
+    assert new, f"not restarted within {timeout:.0f} s: {site.guests()[guest.name]}"
+    return running(site, guest)
+
+
+def stays_off(site: Site, guests: list[Guest], seconds: float) -> None:
+    """Require that none of the VMs is started for this long."""
+    assert wait_for(lambda: [guest.name for guest in guests if processes(site, guest)], bool, seconds) == []
+
+
+def kill(site: Site, guest: Guest, signal: str = "KILL") -> None:
+    """Send a signal to the VM's qemu from inside its node, and wait until the process has ended."""
+    (process,) = processes(site, guest)
+    site.shell(process.node, f"kill -s {signal} $(cat /run/libvirt/qemu/one-{guest.number}.pid)")
+    assert wait_for(lambda: process not in processes(site, guest), bool, 30)

@@ -1,0 +1,293 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Hosts and oned, as OpenNebula 7.4 behaves. Shares no logic with the HA manager."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from random import Random
+
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import HistoryRecord
+
+TICK_S = 4
+ONEADMIN, USER, MANAGER, NOBODY = 0, 5, 7, -1
+# LCM states. A powered-off VM has LCM_INIT.
+OFF, BOOT, RUNNING, MIGRATE, UNKNOWN, SHUTDOWN, BOOT_POWEROFF, BOOT_FAILURE = 0, 2, 3, 4, 16, 18, 20, 36
+MOVE_OFF, MOVE_OFF_FAILURE, MOVE_UNKNOWN, MOVE_UNKNOWN_FAILURE = 43, 44, 60, 61
+RETRIES = {BOOT_FAILURE: BOOT, MOVE_OFF_FAILURE: MOVE_OFF, MOVE_UNKNOWN_FAILURE: MOVE_UNKNOWN}
+FAILURES = {state: failure for failure, state in RETRIES.items()}
+BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN)
+UP = (RUNNING, UNKNOWN)
+# Actions in the history.
+MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
+BACKED_UP = 50
+
+
+@dataclass(eq=False)
+class Host:
+    """A node, its agent, and what the zone records about it."""
+
+    id: int
+    powered: bool = True
+    booted: int = 0
+    # The end of each current fault.
+    faults: dict[str, int] = field(default_factory=dict)
+    # When the storage last came or went, and when the root disk failed.
+    has_storage: bool = True
+    storage_changed: int = 0
+    disk_failed: int = 0
+    reboots_at: int = 0
+    domains: set[int] = field(default_factory=set)
+    outcomes: dict[int, str] = field(default_factory=dict)
+    blocklisted: bool = False
+    armed: bool = True
+    resets_at: int = 0
+    # Whether the host runs and the leader can reach it.
+    reachable: bool = True
+    error: bool = False
+    mark: str = ""
+    waiting: tuple[int, ...] = ()
+    revoked: bool = False
+
+    @property
+    def name(self) -> str:
+        return f"node{self.id}"
+
+    def end(self, vm: int, outcome: str) -> None:
+        """End a domain. The agent counts every end during the host's shutdown as a failure."""
+        if vm in self.domains:
+            self.domains.remove(vm)
+            self.outcomes[vm] = "failed" if self.reboots_at and outcome == "stopped" else outcome
+
+    def power_off(self) -> None:
+        for vm in list(self.domains):
+            self.end(vm, "failed")
+        self.powered = self.reachable = self.armed = False
+        self.reboots_at = self.resets_at = self.disk_failed = 0
+        self.faults.pop("hang", None)
+
+    def power_on(self, ready: int) -> None:
+        if not self.powered and "power" not in self.faults:
+            self.powered, self.booted = True, ready
+
+
+@dataclass(eq=False)
+class Vm:
+    """A VM in oned's database, and what its user wants."""
+
+    id: int
+    priority: int
+    protected: bool
+    history: list[HistoryRecord]
+    state: int = RUNNING
+    # When the driver next makes progress, and its result once it has acted.
+    due: int | None = None
+    result: bool | None = None
+    # Whether the user has stopped the VM, and the host on which the guest did so.
+    stopped: bool = False
+    stopped_on: Host | None = None
+    stop_failed: bool = False
+    # Exceptions to the invariants, until the user's next command.
+    may_start: bool = False
+    may_stay_off: bool = False
+    boots: int = 0
+    resumed_by: int = NOBODY
+    template: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def sender(self) -> int:
+        return self.resumed_by if self.last.action == RESUMED else self.last.user
+
+    @property
+    def last(self) -> HistoryRecord:
+        return self.history[-1]
+
+    def record(self, index: int = -1, **changes: int) -> None:
+        self.history[index] = replace(self.history[index], **changes)
+
+    def want(self, stopped: bool) -> None:
+        self.stopped, self.stopped_on, self.may_start, self.may_stay_off = stopped, None, False, False
+        self.stop_failed = False
+
+
+class Cloud:
+    """The state machine of oned. A driver acts on the host first, and its result arrives a tick later."""
+
+    def __init__(self, random: Random, hosts: int, vms: int, slots: int) -> None:
+        self.random, self.slots, self.now = random, slots, 10_000
+        self.hosts = {number: Host(number) for number in range(hosts)}
+        self.vms = [
+            Vm(number, random.choice((0, 0, 1)), number > 0, [HistoryRecord(0, number % hosts, run_began=1)])
+            for number in range(vms)
+        ]
+        for vm in self.vms:
+            self.host(vm).domains.add(vm.id)
+        self.log: list[str] = []
+
+    def note(self, text: str) -> None:
+        self.log.append(f"{self.now}: {text}")
+
+    def host(self, vm: Vm) -> Host:
+        return self.hosts[vm.last.node]
+
+    def free(self, host: Host) -> int:
+        return self.slots - sum(vm.last.node == host.id for vm in self.vms)
+
+    def writers(self, vm: Vm) -> list[Host]:
+        return [host for host in self.hosts.values() if vm.id in host.domains and not host.blocklisted]
+
+    def _enter(self, vm: Vm, state: int) -> None:
+        vm.state, vm.result = state, None
+        vm.due = self.now + TICK_S * self.random.randint(1, 2) if state in BUSY else None
+        self.note(f"  vm{vm.id} has state {state} on node{vm.last.node}")
+
+    def _add_record(self, vm: Vm, node: int, **values: int) -> None:
+        vm.history.append(HistoryRecord(len(vm.history), node, began=self.now, **values))
+
+    def poweroff(self, vm: Vm, user: int, hard: bool = True) -> bool:
+        if vm.state not in UP and not (hard and vm.state == SHUTDOWN):
+            return False
+        vm.record(action=POWERED_OFF_HARD if hard else POWERED_OFF, user=user)
+        self._enter(vm, SHUTDOWN)
+        return True
+
+    def resume(self, vm: Vm, user: int) -> None:
+        if vm.state == OFF:
+            # oned records a resume under the VM's owner.
+            self._add_record(vm, vm.last.node, action=RESUMED, user=USER, run_began=self.now)
+            vm.resumed_by = user
+            vm.boots += 1
+            self._enter(vm, BOOT_POWEROFF)
+
+    def migrate(self, vm: Vm, target: Host, user: int, live: bool = False) -> None:
+        if vm.state not in ((RUNNING,) if live else (OFF, UNKNOWN)) or target is self.host(vm) or self.free(target) < 1:
+            return
+        if live:
+            vm.record(action=LIVE_MIGRATED, user=user)
+            self._add_record(vm, target.id)
+        else:
+            if vm.state == UNKNOWN:
+                vm.record(action=MIGRATED, user=user, run_ended=self.now)
+                vm.boots += 1
+            self._add_record(vm, target.id, action=MIGRATED, user=user)
+        self._enter(vm, {RUNNING: MIGRATE, OFF: MOVE_OFF, UNKNOWN: MOVE_UNKNOWN}[vm.state])
+
+    def back_up(self, vm: Vm) -> None:
+        """Overwrite the last record, and add a copy that has its action but no user."""
+        last = vm.last
+        vm.record(action=BACKED_UP, user=USER, run_ended=last.run_ended or self.now)
+        ended = self.now if last.run_ended else 0
+        self._add_record(vm, last.node, action=last.action, run_began=self.now, run_ended=ended)
+
+    def retry(self, vm: Vm) -> None:
+        if vm.state in (*BUSY, *RETRIES):
+            self._enter(vm, RETRIES.get(vm.state, vm.state))
+
+    def succeed(self, vm: Vm) -> None:
+        """Apply a driver's success, or `onevm recover --success`."""
+        state = RETRIES.get(vm.state, vm.state)
+        if state in (BOOT, BOOT_POWEROFF):
+            vm.record(action=0, user=NOBODY, run_ended=0)
+            self._enter(vm, RUNNING)
+        elif state in (MIGRATE, MOVE_UNKNOWN):
+            vm.record(run_began=self.now)
+            vm.record(-2, run_ended=vm.history[-2].run_ended or self.now)
+            self._enter(vm, RUNNING if state == MIGRATE else BOOT)
+        elif state in (SHUTDOWN, MOVE_OFF):
+            vm.record(run_ended=self.now)
+            self._enter(vm, OFF)
+
+    def _fail(self, vm: Vm) -> None:
+        if vm.state == SHUTDOWN:
+            # OpenNebula forgets a poweroff that failed.
+            vm.stop_failed |= vm.last.user == USER
+            vm.template["ERROR"] = f"{self.now}: {'CANCEL' if vm.last.action == POWERED_OFF_HARD else 'SHUTDOWN'}: ssh"
+            vm.record(action=0, user=NOBODY)
+            self._enter(vm, RUNNING)
+        elif vm.state == MIGRATE:
+            # If the VM has arrived, it is now a zombie that OpenNebula no longer manages.
+            arrived = vm.id not in self.hosts[vm.history[-2].node].domains and vm.id in self.host(vm).domains
+            if vm.result or arrived:
+                vm.may_start = vm.may_stay_off = True
+            vm.record(-2, run_ended=self.now)
+            self._add_record(vm, vm.history[-2].node, run_began=self.now)
+            self._enter(vm, RUNNING)
+        else:
+            # A user's resume that fails leaves the VM off, as it was.
+            vm.may_stay_off |= vm.sender == USER
+            if vm.state in (BOOT, BOOT_POWEROFF):
+                vm.record(run_ended=self.now)
+            self._enter(vm, FAILURES.get(vm.state, OFF))
+
+    def _act(self, vm: Vm) -> bool:
+        """Carry out an operation on the host."""
+        host = self.host(vm)
+        if not host.reachable:
+            return False
+        if vm.state == SHUTDOWN:
+            hard = vm.last.action == POWERED_OFF_HARD
+            if "libvirt" in host.faults:
+                # The driver takes libvirt's error for a missing domain.
+                return hard
+            host.end(vm.id, "failed" if hard else "stopped")
+            return True
+        if not host.has_storage or host.blocklisted or host.disk_failed:
+            return False
+        if vm.state in (MOVE_OFF, MOVE_UNKNOWN):
+            return True
+        if vm.id in host.domains or "libvirt" in host.faults or host.reboots_at:
+            return False
+        if vm.state == MIGRATE:
+            source = self.hosts[vm.history[-2].node]
+            if not source.reachable or vm.id not in source.domains or "libvirt" in source.faults:
+                return False
+            source.end(vm.id, "migrated")
+        else:
+            assert not vm.stopped or vm.may_start, f"vm{vm.id} is started against its user's stop"
+            vm.want(stopped=False)
+        host.domains.add(vm.id)
+        host.outcomes.pop(vm.id, None)
+        return True
+
+    def run_drivers(self) -> None:
+        for vm in self.vms:
+            if vm.due is None or vm.due > self.now:
+                continue
+            # The driver of a live migration runs on the source.
+            host = self.hosts[vm.history[-2].node] if vm.state == MIGRATE else self.host(vm)
+            if vm.result is None:
+                vm.result = self._act(vm)
+                vm.due = self.now + TICK_S * (1 if host.reachable else self.random.randint(1, 8))
+            elif vm.result and host.reachable:
+                self.succeed(vm)
+            else:
+                self._fail(vm)
+
+    def kill_drivers(self) -> None:
+        """Lose the leader. No other leader continues its operations."""
+        for vm in self.vms:
+            vm.due = vm.result = None
+
+    def probe(self, host: Host, forced: bool = False) -> None:
+        """Monitor a host. Only the change to ERROR makes its VMs UNKNOWN."""
+        own = [vm for vm in self.vms if vm.last.node == host.id]
+        was_error, host.error = host.error and not forced, not host.reachable or "libvirt" in host.faults
+        for vm in own:
+            if not host.error:
+                self._monitor(vm, vm.id in host.domains)
+            elif vm.state == RUNNING and not was_error:
+                self._enter(vm, UNKNOWN)
+
+    def _monitor(self, vm: Vm, runs: bool) -> None:
+        if runs and self.now - max(vm.last.run_began, vm.last.run_ended) < 30:
+            return
+        if runs and vm.state == OFF:
+            self._add_record(vm, vm.last.node, run_began=self.now)
+            vm.want(stopped=False)
+            self._enter(vm, RUNNING)
+        elif runs and vm.state == UNKNOWN:
+            self._enter(vm, RUNNING)
+        elif vm.state in ((BOOT, BOOT_POWEROFF, BOOT_FAILURE) if runs else (SHUTDOWN,)):
+            self.succeed(vm)
+        elif not runs and vm.state in UP:
+            vm.record(action=MONITORED, user=NOBODY, run_ended=self.now)
+            self._enter(vm, OFF)

@@ -1,0 +1,239 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measure the HA manager with 50 nodes and 2,000 VMs (make bench ROUNDS=scale).
+
+The manager is a process of its own. This process is its oned, with recorded documents, and all of its agents.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from contextlib import suppress
+from copy import deepcopy
+from dataclasses import dataclass, replace
+from pathlib import Path
+from xml.etree import ElementTree
+
+from plugins.daemons.vm_failover.account import Account
+from plugins.daemons.vm_failover.agent.protocol import PORT, SHARE, Channel, Order, ProtocolError, Report
+from plugins.daemons.vm_failover.config import Config
+from plugins.daemons.vm_failover.monitor import Observation
+from plugins.daemons.vm_failover.observer import FULL_POLL_S, Observer
+from plugins.daemons.vm_failover.rules import decide
+from plugins.daemons.vm_failover.service import BUSY_S
+from plugins.daemons.vm_failover.state import OFF
+from plugins.module_utils._api.client import Client
+from plugins.module_utils._placement.scheduler import UNKNOWN
+from tests.support.doubles.oned import SESSION, Answering
+from tests.support.programs import installed
+
+NODES, VMS, GROUPS = 50, 2000, 200
+MAX_IDLE_SHARE, MAX_MEMORY_MB, MAX_DECISION_S = 0.05, 200, 1.0
+STARTUP_S = 30.0
+KEY = b"key-of-the-benchmark"
+FIXTURES = Path(__file__).resolve().parents[2] / "unit/fixtures"
+# The recorded VM is minimal. These attributes bring it to the 7.5 kB of a VM with disks, NICs and a context.
+PADDING = "".join(f"<ETH{n}_SETTING><![CDATA[192.0.2.{n}]]></ETH{n}_SETTING>" for n in range(85))
+
+
+def vms_of(node: int) -> range:
+    return range(node, VMS, NODES)
+
+
+def fill(recorded: ElementTree.Element, values: dict[str, object]) -> str:
+    """Return a recorded document with other contents in some elements."""
+    item = deepcopy(recorded)
+    for number, path in enumerate(values):
+        element = item.find(path)
+        if element is None:
+            parent, _slash, tag = path.rpartition("/")
+            element = ElementTree.SubElement(item.findall(parent)[0], tag)
+        element.clear()
+        element.text = f"@{number}@"
+    texts = [str(value) for value in values.values()]
+    return re.sub(r"@(\d+)@", lambda match: texts[int(match[1])], ElementTree.tostring(item, encoding="unicode"))
+
+
+def list_ids(numbers: range) -> str:
+    return "".join(f"<ID>{number}</ID>" for number in numbers)
+
+
+@dataclass
+class Zone(Answering):
+    """A read-only oned. Pairs of VMs are anti-affine, and one name needs Python's widest string representation."""
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        hosts = ElementTree.parse(FIXTURES / "pools/ha3.hostpool.info.mixed.payload.xml").findall("HOST")
+        host = max(hosts, key=lambda one: len(list(one.iter())))
+        vm = ElementTree.parse(FIXTURES / "zone/placement/vmpool.xml").findall("VM")[0]
+        capacity = {"STATE": 2, "HOST_SHARE/MAX_MEM": 2**29, "HOST_SHARE/MAX_CPU": 12800}
+        self.hosts = [
+            fill(host, {"ID": n, "NAME": f"node{n}", "VMS": list_ids(vms_of(n)), **capacity}) for n in range(NODES)
+        ]
+        common = {
+            "STATE": 3,
+            "LCM_STATE": 3,
+            "HISTORY_RECORDS/HISTORY/DS_ID": 0,
+            "TEMPLATE/CONTEXT": PADDING,
+            "USER_TEMPLATE/SCHED_REQUIREMENTS": "HYPERVISOR=kvm | HYPERVISOR=qemu",
+        }
+        self.vms = [
+            fill(
+                vm,
+                {"ID": n, "NAME": f"vm{n}" if n else "\N{ROCKET}", "HISTORY_RECORDS/HISTORY/HID": n % NODES} | common,
+            )
+            for n in range(VMS)
+        ]
+
+    def _hostpool_info(self) -> str:
+        return f"<HOST_POOL>{''.join(self.hosts)}</HOST_POOL>"
+
+    def _vmpool_infoextended(self, _owner: int, first: int, last: int, _state: int) -> str:
+        return f"<VM_POOL>{''.join(self.vms[max(first, 0) : VMS if last < 0 else last + 1])}</VM_POOL>"
+
+    def _vm_info(self, number: int, _decrypt: bool) -> str:
+        return self.vms[number]
+
+    def _vmgrouppool_info(self, *_filter: int) -> str:
+        groups = (
+            f"<VM_GROUP><ID>{n}</ID><NAME>group{n}</NAME><ROLES><ROLE><ID>0</ID><NAME>web</NAME>"
+            f"<POLICY>ANTI_AFFINED</POLICY><VMS>{2 * n},{2 * n + 1}</VMS></ROLE></ROLES><TEMPLATE/></VM_GROUP>"
+            for n in range(GROUPS)
+        )
+        return f"<VM_GROUP_POOL>{''.join(groups)}</VM_GROUP_POOL>"
+
+    def _datastorepool_info(self) -> str:
+        store = "<ID>0</ID><NAME>system</NAME><TEMPLATE><SHARED>YES</SHARED></TEMPLATE>"
+        return f"<DATASTORE_POOL><DATASTORE>{store}</DATASTORE></DATASTORE_POOL>"
+
+    def _clusterpool_info(self) -> str:
+        return "<CLUSTER_POOL/>"
+
+    def _userpool_info(self) -> str:
+        return "<USER_POOL/>"
+
+    def _zone_info(self, _zone: int, _decrypt: bool) -> str:
+        return "<ZONE><TEMPLATE/></ZONE>"
+
+
+def report_of(node: int) -> Report:
+    return Report(time.monotonic(), frozenset(vms_of(node)), storage={SHARE: time.monotonic()})
+
+
+def serve_agent(server: socket.socket, node: int, reports: list[int]) -> None:
+    while True:
+        with server.accept()[0] as connection, suppress(OSError, ProtocolError):
+            channel = Channel(connection, KEY, is_agent=True)
+            while True:
+                channel.receive(Order)
+                channel.send(report_of(node))
+                reports[node] += 1
+
+
+def configure(directory: Path, zone: Zone) -> Config:
+    values = {
+        "endpoint": zone.url,
+        "leads": str(directory / "leads"),
+        "addresses": {f"node{n}": f"127.0.1.{n + 1}" for n in range(NODES)},
+        "boards": {},
+        "witnesses": [],
+        "program": "nebula-vm-failover",
+        "policy": {"reports": False},
+        "waits": str(directory / "waits"),
+        "address_book": str(directory / "addresses.json"),
+    }
+    for name, text in (("config", json.dumps(values)), ("leads", "1"), ("auth", SESSION)):
+        (directory / name).write_text(text)
+    config = Config.read(str(directory / "config"))
+    config.agent_keys.mkdir()
+    for name in config.addresses:
+        (config.agent_keys / name).write_bytes(KEY)
+    return config
+
+
+def measure_share(manager: subprocess.Popen[bytes], seconds: float) -> float:
+    """Return the share of a core that the manager uses in the next seconds."""
+
+    def used() -> float:
+        fields = Path(f"/proc/{manager.pid}/stat").read_text().rpartition(")")[2].split()
+        return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+
+    before, began = used(), time.monotonic()
+    with suppress(subprocess.TimeoutExpired):
+        sys.exit(f"The manager exited with status {manager.wait(seconds)}.")
+    return (used() - before) / (time.monotonic() - began)
+
+
+def measure_decisions(config: Config) -> tuple[float, dict[str, float]]:
+    """Return the CPU seconds for reading the whole zone, and for the decision in each situation."""
+    oned = Client(config.endpoint, SESSION, 60.0)
+    reports = {f"node{n}": report_of(n) for n in range(NODES)}
+    began = time.thread_time()
+    healthy = Observer(config, oned, Account(oned)).read(Observation(reports=reports, last_reports=reports))
+    reading = time.thread_time() - began
+    fenced = replace(
+        healthy,
+        guests=[replace(guest, state=UNKNOWN) if guest.node == 0 else guest for guest in healthy.guests],
+        marks={"node0": OFF},
+        unresponsive={"node0": 20.0},
+        reports={name: report for name, report in reports.items() if name != "node0"},
+    )
+    lost = {name: replace(one, running=frozenset(), failed=one.running) for name, one in reports.items()}
+    situations = {
+        "all VMs run": (healthy, 0),
+        "a node is fenced": (fenced, VMS // NODES),
+        "cold start": (replace(healthy, reports=lost, last_reports=lost), VMS),
+    }
+    seconds = {}
+    for name, (state, expected) in situations.items():
+        began = time.thread_time()
+        steps = decide(state, config.policy).steps
+        seconds[name] = time.thread_time() - began
+        if len(steps) != expected:
+            sys.exit(f"Expected {expected} steps if {name}, but the decision has {len(steps)}.")
+    return reading, seconds
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(prefix="nebula-bench-") as directory, Zone() as zone:
+        config, reports = configure(Path(directory), zone), [0] * NODES
+        for node, address in enumerate(config.addresses.values()):
+            arguments = socket.create_server((address, PORT)), node, reports
+            threading.Thread(target=serve_agent, args=arguments, daemon=True).start()
+        print(f"{NODES} nodes, {VMS} VMs ({sum(map(len, zone.vms)) / 1e6:.0f} MB), {GROUPS} VM groups", flush=True)
+        reading, decisions = measure_decisions(config)
+        for name, seconds in decisions.items():
+            print(f"Decision, {name}: {seconds:.3f} s of CPU (target: {MAX_DECISION_S:g} s)")
+        print(f"Reading the whole zone: {reading:.2f} s of CPU", flush=True)
+        files = {"VM_FAILOVER_CONFIG": f"{directory}/config", "VM_FAILOVER_AUTH": f"{directory}/auth"}
+        manager = subprocess.Popen([sys.executable, installed("vm_failover", "cli")], env={**os.environ, **files})
+        try:
+            measure_share(manager, STARTUP_S)
+            print(f"CPU after a change: {measure_share(manager, BUSY_S - STARTUP_S):.1%} of a core", flush=True)
+            measure_share(manager, 10.0)
+            zone.calls.clear()
+            idle = measure_share(manager, FULL_POLL_S)
+            memory = int(Path(f"/proc/{manager.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1000
+        finally:
+            manager.terminate()
+            manager.wait()
+    if "vmpool.infoextended" not in zone.calls:
+        # The manager reads all VMs less often on a busy host. Count the worst case.
+        idle += reading / FULL_POLL_S
+    print(f"CPU when idle: {idle:.1%} of a core (target: {MAX_IDLE_SHARE:.0%}), {len(zone.calls)} calls a minute")
+    print(f"Peak memory: {memory:.0f} MB (target: {MAX_MEMORY_MB} MB)")
+    print(f"Reports per agent: {min(reports)} to {max(reports)}")
+    met = idle < MAX_IDLE_SHARE and memory < MAX_MEMORY_MB and max(decisions.values()) < MAX_DECISION_S
+    return 0 if met and min(reports) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

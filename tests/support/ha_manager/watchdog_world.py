@@ -1,0 +1,276 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The real Watchdog, Leases and StorageLease in a simulated cloud of one node and three front-ends.
+
+The clocks, the device, the network and the zone are fakes. The storage is a directory that can be made unreachable.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import Future
+from contextlib import suppress
+from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import urlsplit
+
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, leases
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import watchdog
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import DIRECTORY, StorageLease
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.service import RELEASE_TIMEOUT_S
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.monitor import Link, Sample
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.pause import PAUSE_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+
+NODE = "node1"
+FRONTENDS = ("fe1", "fe2", "fe3")
+SILENCE_S = 8
+BOOT_S = 15
+
+
+class NoResponseError(CallError):
+    def __init__(self):
+        Exception.__init__(self, "no response")
+
+
+class Device:
+    """The kernel's watchdog. Opening feeds it, and so does a close without the magic character."""
+
+    name, timeout = "watchdog0", 10
+
+    def __init__(self, world):
+        self.world = world
+        self.deadline = None
+        self.held = False
+
+    def open(self, _timeout, _preferred):
+        assert not self.held
+        self.held = True
+        self.feed()
+        return self
+
+    def is_running(self, name):
+        return name == self.name and self.deadline is not None
+
+    def feed(self):
+        self.deadline = self.world.now + self.timeout
+
+    def stop(self):
+        self.deadline, self.held = None, False
+
+    def abandon(self):
+        if self.held:
+            self.feed()
+        self.held = False
+
+
+class Executor:
+    """Runs calls at once. Those for the storage hang while it is down, and finish late."""
+
+    def __init__(self, world):
+        self.world = world
+
+    def __enter__(self):
+        return SimpleNamespace(map=map)
+
+    def __exit__(self, *_failure):
+        return None
+
+    def submit(self, work):
+        future = Future()
+        self.world.pending.append((future, work))
+        self.world.serve_storage()
+        return future
+
+
+class Frontend:
+    """A oned, and the part of the HA manager that drives Leases as fencing.py does."""
+
+    def __init__(self, world, name):
+        self.world, self.name = world, name
+        self.term, self.leads, self.session = 1, False, ""
+        self.isolated = False
+        self.restart()
+
+    def restart(self, enabled=True):
+        peers = {name: name for name in FRONTENDS if name != self.name}
+        leads = SimpleNamespace(exists=lambda: self.leads)
+        settings = {"frontends": peers, "share": str(self.world.share), "watchdog": enabled}
+        config = Config(f"http://{self.name}:2633/RPC2", leads, {NODE: NODE}, {}, (), "", Policy(), **settings)
+        self.links = {NODE: Link()}
+        self.leases = leases.Leases(config, self, self)
+        self.sample, self.contact = None, self.world.now
+
+    def raft_status(self):
+        if self.world.caller is not self and (self.isolated or self.world.caller.isolated):
+            raise NoResponseError
+        return SimpleNamespace(state=ServerState.LEADER if self.leads else ServerState.FOLLOWER, term=self.term)
+
+    def call(self, method, *_arguments):
+        if method == "one.zone.info":
+            pause = "operator 1" if self.world.paused else ""
+            return f"<ZONE><TEMPLATE><{PAUSE_ATTRIBUTE}>{pause}</{PAUSE_ATTRIBUTE}></TEMPLATE></ZONE>"
+        template = f"<TEMPLATE><{LEASE_ATTRIBUTE}>{self.world.record}</{LEASE_ATTRIBUTE}></TEMPLATE>"
+        host = f"<ID>0</ID><NAME>{NODE}</NAME><STATE>2</STATE><CLUSTER_ID>0</CLUSTER_ID><HOST_SHARE/>{template}"
+        return f"<HOST_POOL><HOST>{host}</HOST></HOST_POOL>"
+
+    def update_host(self, _number, attributes):
+        if self.isolated:
+            raise NoResponseError
+        self.world.record = attributes[LEASE_ATTRIBUTE]
+        if self.world.loses_responses:
+            raise NoResponseError
+
+    def converse(self):
+        world, link = self.world, self.links[NODE]
+        if not world.up or self.name in world.cut:
+            self.sample = None
+            return
+        self.contact = world.now
+        if world.agent is None:
+            self.sample, link.absent = None, link.absent or world.now
+            return
+        world.agent.obey(self.leases.order(NODE, self.sample))
+        report = world.agent.describe(Report(clock=world.uptime()))
+        self.sample = link.sample = Sample(report, world.now, world.now)
+        link.absent = None
+
+    def manage(self):
+        world, lease = self.world, self.leases.current().get(NODE)
+        silence = world.now - self.contact
+        if lease and lease.revoked and not silence:
+            self.leases.request(NODE, False)
+        elif lease and silence >= SILENCE_S and not world.paused:
+            if lease.expired:
+                assert not world.has_vms, f"{self.name} considers the node reset while it runs a VM"
+                world.fenced.append(world.now)
+            elif not lease.revoked:
+                self.leases.request(NODE, True)
+
+    def update(self):
+        self.world.caller = self
+        with suppress(CallError):
+            self.leases.update()
+
+
+class World:
+    """Time passes in steps of one second."""
+
+    def __init__(self, directory: Path, monkeypatch):
+        self.now = 1000.0
+        self.share, self.state = directory / "share", directory / "watchdog.json"
+        (self.share / DIRECTORY).mkdir(parents=True)
+        # The zone's lease attribute.
+        self.record = ""
+        self.paused = self.loses_responses = False
+        self.managers = self.storage = self.node_storage = True
+        # The front-ends that cannot reach the node.
+        self.cut = set()
+        self.pending = []
+        # The times at which the watchdog reset the node, and at which a leader concluded that it had.
+        self.resets, self.fenced = [], []
+        self.shuffle = lambda _parts: None
+        monkeypatch.setattr(watchdog, "time", SimpleNamespace(monotonic=self.uptime))
+        monkeypatch.setattr(watchdog, "write_durably", Path.write_bytes)
+        monkeypatch.setattr(watchdog, "log", lambda *_message: None)
+        monkeypatch.setattr(leases, "time", SimpleNamespace(monotonic=lambda: self.now))
+        monkeypatch.setattr(leases, "REVOKE_TIMEOUT_S", 0)
+        monkeypatch.setattr(leases, "ThreadPoolExecutor", lambda _workers: Executor(self))
+        monkeypatch.setattr(leader, "Client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
+        self.frontends = {name: Frontend(self, name) for name in FRONTENDS}
+        self.caller = self.leader = self.frontends["fe1"]
+        self.leader.leads = True
+        self.lose_power(boot_s=0)
+
+    def uptime(self):
+        return self.now - self.booted + 5
+
+    @property
+    def up(self):
+        return self.now >= self.booted
+
+    def lose_power(self, boot_s=BOOT_S):
+        self.device, self.agent, self.has_vms = Device(self), None, False
+        self.booted = self.starts = self.now + boot_s
+        self.stopping = None
+
+    def start_agent(self, enabled=True):
+        self.agent = watchdog.Watchdog(self.state, StorageLease(self.share, NODE, ""), enabled, self.device)
+        self.starts = self.stopping = None
+        self.agent.feed(self.has_vms)
+        for frontend in self.frontends.values():
+            frontend.sample = None
+
+    def kill_agent(self, restart_s=2):
+        if self.agent:
+            self.device.abandon()
+            self.agent, self.starts = None, self.now + restart_s
+
+    def stop_agent(self):
+        if self.agent and not self.stopping:
+            self.agent.disable()
+            self.stopping = self.now
+
+    def elect(self, name, deposed=False):
+        """Change the leader. A deposed one is cut off from its peers, and believes that it still leads."""
+        term = max(frontend.term for frontend in self.frontends.values()) + 1
+        for frontend in self.frontends.values():
+            frontend.isolated = deposed and frontend is self.leader and frontend.name != name
+            if not frontend.isolated:
+                frontend.term, frontend.leads = term, frontend.name == name
+                frontend.links, frontend.sample, frontend.contact = {NODE: Link()}, None, self.now
+        self.leader = self.frontends[name]
+
+    def serve_storage(self):
+        while self.storage and self.pending:
+            future, work = self.pending.pop(0)
+            try:
+                future.set_result(work())
+            except OSError as error:
+                future.set_exception(error)
+
+    def _feed(self):
+        if self.agent:
+            self.agent.feed(self.has_vms)
+        if self.agent and self.stopping and not self.agent.armed:
+            self.agent.stop_device()
+            self.agent.store()
+            self.agent = None
+        elif self.agent and self.stopping and self.now - self.stopping >= RELEASE_TIMEOUT_S:
+            self.kill_agent()
+
+    def _renew(self):
+        if self.agent and self.storage and self.node_storage:
+            self.agent.renew()
+
+    def _store(self):
+        if self.agent:
+            self.agent.store()
+
+    def run(self, seconds):
+        for _second in range(seconds):
+            self.now += 1
+            if self.device.deadline is not None and self.now >= self.device.deadline:
+                self.resets.append(self.now)
+                self.lose_power()
+            if self.starts is not None and self.now >= self.starts:
+                self.start_agent()
+            parts = [self._feed, self._renew, self._store, self.serve_storage]
+            for frontend in self.frontends.values():
+                if self.managers and frontend.leads:
+                    parts += [frontend.converse, frontend.update] if self.now % 2 else [frontend.converse]
+            self.shuffle(parts)
+            for part in parts:
+                part()
+            for frontend in self.frontends.values():
+                if self.managers and frontend.leads:
+                    frontend.manage()
+
+    def set_managers(self, running):
+        if running and not self.managers:
+            for frontend in self.frontends.values():
+                frontend.restart()
+        self.managers = running

@@ -1,0 +1,116 @@
+"""Kill points match real tasks, are reproducible from a seed, and can be parsed from their printed form."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.support.interrupt.moments import DELICATE, DEPLOYMENT, JOIN, Moment, Trial, few, many
+from tests.support.interrupt.progress import Event, Step, due, reached, read, steps
+
+ROLES = Path(__file__).resolve().parents[3] / "roles"
+MACHINES = ("a", "b", "c")
+STEPS = [Step(f"common : step {number}", number / 10, number % 2 == 0) for number in range(40)]
+EVENTS = [
+    Event(10.0, "one : first"),
+    Event(11.0, "one : first", "a"),
+    Event(12.0, "one : first", "b", True),
+    Event(12.5, "one : second"),
+    Event(13.0, "one : second", "a"),
+    Event(13.5, "one : first"),
+    Event(15.0, "one : first", "a"),
+]
+
+
+def names(tasks: object) -> set[str]:
+    """Return the names of all tasks in a file, including those in blocks."""
+    if isinstance(tasks, list):
+        return set().union(*map(names, tasks))
+    return {str(tasks.get("name"))} | names(tasks.get("block", [])) if isinstance(tasks, dict) else set()
+
+
+@pytest.mark.parametrize("task", [stretch.task for known in DELICATE.values() for stretch in known])
+def test_critical_tasks_exist_in_the_roles(task: str) -> None:
+    """A run that never reaches its kill point proves nothing, so renaming such a task must fail here."""
+    role, _, name = task.partition(" : ")
+    there = set().union(*(names(yaml.safe_load(path.read_text())) for path in (ROLES / role / "tasks").rglob("*.yml")))
+    assert name in there
+
+
+def test_partial_last_line_is_ignored() -> None:
+    """The run may be killed while it writes."""
+    line = '{"at": 10.0, "task": "one : first", "host": "", "changed": false}\n'
+    assert read(line + line[:20]) == [EVENTS[0]]
+    assert read("") == []
+
+
+def test_reached_returns_time_of_task_start_or_nth_result() -> None:
+    assert reached(EVENTS, "one : first", 0) == 10.0
+    assert reached(EVENTS, "one : first", 2) == 12.0
+    assert reached(EVENTS[:2], "one : first", 2) is None
+    assert reached(EVENTS, "one : third", 0) is None
+
+
+def test_kill_delay_is_capped_at_the_end_of_its_task() -> None:
+    """The host may be faster than the one on which the delay was chosen."""
+    assert due(EVENTS, "one : first", 0, 0.5) == 10.5
+    assert due(EVENTS, "one : first", 0, 60.0) == 12.5
+    assert due(EVENTS[:3], "one : first", 0, 60.0) == 70.0
+    assert due(EVENTS[:2], "one : first", 2, 0.5) is None
+
+
+def test_steps_list_each_task_once_with_its_duration() -> None:
+    assert steps(EVENTS) == [Step("one : first", 2.5, True), Step("one : second", 1.0, False)]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_short_selection_kills_one_deployment_at_each_critical_step(seed: int) -> None:
+    """The kill points are in run order, and a host loses power at exactly one of them."""
+    (trial,) = few(seed, MACHINES)
+    assert [moment.task for moment in trial.moments] == [stretch.task for stretch in DELICATE[DEPLOYMENT]]
+    assert Counter(bool(moment.off) for moment in trial.moments) == {True: 1, False: 3}
+    assert few(seed, MACHINES) == [trial]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_kill_point_follows_the_addition_of_a_second_server(seed: int) -> None:
+    """The first result is the seed. With it alone, the next run copies no database and misses its kill point."""
+    (trial,) = few(seed, MACHINES)
+    results = {moment.task: moment.results for moment in trial.moments}
+    assert results["frontend : Add the front-ends to the new zone"] > 1
+
+
+def test_different_seeds_give_different_trials() -> None:
+    assert len({str(few(seed, MACHINES)) for seed in range(20)}) > 15
+
+
+@pytest.mark.parametrize("count", [8, 20, 33])
+def test_long_selection_covers_critical_and_changing_steps(count: int) -> None:
+    """Deployment and join get equal shares, no step repeats, and a host loses power in a third of the trials."""
+    trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
+    assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
+    assert len(trials) == count
+    assert len({(trial.of, trial.moments[0].task) for trial in trials}) == count
+    delicate = {stretch.task for known in DELICATE.values() for stretch in known}
+    drawn = [trial for trial in trials if trial.moments[0].task not in delicate]
+    assert len(drawn) == count - 8
+    changing = {step.task: step.seconds for step in STEPS if step.changed}
+    assert all(trial.moments[0].delay <= changing[trial.moments[0].task] for trial in drawn)
+    assert abs(sum(1 if trial.of == JOIN else -1 for trial in drawn)) <= 1
+    assert sum(bool(trial.moments[0].off) for trial in trials) == count // 3
+
+
+def test_trial_round_trips_through_its_printed_form() -> None:
+    """The printed form is how a trial is repeated."""
+    for trial in (*few(3, MACHINES), *many(3, 20, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)):
+        assert Trial.read(str(trial)) == trial
+    assert Moment.read("one : first + 0.5 s") == Moment("one : first", 0, 0.5)
+
+
+@pytest.mark.parametrize("words", ["", "upgrade: one : first + 1 s", "join: one : first", "join: one : first, a off"])
+def test_malformed_trial_is_rejected_with_a_syntax_hint(words: str) -> None:
+    with pytest.raises(ValueError, match=r"begin with|write it like"):
+        Trial.read(words)

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The listening sockets of a host, as ss reports them."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from testinfra.host import Host
+
+from plugins.module_utils._network import ports
+
+COMMAND = "ss --no-header --listening --tcp --udp --numeric --processes"
+WILDCARDS = {"0.0.0.0", "*", "::"}  # noqa: S104
+FIRST_EPHEMERAL_PORT = 32768
+# Clients of the operating system that own a listening socket: time, DHCP and NFS.
+SYSTEM_PROCESSES = {"chronyd", "dhclient", "rpcbind", "rpc.statd"}
+
+
+class Listener(NamedTuple):
+    """A listening socket. The address is None for all addresses."""
+
+    protocol: str
+    address: str | None
+    port: int
+    processes: frozenset[str]
+
+
+def parse_listener(line: str) -> Listener:
+    """Parse a line of ss. gRPC binds an IPv4 address on an IPv6 socket, shown as [::ffff:192.0.2.1]."""
+    protocol, _state, _received, _sent, local, *_rest = line.split()
+    address, _colon, port = local.rpartition(":")
+    address = address.partition("%")[0].strip("[]").removeprefix("::ffff:")
+    processes = frozenset(re.findall(r'\("([^"]+)"', line))
+    return Listener(protocol, None if address in WILDCARDS else address, int(port), processes)
+
+
+def is_service(listener: Listener) -> bool:
+    """Exclude system clients, and the ephemeral ports of UDP clients and of the kernel (NFS callbacks)."""
+    if listener.processes & SYSTEM_PROCESSES:
+        return False
+    return listener.port < FIRST_EPHEMERAL_PORT or (listener.protocol == "tcp" and bool(listener.processes))
+
+
+def list_listeners(host: Host) -> set[Listener]:
+    """List the sockets of the host's services."""
+    return set(filter(is_service, map(parse_listener, host.check_output(COMMAND).splitlines())))
+
+
+def fits(claim: ports.Claim, listener: Listener) -> bool:
+    """Check the port and the protocol, and that the socket is bound to no more addresses than the table says."""
+    return (
+        listener.port == claim.number
+        and listener.protocol in claim.port.protocols
+        and claim.address in (None, listener.address)
+    )

@@ -1,0 +1,222 @@
+"""Database backups with the real restic and MariaDB, and their reconciliation with the existing VMs."""
+
+import base64
+import xml.etree.ElementTree as ET
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane, system
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, Command, run
+
+from tests.support.doubles.mariadb import Server, needs_mariadb, reject_tls
+from tests.support.pace import TIMEOUT_S
+
+from .documents import vm
+
+pytestmark = needs_mariadb
+NODES = ("node1", "node2")
+NAMED = ("user", "group", "cluster", "datastore", "zone", "host", "image", "network")
+VM_COLUMNS = ("uid", "gid", "state", "lcm_state", "resched", "owner_u", "group_u", "other_u")
+SCHEMA = [
+    *(f"{kind}_pool (oid INT PRIMARY KEY, name VARCHAR(128) UNIQUE, body MEDIUMTEXT)" for kind in NAMED),
+    f"vm_pool (oid INT PRIMARY KEY, name TEXT, body TEXT, short_body TEXT, {' INT, '.join(VM_COLUMNS)} INT)",
+    "history (vid INT, seq INT, body MEDIUMTEXT, stime INT, etime INT, PRIMARY KEY (vid, seq))",
+    "schedaction_pool (oid INT PRIMARY KEY, body MEDIUMTEXT, time INT, done INT)",
+    "pool_control (tablename VARCHAR(32) PRIMARY KEY, last_oid BIGINT UNSIGNED)",
+    "db_versioning (oid INT PRIMARY KEY, version TEXT, timestamp INT)",
+    "user_quotas (user_oid INT PRIMARY KEY, body MEDIUMTEXT)",
+    "plan_pool (cid INT PRIMARY KEY, state INT, body MEDIUMTEXT)",
+    "logdb (log_index INT PRIMARY KEY, applied BOOLEAN)",
+    "system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)",
+]
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("backup") / "db")
+    yield server
+    server.stop()
+
+
+def add(database, kind, oid, name, body=""):
+    document = f"<X><ID>{oid}</ID><NAME>{name}</NAME>{body or '<TEMPLATE/>'}</X>"
+    database.write(f"{kind}_pool", {"oid": oid, "name": name, "body": document})
+
+
+def add_vms(database, *records):
+    for record in records:
+        parsed = Vm.parse(record)
+        database.write("vm_pool", {"oid": parsed.id, "body": serialize(record), "state": parsed.state})
+        database.write("pool_control", {"tablename": "vm_pool", "last_oid": parsed.id})
+
+
+def create(server, name):
+    tables = "".join(f"CREATE TABLE {table};" for table in SCHEMA)
+    server.sql(f"CREATE OR REPLACE DATABASE {name} CHARACTER SET utf8mb4; USE {name}; {tables}")
+    database = Database(str(server.socket), name)
+    database.write("db_versioning", {"oid": 0, "version": "7.4.0", "timestamp": 1})
+    for kind in ("user", "group", "cluster", "datastore", "zone", "image"):
+        add(database, kind, 0, "first")
+    for node in NODES:
+        add(database, "host", int(node[-1]), node, "<TEMPLATE><NEBULA_HA_FENCED>off</NEBULA_HA_FENCED></TEMPLATE>")
+    database.write("pool_control", {"tablename": "host_pool", "last_oid": 2})
+    return database
+
+
+@pytest.fixture
+def saved(server):
+    return create(server, "saved")
+
+
+@pytest.fixture
+def current(server):
+    return create(server, "current")
+
+
+@pytest.fixture(scope="module")
+def repository(tmp_path_factory):
+    environment = {"RESTIC_PASSWORD": "a-long-password", "RESTIC_CACHE_DIR": str(tmp_path_factory.mktemp("cache"))}
+    repository = Repository(str(tmp_path_factory.mktemp("restic")), environment, as_oneadmin=False)
+    repository.identify(create=True)
+    return repository
+
+
+def observe(running=(), stored=()):
+    """Build a survey from the records in VMs' directories, and the node of each running VM."""
+    survey = Survey()
+    for oid, node in dict(running).items():
+        survey.add_node(node, f"domain {oid:08}-0000-0000-0000-000000000000 one-{oid}\n")
+    for record in stored:
+        oid = record.findtext("ID")
+        survey.add_node("node1", f"directory 0/{oid}/ {base64.b64encode(ET.tostring(record)).decode()}\n")
+        survey.add_rbd([f"one/one-0-{oid}-0"])
+    return survey
+
+
+def states(database):
+    return {
+        oid: (one.state, one.node) for oid, item in database.documents("vm_pool").items() for one in [Vm.parse(item)]
+    }
+
+
+def last_id(database, table):
+    return database.query("SELECT last_oid FROM {db}.pool_control WHERE tablename = %s", table)[0]["last_oid"]
+
+
+def test_a_backup_counts_only_if_it_can_be_read_back(saved, repository):
+    add(saved, "user", 5, "Jörg 😀", "<TEMPLATE><APP:TIER>x</APP:TIER></TEMPLATE>")
+    control_plane.save_database(saved, repository, ["cloud=a"])
+    add(saved, "user", 6, "damaged", "<TEMPLATE>")
+    with pytest.raises(BackupError, match="Object 6 in the table user_pool"):
+        control_plane.save_database(saved, repository, ["cloud=a"])
+    (backup,) = catalog.list_backups(repository.snapshots())
+    with saved.scratch_copy("copy", repository.stream(backup.id), 1) as copy:
+        assert [user.findtext("NAME") for user in copy.documents("user_pool").values()] == ["first", "Jörg 😀"]
+        assert copy.identify() == saved.identify()
+    assert not copy.tables()
+
+
+def test_a_database_is_copied_after_the_clock_was_stepped_back(saved, tmp_path, monkeypatch):
+    reject_tls(tmp_path)
+    monkeypatch.setattr(system, "PATH", f"{tmp_path}:{system.PATH}")
+    with saved.scratch_copy("copy", saved.dump(), 1) as copy:
+        assert copy.identify() == saved.identify()
+
+
+def test_a_database_is_dumped_although_an_option_file_requires_tls(saved, tmp_path):
+    (tmp_path / "my.cnf").write_text("[client]\nssl-verify-server-cert = on\n")
+    assert b"CREATE TABLE `zone_pool`" in run(replace(saved.dump(), environment={"MARIADB_HOME": str(tmp_path)}))
+
+
+def test_scratch_database_is_refused_without_enough_disk_space(saved):
+    with pytest.raises(BackupError, match="can spare"), saved.scratch_copy("copy", Command(["true"]), 10**9):
+        pass
+
+
+def test_a_failing_producer_fails_the_pipeline():
+    with pytest.raises(BackupError, match="sh failed: disk error"):
+        run(Command(["sh", "-c", "echo half; echo disk error >&2; exit 1"]), Command(["cat"]))
+    with pytest.raises(BackupError, match="false failed"):
+        run(Command(["yes"]), Command(["false"]), timeout=TIMEOUT_S)
+
+
+def test_restore_keeps_the_current_vm_records_and_the_resources_they_use(saved, current):
+    nic = "<NIC><NETWORK_ID>{}</NETWORK_ID></NIC>".format
+    add_vms(saved, vm(1, template=nic(3)), vm(2))
+    add_vms(current, vm(1, "node2", 1, template=nic(3)), vm(2, state=(6, 0)), vm(3, uid=5, template=nic(7)))
+    add(saved, "user", 4, "deleted")
+    add(saved, "network", 3, "prod")
+    for kind, oid, name in (("user", 5, "owner"), ("user", 6, "idle"), ("network", 3, "old"), ("network", 7, "prod")):
+        add(current, kind, oid, name)
+    saved.write("schedaction_pool", {"oid": 0, "body": "<X/>", "time": 1})
+    saved.write("plan_pool", {"cid": -1, "state": 1, "body": "<PLAN><ACTION/></PLAN>"})
+    Merge(saved, current, observe({1: "node2", 3: "node1"}, [vm(2)])).execute(NODES, "")
+    assert states(saved) == {1: (3, "node2"), 2: (6, "node1"), 3: (3, "node1")}
+    assert set(saved.documents("network_pool")) == {3, 7}
+    assert not saved.documents("schedaction_pool")
+    assert saved.query("SELECT body FROM {db}.plan_pool") == [{"body": "<PLAN><ID>-1</ID><STATE>-1</STATE></PLAN>"}]
+    assert last_id(saved, "vm_pool") == 3
+    assert list(report.compare(saved, current)) == ["Users that are lost: idle (6).", "Users that return: deleted (4)."]
+
+
+def test_vm_states_come_from_the_nodes_without_a_current_database(saved):
+    add_vms(saved, vm(1), vm(2), vm(3), vm(4, node="", state=(1, 0)), vm(5, "other9"), vm(6, node="", state=(2, 0)))
+    saved.write("schedaction_pool", {"oid": 0, "body": "<X><REPEAT>-1</REPEAT></X>", "time": 1, "done": -1})
+    running = {1: "node2", 4: "node1", 7: "node3", 9000: "node1"}
+    stored = [vm(1), vm(2), vm(7, "node1", 2, (3, 2), uid=77), vm(8)]
+    outcomes = Merge(saved, None, observe(running, stored)).execute([*NODES, "node3"], "")
+    assert states(saved) == {
+        1: (3, "node2"),  # migrated since the backup
+        2: (8, "node1"),  # powered off since the backup
+        3: (6, "node1"),  # deleted since the backup
+        4: (6, ""),  # deployed since, without a readable record: it must not be deployed again
+        5: (3, "other9"),  # on a host that cannot be observed
+        6: (2, ""),
+        7: (3, "node3"),  # created since, on a node that was added since
+        8: (8, "node1"),
+    }
+    assert saved.documents("vm_pool")[7].findtext("UID") == "0"
+    assert [row["seq"] for row in saved.query("SELECT seq FROM {db}.history WHERE vid = 7")] == [0, 1, 2]
+    assert {host.findtext("NAME") for host in saved.documents("host_pool").values()} == {*NODES, "node3"}
+    assert "FENCED" not in "".join(map(serialize, saved.documents("host_pool").values()))
+    assert saved.query("SELECT done FROM {db}.schedaction_pool")[0]["done"] > 1
+    assert last_id(saved, "vm_pool") > 9000
+    assert "vm4 (4) on node1, VM (9000) on node1" in list(report.describe_vms(outcomes, False))[-1]
+
+
+def test_full_restore_marks_vms_without_disks_for_recreation(saved, current):
+    add_vms(current, vm(1), vm(2, state=(8, 0)), vm(3, state=(8, 0)))
+    survey = observe(stored=[vm(1), vm(3)])
+    survey.rbd.remove("one/one-0-1-0")
+    Merge(saved, current, survey).execute(NODES, "abcd")
+    marks = {oid: one.findtext("TEMPLATE/NEBULA_HA_RECREATE") for oid, one in saved.documents("vm_pool").items()}
+    assert marks == {1: "abcd start", 2: "abcd hold", 3: None}
+
+
+def test_a_vm_on_two_nodes_stops_the_restore():
+    survey = observe({1: "node1"})
+    with pytest.raises(BackupError, match="both node1 and node2"):
+        survey.add_node("node2", f"domain {'0' * 36} one-1")
+
+
+def test_the_restored_zone_starts_paused_in_a_new_term(saved, current):
+    for index, applied in ((1, True), (2, False)):
+        saved.write("logdb", {"log_index": index, "applied": applied})
+    current.write("system_attributes", {"name": "RAFT_STATE", "body": "<TEMPLATE><TERM>50000</TERM></TEMPLATE>"})
+    zone_reset.reset_zone(saved, Config("b", {"b": "http://b", "a": "http://a"}), Snapshot("abcd", 5))
+    zone_reset.reset_raft(saved, current)
+    zone = saved.documents("zone_pool")[0]
+    assert [(one.findtext("ID"), one.findtext("NAME")) for one in zone.iter("SERVER")] == [("0", "b"), ("1", "a")]
+    assert zone.findtext("TEMPLATE/NEBULA_HA_PAUSED").startswith("operator ")
+    assert zone.findtext("TEMPLATE/NEBULA_HA_RESTORED") == "abcd"
+    assert saved.query("SELECT log_index FROM {db}.logdb") == [{"log_index": 1}]
+    assert (
+        int(ET.fromstring(saved.query("SELECT body FROM {db}.system_attributes")[0]["body"]).findtext("TERM")) > 50000
+    )

@@ -1,0 +1,114 @@
+"""The corrections of OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
+
+import json
+import os
+import shutil
+import subprocess
+import xml.etree.ElementTree as ET
+
+import pytest
+
+from tests.support.drift.play import ROOT
+
+from .documents import FILE, RBD, vm
+
+FILES = ROOT / "roles/backup/files"
+MIB = 2**20
+
+
+def ruby(script):
+    return subprocess.run(["ruby", "-I", FILES, "-e", script], capture_output=True, text=True, check=True).stdout
+
+
+@pytest.mark.parametrize(("disks", "driver"), [("0", "ceph"), ("1", "shared"), ("0:1", "")])
+def test_backup_driver_is_chosen_by_disk_type_and_gets_the_vm_record(tmp_path, disks, driver):
+    shutil.copytree(FILES, tmp_path / "lib")
+    for name, first in (("ceph", ""), ("shared", "require_relative '../lib/nebula_ceph_backup'")):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "prebackup").write_text(f"#!/usr/bin/env ruby\n{first}\nprint '{name}', ARGV[1], STDIN.read")
+        (tmp_path / name / "prebackup").chmod(0o755)
+    record = ET.tostring(vm(1, disks=[RBD, FILE]), encoding="unicode")
+    command = [tmp_path / "shared/prebackup", "node:/1", disks]
+    done = subprocess.run(command, input=record, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == ((0, driver + disks + record) if driver else (1, ""))
+
+
+def test_a_logged_script_has_no_credentials():
+    logged = ruby("""
+        module OpenNebula; module DriverLogger
+            def self.report(message) = puts(message)
+            def self.log_function(_severity, message) = puts(message)
+        end; end
+        require 'nebula_backup_secrets'
+        OpenNebula::DriverLogger.report "export RESTIC_PASSWORD='hidden'\\nrestic backup"
+        OpenNebula::DriverLogger.log_function 'ERROR', "export AWS_SECRET_ACCESS_KEY='hid/den'"
+    """)
+    assert "hid" not in logged
+    assert "restic backup" in logged
+
+
+def test_a_full_backup_reads_from_libvirts_job_and_always_ends_it():
+    steps = ruby("""
+        require 'rexml/document'
+        class KVMDomain
+            def initialize
+                @vm = REXML::Document.new('<VM><TEMPLATE><DISK><DISK_ID>0</DISK_ID></DISK></TEMPLATE></VM>').root
+            end
+            %w[fsfreeze fsthaw start_backup stop_backup mkuri].each {|name| define_method(name) {|*| puts name } }
+            def cmd(*) = raise('the storage is full')
+        end
+        require 'nebula_live_backup'
+        begin; KVMDomain.new.backup_full_live('0'); rescue RuntimeError; puts 'failed'; end
+    """)
+    assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
+
+
+def test_an_increment_has_the_changed_and_the_discarded_extents_and_no_others(tmp_path):
+    old, new, increment, merged = (tmp_path / name for name in ("old", "new", "increment", "merged"))
+    data = bytearray(b"o" * 40 * MIB)
+    old.write_bytes(data)
+    changes = {100: b"n" * 7, 2 * MIB: bytes(MIB), 10 * MIB + 1: b"n" * 17 * MIB}
+    changes.update({30 * MIB + 9 * number: b"n" for number in range(1100)})
+    for offset, written in changes.items():
+        data[offset : offset + len(written)] = written
+    new.write_bytes(data[:-MIB] + b"x" * MIB)
+    extents = json.dumps([{"offset": offset, "length": len(written)} for offset, written in changes.items()])
+    ruby(
+        f"require 'nebula_ceph_export'; NebulaCephExport.copy_extents('{new}', JSON.parse('{extents}'), '{increment}')"
+    )
+    assert b"backing" not in subprocess.check_output(["qemu-img", "info", increment])
+    subprocess.run(["qemu-img", "rebase", "-u", "-F", "raw", "-b", old, increment], check=True)
+    subprocess.run(["qemu-img", "convert", increment, merged], check=True)
+    assert (merged.read_bytes() == data) is True
+
+
+def test_a_failed_export_fails_the_driver(tmp_path):
+    (tmp_path / "qemu-img").write_text('#!/bin/sh\necho "no space for $6" >&2; exit 1')
+    (tmp_path / "qemu-img").chmod(0o755)
+    (tmp_path / "backup_rbd.rb").write_text("require 'nebula_ceph_export'")
+    command = ["ruby", "-I", FILES, tmp_path / "backup_rbd.rb", "one/a", "NONE", "one/a@0", tmp_path / "disk"]
+    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CEPH_USER": "one"}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr) == (1, "qemu-img failed: no space for rbd:one/a@0:id=one\n")
+
+
+@pytest.mark.parametrize(
+    ("image", "accepted"),
+    [
+        ("<SOURCE>0a1b2c3d</SOURCE><TEMPLATE><BACKUP_JOB_ID><![CDATA[3]]></BACKUP_JOB_ID></TEMPLATE>", True),
+        ("<TEMPLATE><BACKUP_JOB_ID><![CDATA[3 4]]></BACKUP_JOB_ID></TEMPLATE>", False),
+        ("<SOURCE>0a</SOURCE>", False),
+        ("<BACKUP_INCREMENTS><INCREMENT><SOURCE>latest</SOURCE></INCREMENT></BACKUP_INCREMENTS>", False),
+    ],
+)
+def test_restic_driver_accepts_only_well_formed_ids(image, accepted):
+    printed = ruby(f"""
+        require 'rexml/document'
+        class Restic
+            def initialize(_action, opts = {{}}) = puts(opts[:prefix])
+        end
+        require 'nebula_backup_ids'
+        action = '<A><IMAGE>{image}</IMAGE></A>'
+        begin; Restic.new action, :prefix => 'accepted'; rescue StandardError; puts 'refused'; end
+    """)
+    assert printed.strip() == ("accepted" if accepted else "refused")

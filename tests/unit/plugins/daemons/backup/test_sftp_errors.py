@@ -1,0 +1,74 @@
+"""Errors of an SFTP repository name their cause, with the real OpenSSH as client and server."""
+
+import os
+import socket
+import subprocess
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import commands, system
+from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+
+from tests.support.backup.sftp_server import BackupServer
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the server needs a mount namespace")
+CONFIG = Config("one1", {}, repository="sftp:backup@nas:/srv/backups", public_key="the-public-key")
+RESTIC_ERROR = "restic init failed: Fatal: permission denied"
+
+
+@pytest.fixture(params=[0o002, 0o077], ids=oct)
+def server(request, tmp_path, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", tmp_path / "key"], check=True)
+    (tmp_path / "config").write_text(
+        f"HostName 127.0.0.1\nPort {port}\nUser backup\nIdentityFile {tmp_path}/key\n"
+        f"UserKnownHostsFile {tmp_path}/known_hosts\nStrictHostKeyChecking accept-new\n"
+    )
+    (tmp_path / "ssh").write_text(
+        f'#!/bin/sh\necho ssh >>{tmp_path}/calls\nexec /usr/bin/ssh -F {tmp_path}/config "$@"\n'
+    )
+    (tmp_path / "ssh").chmod(0o700)
+    monkeypatch.setattr(system, "PATH", str(tmp_path))
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    umask = os.umask(request.param)
+    try:
+        with BackupServer("127.0.0.1", port, tmp_path / "server") as server:
+            yield server
+    finally:
+        os.umask(umask)
+
+
+def fail_to_open():
+    with pytest.raises(BackupError) as caught, explained_errors(CONFIG):
+        raise BackupError(RESTIC_ERROR)
+    return str(caught.value)
+
+
+def test_a_rejected_key_is_shown_with_where_to_add_it(server):
+    assert fail_to_open().endswith("~backup/.ssh/authorized_keys there: the-public-key")
+
+
+def test_a_stopped_server_is_tried_and_reported_once(server, tmp_path, monkeypatch):
+    server.stop()
+    monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
+    with pytest.raises(BackupError) as caught:
+        list(commands.check(CONFIG))
+    assert str(caught.value).count("Connection refused") == 1
+    assert (tmp_path / "calls").read_text() == "ssh\n"
+
+
+def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
+    server.authorize((tmp_path / "key.pub").read_text())
+    assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"
+
+
+def test_server_that_sends_no_exit_status_is_usable(tmp_path, monkeypatch):
+    # RFC 4254 only recommends the status. Without it, OpenSSH's client exits with 255 and prints nothing.
+    (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
+    (tmp_path / "ssh").chmod(0o700)
+    monkeypatch.setattr(system, "PATH", str(tmp_path))
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"

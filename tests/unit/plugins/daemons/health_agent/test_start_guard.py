@@ -1,0 +1,348 @@
+# SPDX-License-Identifier: Apache-2.0
+"""oned's start guard, run as by systemd with agents, fake oneds and a real MariaDB; and stopping a stale leader."""
+
+from __future__ import annotations
+
+import json
+import resource
+import signal
+import socket
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import Intervals
+
+from lab.standin.tests.zone import Database
+from tests.support.pace import slowness
+from tests.unit.plugins.daemons.health_agent.harness import AGENT, PATIENCE, Agent, cut, holds, wait_for, zone
+
+# Seconds without a quorum after which a leader is stopped in these tests.
+OUTLIVED = 2.0
+
+
+def fill(agent: Agent, terms: list[int], applied: int) -> None:
+    """Write the Raft log and the zone document to a server's database, and its server ID to oned.conf."""
+    schema = agent.config["database"]["zone_schema"]
+    agent.database.query("DELETE FROM logdb", schema)
+    rows = ", ".join(f"({index}, {term}, 'x', 0, 0, {index <= applied})" for index, term in enumerate(terms, 1))
+    agent.database.query(f"INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), {rows}", schema)
+    servers = "".join(
+        f"<SERVER><ID>{item.server_id}</ID><NAME>{item.name}</NAME><ENDPOINT>{item.endpoint}</ENDPOINT></SERVER>"
+        for item in agent.oned.zone
+    )
+    body = f"<ZONE><ID>0</ID><NAME>z</NAME><STATE>0</STATE><TEMPLATE/><SERVER_POOL>{servers}</SERVER_POOL></ZONE>"
+    agent.database.query("CREATE TABLE IF NOT EXISTS zone_pool (oid INTEGER PRIMARY KEY, body MEDIUMTEXT)", schema)
+    agent.database.query(f"REPLACE INTO zone_pool VALUES (0, '{body}')", schema)
+    conf = f'FEDERATION = [ # SERVER_ID = -1\n  SERVER_ID = "{agent.oned.server_id}" ]\n'
+    Path(agent.config["oned_conf"]).write_text(conf)
+
+
+def processor_seconds() -> float:
+    """Return the CPU time of the child processes that have exited."""
+    spent = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return spent.ru_utime + spent.ru_stime
+
+
+def records(agent: Agent) -> list[int]:
+    """Return the term of each record in a server's log."""
+    rows = agent.database.query(
+        "SELECT term FROM logdb WHERE log_index > 0 ORDER BY log_index", agent.config["database"]["zone_schema"]
+    )
+    return [int(row[0]) for row in rows]
+
+
+def log_of(agent: Agent) -> dict[str, Any]:
+    """Return the log facts that a server's agent reports."""
+    log: dict[str, Any] = agent.get("/status").value["machine"]["log"] or {}
+    return log
+
+
+class Guard:
+    """One run of the start guard, which precedes the start of oned."""
+
+    def __init__(self, agent: Agent, **changes: object) -> None:
+        path = agent.root / f"{agent.name}.guard.json"
+        path.write_text(json.dumps(agent.config | changes))
+        self._notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        place = agent.root / f"{agent.name}.notify"
+        place.unlink(missing_ok=True)
+        self._notify.bind(str(place))
+        self._notify.setblocking(False)
+        self._heard: list[str] = []
+        self.process = subprocess.Popen(
+            [sys.executable, "-I", "-B", str(AGENT), "guard", str(path)],
+            env={"NOTIFY_SOCKET": str(place)},
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+
+    def said(self, seconds: float = PATIENCE) -> str:
+        """Wait for the guard to succeed, and return its stderr."""
+        _nothing, told = self.process.communicate(timeout=seconds)
+        assert self.process.returncode == 0, told
+        return str(told)
+
+    def systemd_heard(self) -> list[str]:
+        """Return all notifications that the guard has sent to systemd so far."""
+        with suppress(BlockingIOError):
+            while True:
+                self._heard.append(self._notify.recv(4096).decode())
+        return self._heard
+
+
+def returned(agents: list[Agent]) -> Agent:
+    """Set up one1 as the leader of term 5, partitioned with two unapplied records, and one2 as that of term 6."""
+    one, two, three = agents
+    fill(one, [4, 5, 5, 5, 5], applied=3)
+    fill(two, [4, 5, 5, 6, 6, 6], applied=6)
+    fill(three, [4, 5, 5, 6, 6, 6], applied=6)
+    one.oned.stop()
+    two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
+    wait_for("the logs", lambda: all(log_of(agent).get("newest") == 6 for agent in (two, three)))
+    return one
+
+
+def test_uncommitted_records_are_removed_before_oned_starts(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one = returned(agents)
+        assert log_of(agents[1])["terms"] == [[0, 0], [1, 4], [2, 5], [4, 6]]
+        said = Guard(one).said()
+        assert "Removing uncommitted records 4 to 5 of term 5: not in the log of one2 from term 6" in said
+        assert records(one) == [4, 5, 5]
+        # A second run finds nothing to verify.
+        assert Guard(one).said() == ""
+
+
+def test_guard_with_fully_applied_log_needs_no_peers_and_little_cpu(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one = agents[0]
+        fill(one, [4, 5, 5], applied=3)
+        cut(agents, one)
+        for agent in agents:
+            agent.oned.stop()
+        before = processor_seconds()
+        assert Guard(one).said() == ""
+        assert processor_seconds() - before < slowness()
+        assert records(one) == [4, 5, 5]
+
+
+def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one = returned(agents)
+        cut(agents, one)
+        for agent in agents[1:]:
+            agent.oned.silent.set()
+        guard = Guard(one)
+        held = wait_for_held(one)
+        assert held["awaited"] == "majority"
+        assert "one2 and one3 do not respond" in held["sentence"]
+        problems = one.get("/health").value["problems"]
+        assert [item["next_step"] for item in problems if item["code"] == "held_back"] == [
+            "Start the unresponsive front-ends or repair the network. oned on one1 then starts automatically."
+        ]
+        wait_for("the guard's status notification", lambda: f"STATUS={held['sentence']}" in guard.systemd_heard())
+        # The guard notifies systemd last, so an agent may already have read the reason for the wait.
+        wait_for(
+            "a timeout extension", lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.systemd_heard())
+        )
+        assert records(one) == [4, 5, 5, 5, 5]
+        guard.process.send_signal(signal.SIGTERM)
+        guard.process.wait(PATIENCE)
+        # The next start continues by itself once the partition heals.
+        guard = Guard(one)
+        wait_for_held(one)
+        for agent in agents:
+            for cable in agent.cables:
+                cable.plug()
+        assert "Removing uncommitted" in guard.said()
+        assert records(one) == [4, 5, 5]
+
+
+def wait_for_held(agent: Agent) -> dict[str, str]:
+    wait_for("the agent to report the wait", lambda: agent.get("/status").value["machine"]["held"])
+    held: dict[str, str] = agent.get("/status").value["machine"]["held"]
+    return held
+
+
+def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one, two, three = agents
+        returned(agents)
+        fill(two, [4, 5, 5], applied=3)
+        fill(three, [4, 5, 5], applied=3)
+        two.oned.state, two.oned.term, two.oned.index = "candidate", 7, 3
+        wait_for("the logs", lambda: all(log_of(agent).get("newest") == 3 for agent in (two, three)))
+        # Otherwise the guard would still see one2 as the leader.
+        wait_for("the candidate", lambda: two.get("/status").value["raft"]["state"] == "candidate")
+        guard = Guard(one)
+        assert wait_for_held(one)["awaited"] == "leader"
+        # one2 has written no record yet, but already counts as the leader of a newer term.
+        two.oned.state = "leader"
+        two.oned.log_term = 5
+        assert "not in the log of" in guard.said()
+        assert records(one) == [4, 5, 5]
+
+
+def test_all_servers_pass_their_guards_after_a_power_failure(folder: Path, databases: list[Database]) -> None:
+    """No oned is running. A host counts as present even if its agent is down too."""
+    with zone(folder, databases) as agents:
+        for agent in agents:
+            fill(agent, [4, 5, 5, 5], applied=3)
+            agent.oned.stop()
+        agents[2].stop()
+        wait_for("the agent to notice that oned stopped", lambda: agents[0].get("/status").value["raft"] is None)
+        for guard in [Guard(agent) for agent in agents]:
+            assert "the zone has no quorum without this server" in guard.said()
+        assert [records(agent) for agent in agents] == [[4, 5, 5, 5]] * 3
+
+
+@pytest.mark.parametrize("why", ["solo", "one server", "no zone yet", "no tables yet"])
+def test_start_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[Database], why: str) -> None:
+    with zone(folder, databases, size=1) as agents:
+        (one,) = agents
+        fill(one, [4, 5, 5, 5], applied=3)
+        one.oned.stop()
+        schema = one.config["database"]["zone_schema"]
+        if why == "solo":
+            Path(one.config["oned_conf"]).write_text("FEDERATION = [\n  SERVER_ID = -1 ]\n")
+        elif why == "no zone yet":
+            one.database.query("DELETE FROM zone_pool", schema)
+        elif why == "no tables yet":
+            one.database.query("DROP TABLE logdb", schema)
+        Guard(one).said()
+
+
+def test_start_guard_waits_for_the_database(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one = returned(agents)
+        later = folder / "later.sock"
+        guard = Guard(one, database=one.config["database"] | {"socket": str(later)})
+        time.sleep(1)
+        assert guard.process.poll() is None
+        later.symlink_to(one.database.socket)
+        assert "Removing uncommitted" in guard.said()
+        assert records(one) == [4, 5, 5]
+
+
+def test_start_guard_removes_no_record_while_oned_is_running(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases) as agents:
+        one = returned(agents)
+        one.oned.start()
+        guard = Guard(one)
+        _nothing, told = guard.process.communicate(timeout=PATIENCE)
+        assert guard.process.returncode == 1
+        assert "an oned is running outside systemd" in told
+        assert records(one) == [4, 5, 5, 5, 5]
+
+
+# A leader without a quorum
+
+
+def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases, limits={"outlived": OUTLIVED}) as agents:
+        one, two, three = agents
+        fill(one, [4, 5, 5, 5], applied=3)
+        cut(agents, one)
+        # The peers' agents are unreachable, but their oneds still follow, so the leader is healthy.
+        holds(lambda: not one.outlived.exists(), 2.5 * OUTLIVED)
+        # Both peers were following at the last poll, at most half the limit ago.
+        two.oned.silent.set()
+        three.oned.silent.set()
+        assert wait_for("the stop marker", one.outlived.exists) > OUTLIVED / 4
+        # Once systemd has stopped oned, the marker must go, or it would stop the next oned too.
+        one.oned.stop()
+        wait_for("the stop marker's removal", lambda: not one.outlived.exists())
+
+
+@pytest.mark.parametrize("why", ["no unapplied records", "the follower state"])
+def test_follower_or_fully_applied_leader_is_not_stopped(folder: Path, databases: list[Database], why: str) -> None:
+    with zone(folder, databases, limits={"outlived": 0.5}) as agents:
+        one, two, three = agents
+        if why == "the follower state":
+            one.oned.state = "follower"
+            wait_for("the follower state", lambda: one.get("/status").value["raft"]["state"] == "follower")
+        fill(one, [4, 5, 5, 5], applied=4 if why == "no unapplied records" else 3)
+        cut(agents, one)
+        for agent in (two, three):
+            agent.oned.silent.set()
+        holds(lambda: not one.outlived.exists(), 3)
+
+
+def test_agent_restarts_do_not_stop_the_leader(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases, limits={"outlived": 1.0}) as agents:
+        one = agents[0]
+        fill(one, [4, 5, 5, 5], applied=3)
+        for agent in [*agents[1:], one]:
+            agent.stop()
+            time.sleep(0.7)
+            assert not one.outlived.exists()
+            agent.start()
+            wait_for("the agent to respond", lambda: agent.says("/status") == 200)  # noqa: B023
+        time.sleep(1.5)
+        assert not one.outlived.exists()
+
+
+# A leader that was frozen
+
+
+def test_frozen_leader_stays_fenced_until_its_oned_restarts(folder: Path, databases: list[Database]) -> None:
+    """The leader misses the election while frozen. After it resumes, its peers tell it to stop oned."""
+    with zone(folder, databases, limits={"outlived": 1.0}) as agents:
+        one, two, three = agents
+        known(agents, "one1")
+        one.freeze()
+        try:
+            # The fences go up before an election, which takes longer than the limit.
+            wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
+            two.oned.state, two.oned.term, three.oned.term = "leader", one.oned.term + 1, one.oned.term + 1
+            wait_for("the new leader", lambda: two.says("/leader") == 200)
+        finally:
+            one.thaw()
+        wait_for("the stop marker", one.outlived.exists)
+        # The old leader may have stepped down, but it is the same oned with the same records.
+        one.oned.state, one.oned.term = "follower", two.oned.term
+        holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
+        one.started("second")
+        wait_for("the fence to be lifted", lambda: fenced(two) == fenced(three) == [])
+        wait_for("the stop marker's removal", lambda: not one.outlived.exists())
+
+
+def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: list[Database]) -> None:
+    with zone(folder, databases, limits={"outlived": 0.5}) as agents:
+        one, two = agents[:2]
+        known(agents, "one1")
+        one.freeze()
+        try:
+            wait_for("the fence", lambda: fenced(two) == ["one1"])
+        finally:
+            one.thaw()
+        wait_for("the fence to be lifted", lambda: fenced(two) == [])
+        assert not one.outlived.exists()
+
+
+def known(agents: list[Agent], leader: str) -> None:
+    """Wait until every agent has heard from all peers and knows the leader."""
+
+    def known_to(agent: Agent) -> bool:
+        health = agent.get("/health").value
+        return (health["leader"] or {}).get("name") == leader and not any(it["failure"] for it in health["servers"])
+
+    since = [time.monotonic()]
+
+    def for_a_while() -> bool:
+        if not all(map(known_to, agents)):
+            since[0] = time.monotonic()
+        # A peer first heard after the leader's last response is no evidence that the leader is unresponsive.
+        return time.monotonic() - since[0] > 2 * Intervals().peers
+
+    wait_for("all agents to know the leader", for_a_while)
+
+
+def fenced(agent: Agent) -> list[str]:
+    """Return the peers that this agent has asked root to block from its oned."""
+    return agent.fence.read_text().split() if agent.fence.exists() else []

@@ -1,0 +1,189 @@
+"""The prober, the exporter's HTTP interface, and the status page in Chromium."""
+
+import base64
+import contextlib
+import json
+import os
+import signal
+import threading
+import time
+from dataclasses import replace
+from http.client import HTTPConnection
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.json_file import write_json
+from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, exporter, prober
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
+from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from selenium.webdriver.common.by import By
+
+from tests.support.client.browser import Visitor
+from tests.support.pace import TIMEOUT_S
+from tests.support.ports import free_port
+from tests.unit.plugins.daemons.monitoring.timeline import ROOT, Timeline, configure, down, vms
+
+HERE = "127.0.0.1"
+SESSION = "oneadmin:pass-word"
+HTML = "<img src=x onerror=alert(1)></td><script>alert(2)</script>"
+
+
+@pytest.fixture
+def config(tmp_path, monkeypatch):
+    monkeypatch.setattr(collector, "TIMEOUT_S", TIMEOUT_S)
+    monkeypatch.setattr(exporter.Handler, "timeout", TIMEOUT_S)
+    probes = complete_probes({"monitoring": {"address": HERE}})
+    return configure(tmp_path, hosts={"fe1": {"address": HERE, "groups": ["caches"]}}, port=free_port(), probes=probes)
+
+
+@pytest.fixture
+def server(config, monkeypatch):
+    script = ROOT / "plugins/daemons/monitoring/status.js"
+    monkeypatch.setitem(exporter.FILES, "/status/status.js", (script, exporter.SCRIPT))
+    write_json(config.login, {"salt": "s", "digest": digest_session(SESSION, "s")})
+    with exporter.Exporter(config) as running:
+        threading.Thread(target=running.serve_forever, daemon=True).start()
+        yield running
+        running.shutdown()
+
+
+@pytest.fixture(scope="module")
+def browser(tmp_path_factory):
+    with contextlib.closing(Visitor(tmp_path_factory.mktemp("home"), HERE, None)) as running:
+        yield running
+
+
+@pytest.fixture
+def visitor(browser):
+    """Provide the shared browser without an earlier test's page and errors."""
+    browser.driver.get("about:blank")
+    browser.errors()
+    return browser
+
+
+def status(config, path, session=""):
+    with contextlib.closing(HTTPConnection(HERE, config.port, timeout=TIMEOUT_S)) as connection:
+        connection.request(
+            "GET", path, headers={"Authorization": f"Basic {base64.b64encode(session.encode()).decode()}"}
+        )
+        return connection.getresponse().status
+
+
+def test_probe_results_and_events_reach_the_collector(config, server):
+    assert collector.fetch(HERE, config.port) == {"msg": "nebula-probes has no results"}
+    probes = complete_probes({"timeout": TIMEOUT_S, "cache": {"address": HERE, "port": str(free_port())}})
+    prober.Prober(replace(config, probes=probes)).run_once()
+    events.record(config.events, "node1", "fenced")
+    found = collector.fetch(HERE, config.port)
+    assert found["looks"]["cache"] == {"failure": "connection refused"}
+    assert [event["message"] for event in found["events"]] == ["fenced"]
+
+
+def test_a_blocked_probe_is_not_repeated_until_it_exits(config, monkeypatch):
+    """On hung FUSE storage, a process outlives SIGKILL."""
+    signal_group, killed = os.killpg, []
+    monkeypatch.setattr(os, "killpg", lambda pid, number: killed.append(pid) if number else signal_group(pid, 0))
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {"share": (lambda: time.sleep(600), 0.1)})
+    probing = prober.Prober(replace(config, probes=complete_probes({})))
+    try:
+        for _round in range(3):
+            probing.run_once()
+            assert json.loads(config.results.read_text())["looks"] == {"share": {"failure": "no response within 0.1 s"}}
+        assert len(killed) == 1
+        signal_group(killed[0], signal.SIGKILL)
+        os.waitid(os.P_PID, killed[0], os.WEXITED | os.WNOWAIT)
+        probing.run_once()
+        assert len(killed) == 2
+    finally:
+        for pid in killed:
+            with contextlib.suppress(ProcessLookupError, ChildProcessError):
+                signal_group(pid, signal.SIGKILL)
+                os.waitpid(pid, 0)
+
+
+def test_outdated_results_are_not_served(config, server):
+    write_json(config.results, {"probed": time.monotonic() - exporter.STALE_S - 1, "looks": {}})
+    assert "outdated" in collector.fetch(HERE, config.port)["msg"]
+
+
+def test_stopped_exporter_does_not_count_as_host_failure(config):
+    assert collector.fetch(HERE, config.port) == {"msg": "nebula-exporter does not respond (connection refused)"}
+
+
+@pytest.mark.parametrize(
+    ("name", "age", "failure", "due"),
+    [("web", 0, None, True), ("login", 100, None, False), ("login", 20, "refused", True), ("login", 120, None, True)],
+)
+def test_costly_probes_run_less_often_until_they_fail(name, age, failure, due):
+    assert prober.is_due(name, age, {"failure": failure}) == due
+
+
+def test_vm_poll_interval_grows_with_the_vm_count():
+    result = {"failure": None, "status": {"vms": [{}] * 2000}}
+    assert [prober.is_due("protection", age, result) for age in (20, 100)] == [False, True]
+
+
+def test_the_configuration_has_no_private_key():
+    pem = "-----BEGIN {0}-----\n{0}\n-----END {0}-----\n"
+    login = {"address": HERE, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}
+    text = json.dumps(complete_probes({"frontend": {"address": HERE, "login": login}}))
+    assert ("CERTIFICATE" in text, "PRIVATE" in text) == (True, False)
+
+
+@pytest.mark.parametrize("path", ["/status/", "/status/status.js", "/status/graphs/hour", "/status/../probes"])
+@pytest.mark.parametrize("session", ["", "oneadmin:wrong", "oneadmin:"])
+def test_status_page_requires_a_login(config, server, path, session):
+    assert status(config, "/status/status.js", SESSION) == 200
+    assert status(config, path, session) == 401
+
+
+@settings(max_examples=100)
+@given(st.one_of(st.text(), st.binary().map(lambda raw: f"Basic {base64.b64encode(b':' + raw).decode()}")))
+def test_authorization_header_parses_to_a_printable_session_or_none(header):
+    session = parse_authorization(header)
+    assert not session or (":" in session and session.isprintable())
+
+
+def test_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
+    cloud = Timeline(tmp_path)
+    cloud.record("node1", f"Restarting {HTML} on node2", HTML)
+    cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
+    server.evaluator.publish(cloud.snapshot)
+    visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status")
+    server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
+    for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
+        visitor.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
+        assert visitor.driver.execute_script("return document.body.innerText").count(HTML) >= 2
+        assert visitor.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
+    assert visitor.errors() == []
+    server.evaluator.page = ""
+    visitor.wait_until("!document.getElementById('stale').hidden")
+
+
+# The ports whose digits are on more than one line.
+SPLIT_PORTS = """
+const split = [], range = document.createRange();
+const texts = document.createTreeWalker(document.querySelector('dl'), NodeFilter.SHOW_TEXT);
+while (texts.nextNode()) for (const port of texts.currentNode.data.matchAll(/:\\d+/g)) {
+    range.setStart(texts.currentNode, port.index);
+    range.setEnd(texts.currentNode, port.index + port[0].length);
+    if (range.getClientRects().length > 1) split.push(port[0]);
+}
+return split;
+"""
+
+
+def test_urls_never_wrap_inside_the_port(config, server, visitor, tmp_path):
+    health = Timeline(tmp_path).run(10).snapshot.health
+    for length in range(1, 30, 3):
+        urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")
+        server.evaluator.page = cloud_page({**health, **urls})
+        visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status/")
+        assert visitor.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
+        for width in (700, 1200):
+            visitor.driver.set_window_size(width, 900)
+            assert visitor.driver.execute_script(SPLIT_PORTS) == [], (length, width)

@@ -1,0 +1,161 @@
+"""A host failure and its symptoms form one incident, which hides no unrelated problems."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import Evaluator
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
+
+from tests.unit.plugins.daemons.monitoring.timeline import Timeline, down, vms
+from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, fails, says
+
+WEB = VmStatus(7, "web", "node1")
+MOVED = VmStatus(7, "web", "node2")
+EXPOSED = MOVED.unprotected("capacity", "would find too little spare capacity")
+
+
+@pytest.fixture
+def cloud(tmp_path):
+    return Timeline(tmp_path).run(20, vms(WEB))
+
+
+def uncovered(cloud):
+    return [line.split('"')[1] for line in cloud.series("nebula_problem") if 'covered="false"' in line]
+
+
+def test_brief_outage_opens_no_incident(cloud):
+    assert cloud.run(30, down("node1")).series("nebula_host_failed") == []
+    assert cloud.run(10).run(30, down("node1")).series("nebula_host_failed") == []
+
+
+def test_incident_reports_vms_fencing_and_restarts(cloud):
+    cloud.run(10, down("node1"), vms(WEB)).record("node1", "node1 was fenced")
+    cloud.run(10, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
+    (incident,) = cloud.run(20, down("node1"), vms(MOVED)).series("nebula_host_failed")
+    for words in ("These VMs ran on it: web (7).", "node1 was fenced.", "on node2.", "Check its power"):
+        assert words in incident
+    assert (uncovered(cloud), cloud.series("nebula_vm_restarted")) == ([], [])
+
+
+@pytest.mark.parametrize("restarted", [False, True])
+def test_incident_accounts_for_migrations_after_the_last_probe(cloud, restarted):
+    cloud.record("node1", "node1 was fenced")
+    if restarted:
+        cloud.record("node1", "Restarting db (8) on node2", "db (8)")
+    cloud.run(40, down("node1"), vms(MOVED, VmStatus(8, "db", "node2" if restarted else "node1")))
+    assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
+
+
+def test_incident_falls_back_to_the_last_known_vm_status(cloud):
+    """A front-end that regains its link causes an election, during which no host reports the VMs."""
+    cloud.run(30, down("node1"), vms(MOVED, VmStatus(8, "db", "node1")))
+    (incident,) = cloud.run(10, down("node1"), vms(), fails("fe1", "protection")).series("nebula_host_failed")
+    assert "These VMs ran on it: db (8)." in incident
+
+
+def test_incident_omits_vms_that_arrive_during_recovery(cloud):
+    cloud.run(60, down("node1")).run(120, fails("node1", "libvirt"))
+    cloud.record("node1", "Restarting new (9) on node1", "new (9)")
+    (incident,) = cloud.run(10, fails("node1", "libvirt")).series("nebula_host_failed")
+    assert "These VMs ran on it: web (7)." in incident
+
+
+def test_incident_lists_a_moved_vm_that_is_still_down(cloud):
+    cloud.run(40, down("node1"), vms(VmStatus(7, "web", "node2", "down", "restart", "keeps failing", "Fix it.")))
+    assert "These VMs ran on it: web (7)." in cloud.series("nebula_host_failed")[0]
+
+
+def test_fenced_host_is_reported_despite_a_quick_reboot(cloud):
+    cloud.record("node1", "node1 was fenced")
+    cloud.record("node1", "Restarting web (7) on node2", "web (7)")
+    (incident,) = cloud.run(40, vms(MOVED)).series("nebula_host_failed")
+    assert "These VMs ran on it: web (7)." in incident
+    assert "node1 responds again" in incident
+    assert cloud.run(60, vms(MOVED)).series("nebula_host_failed") == []
+    assert cloud.run(300, vms(MOVED)).history[-30:] == [cloud.history[-1]] * 30
+
+
+def test_an_incident_lasts_until_the_host_has_recovered(cloud):
+    cloud.run(60, down("node1")).run(300, fails("node1", "libvirt"))
+    assert (len(cloud.series("nebula_host_failed")), uncovered(cloud)) == (1, [])
+    assert cloud.run(50).series("nebula_host_failed") == []
+
+
+def test_problem_that_outlasts_recovery_is_reported_separately(cloud):
+    cloud.run(60, down("node1")).run(900, fails("node1", "libvirt"))
+    assert (cloud.series("nebula_host_failed"), uncovered(cloud)) == ([], ["hypervisor_down"])
+
+
+def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
+    lost = VmStatus(7, "web", "node1", "down", "node_failed", "is on node1", "Bring node1 back.")
+    cloud.run(60, down("node1"), vms(lost), fails("cache1", "cache"))
+    assert sorted(uncovered(cloud)) == ["cache_dead", "vm_down"]
+    assert "Bring node1 back." in cloud.series("nebula_host_failed")[0]
+
+
+def test_incident_does_not_hide_an_earlier_problem(cloud):
+    """The problem also stays unresolved, although the failed host no longer reports it."""
+    cloud.run(120, fails("node1", "libvirt")).run(60, down("node1"))
+    assert uncovered(cloud) == ["hypervisor_down"]
+    assert uncovered(cloud.run(10)) == []
+
+
+def test_a_vm_stays_down_while_its_state_is_unknown(cloud):
+    lost = VmStatus(7, "web", "node1", "down", "restart", "keeps failing", "Fix it.")
+    cloud.run(10, vms(lost)).run(60, vms(), fails("fe1", "protection"))
+    assert sorted(uncovered(cloud)) == ["ha_status_unknown", "vm_down"]
+    assert uncovered(cloud.run(10, vms(WEB))) == []
+
+
+def test_certificate_escalation_keeps_the_earlier_alert(cloud):
+    for days in (20, 3):
+        cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
+    assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
+    assert uncovered(cloud.run(10)) == []
+
+
+@pytest.mark.parametrize(("dead", "blamed"), [("node1", "node1"), ("cache1", "")])
+def test_early_symptom_is_attributed_to_a_failed_host_with_the_matching_role(cloud, dead, blamed):
+    cloud.run(10, vms(EXPOSED)).run(60, down(dead), vms(EXPOSED))
+    assert f'code="vm_unprotected",severity="advice",host="{blamed}"' in cloud.history[-1]
+
+
+def test_a_later_restart_of_a_dead_hosts_vm_is_reported(cloud):
+    cloud.run(600, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
+    assert len(cloud.run(10, down("node1"), vms(MOVED)).series("nebula_vm_restarted")) == 1
+
+
+def test_fencing_before_monitoring_started_is_ignored(tmp_path):
+    cloud = Timeline(tmp_path)
+    cloud.events.append(events.Event(NOW - DAY, "node1", "node1 was fenced"))
+    (incident,) = cloud.run(10, vms(WEB)).run(40, down("node1")).series("nebula_host_failed")
+    assert ("web (7)" in incident, "fenced" in incident) == (True, False)
+
+
+def test_isolated_frontend_reports_no_host_failures(cloud):
+    cloud.run(120, down("fe2", "fe3", "node1", "node2"))
+    assert cloud.series("nebula_host_failed") == cloud.series("nebula_problem") == []
+    assert 'host="fe1"' in cloud.series("nebula_isolated")[0]
+    assert cloud.run(10, down("node1")).series("nebula_host_failed") == []
+
+
+def test_a_restart_of_the_exporter_keeps_the_incident(cloud):
+    cloud.record("node1", "node1 was fenced")
+    before = cloud.run(60, down("node1")).series("nebula_host_failed")
+    cloud.evaluator = Evaluator(cloud.config)
+    assert cloud.run(10, down("node1")).series("nebula_host_failed") == before != []
+
+
+def test_a_damaged_state_file_is_ignored(cloud):
+    cloud.config.state.write_text('{"incidents": 1}')
+    cloud.evaluator = Evaluator(cloud.config)
+    assert len(cloud.run(40, down("node1")).series("nebula_host_failed")) == 1
+
+
+def test_events_are_bounded_and_never_raise(tmp_path, capsys):
+    path = tmp_path / "events.json"
+    path.write_text("")
+    for number in range(events.KEPT + 1):
+        events.record(path, "node1", str(number))
+    assert [one.message for one in events.read(path)] == [str(number + 1) for number in range(events.KEPT)]
+    events.record(tmp_path / "missing" / "events.json", "node1", "lost")
+    assert "Cannot record" in capsys.readouterr().err

@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fencing through Ceph: which addresses are blocklisted, and which writers block a restart."""
+
+from __future__ import annotations
+
+import json
+import random
+from dataclasses import dataclass, field
+from ipaddress import IPv4Address, IPv6Address
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
+from ansible_collections.nebula.ha.plugins.module_utils._fencing.ceph_blocklist import Blocklist, client_ip
+
+from tests.support.ha_manager import simulated_site
+from tests.support.ha_manager.simulated_site import POWEROFF, RUNNING, UNKNOWN
+
+site = simulated_site.site
+DISK, ISO, VIP = "one/one-4-7-0", "one/one-5", "192.0.2.10"
+NODE0 = {"192.0.2.1", "10.1.0.1"}
+UNTIL = "2036-12-22T11:45:33.311485+0000"
+
+
+def link(name, cidr, **flags):
+    """Return an interface as `ip -json address` prints it."""
+    address, length = cidr.split("/")
+    item = {"family": "inet6" if ":" in cidr else "inet", "local": address, "prefixlen": int(length), "scope": "global"}
+    return {"ifname": name, "addr_info": [item | flags]}
+
+
+@dataclass
+class Rack:
+    """The hosts' interfaces, and Ceph's commands with the output of 16.2.15."""
+
+    links: dict
+    watchers: dict
+    locks: dict
+    blocklist: set = field(default_factory=set)
+    rbd_fails: bool = False
+
+    def run(self, *words, **_options):
+        match words:
+            case ("ceph", "osd", "blocklist", "add", address, "315360000"):
+                self.blocklist.add(address)
+            case ("ceph", "osd", "blocklist", "rm", address):
+                self.blocklist.discard(address)
+            case ("ceph", "osd", "blocklist", "ls"):
+                return "".join(f"{one if '/' in one else one + ':0/0'} {UNTIL}\n" for one in self.blocklist)
+            case ("rbd", "status", image, "--format", "json") if not self.rbd_fails:
+                return json.dumps({"watchers": [{"address": one} for one in self.watchers.get(image, ())]})
+            case ("rbd", "lock", "ls", image, "--format", "json") if not self.rbd_fails:
+                return json.dumps([{"address": one} for one in self.locks.get(image, ())])
+            case _:
+                raise CephError("Operation not permitted")
+        return ""
+
+
+@pytest.fixture
+def rack(site, monkeypatch):
+    found = Rack(
+        {f"node{n - 1}": [link("br0", f"192.0.2.{n}/24"), link("eth1", f"10.1.0.{n}/24")] for n in (1, 2)},
+        {DISK: ["10.1.0.1:0/7"], ISO: ["10.1.0.1:0/70", "10.1.0.2:0/80"]},
+        {DISK: ["10.1.0.1:0/7"]},
+    )
+
+    def probe(host, _monitors):
+        return addresses.parse(json.dumps(found.links[host])) if host in found.links.keys() - site.unreachable else None
+
+    monkeypatch.setattr(Ceph, "_run", found.run)
+    monkeypatch.setattr(addresses, "probe", probe)
+    return found
+
+
+def fail_node0(site, bmc=False):
+    """Poll the hosts, then fail node0 and restart the service, which must remember the addresses."""
+    ceph = Ceph("", "", "")
+    site.manager._nodes.book.refresh(site.config.addresses, ceph)
+    site.restart(bmcs=site.config.bmcs if bmc else {}, ceph=ceph, virtual_ips=(VIP,))
+    site.fail_node0()
+
+
+def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, rack, monkeypatch):
+    fail_node0(site)
+    site.poll()
+    assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
+    assert site.cloud.marks == {0: "shut-out 192.0.2.1 10.1.0.1"}
+    site.reconnect()
+    monkeypatch.setattr(ssh, "SSH", ("false",))
+    site.poll(2)
+    assert (rack.blocklist, "libvirt" in site.waits) == (NODE0, True)
+    monkeypatch.setattr(ssh, "SSH", ("true",))
+    site.poll()
+    assert (rack.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
+
+
+def test_addresses_that_another_host_has_or_can_take_are_not_blocklisted(site, rack):
+    rack.watchers = rack.locks = {}
+    rack.links["node0"] += [
+        link("eth1", "2001:db8::1/64"),
+        link("lo", "127.0.0.1/8", scope="host"),
+        link("br0", "fe80::1/64", scope="link"),
+        link("eth2", f"{VIP}/24"),
+        link("virbr0", "192.168.122.1/24"),
+        link("docker0", "172.17.0.1/16"),
+        link("br0", "192.0.2.98/32"),
+        link("br0", "192.0.2.99/24", secondary=True),
+        link("eth3", "198.51.100.7/24", dynamic=True),
+        link("eth4", "203.0.113.1/24"),
+    ]
+    fail_node0(site)
+    rack.links["node1"].append(link("eth4", "203.0.113.1/24"))
+    site.poll(4)
+    assert rack.blocklist == {*NODE0, "2001:db8::1"}
+
+
+@pytest.mark.parametrize("storage", [link("lo", "10.1.0.1/32"), link("eth1", "10.1.0.1/24", dynamic=True)])
+def test_the_source_address_towards_ceph_is_always_fixed(storage):
+    output = f'Welcome\n{json.dumps([storage])}\n[{{"dst":"10.1.0.61","prefsrc":"10.1.0.1"}}]\n'
+    assert addresses.parse(output).fixed == ("10.1.0.1",)
+
+
+def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, rack):
+    site.cloud.marks, rack.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
+    fail_node0(site)
+    site.poll(2)
+    assert rack.blocklist == NODE0
+
+
+@pytest.mark.parametrize("bmc", [False, True])
+@pytest.mark.parametrize(("kind", "client"), [("watchers", "10.1.0.2:0/9"), ("locks", "10.9.9.9:0/9")])
+def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, rack, bmc, kind, client):
+    getattr(rack, kind)[DISK] = [client]
+    site.cloud.guests[8] = (RUNNING, 0)
+    fail_node0(site, bmc)
+    site.poll(8)
+    assert site.cloud.guests == {7: (UNKNOWN, 0), 8: (RUNNING, 1)}
+    assert rack.blocklist == (set() if bmc else NODE0)
+    assert all(part in site.waits for part in ("vm7", DISK, f"ceph osd blocklist add {client}"))
+    rack.blocklist.add(client)
+    site.poll(3)
+    assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
+
+
+def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, rack):
+    rack.watchers[DISK] = ["10.9.9.9:0/9"]
+    fail_node0(site)
+    site.poll(6)
+    site.reconnect()
+    site.cloud.power_off(7)
+    site.cloud.marks[0] += " 7"
+    site.poll(6)
+    site.cloud.calls.clear()
+    site.poll(4)
+    assert (site.cloud.changes, site.cloud.guests[7], DISK in site.waits) == ([], (POWEROFF, 0), True)
+    rack.watchers.clear()
+    site.poll(3)
+    assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
+
+
+def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, rack):
+    rack.locks[DISK] = ["10.1.0.2:0/9"]
+    fail_node0(site)
+    site.poll(6)
+    assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
+
+
+@pytest.mark.parametrize(("bmc", "state"), [(False, (UNKNOWN, 0)), (True, (RUNNING, 1))])
+def test_failed_query_of_disk_writers_blocks_the_restart_unless_the_node_is_off(site, rack, bmc, state):
+    rack.rbd_fails = True
+    fail_node0(site, bmc)
+    site.poll(6)
+    assert (site.cloud.guests[7], "not permitted" in site.waits) == (state, not bmc)
+
+
+def test_a_missing_image_has_no_writers_and_other_errors_are_raised(tmp_path, monkeypatch):
+    (tmp_path / "rbd").write_text('#!/bin/sh\necho "$*" >&2\ncase $* in *missing*) exit 2 ;; esac\nexit 13\n')
+    (tmp_path / "rbd").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    ceph = Ceph("/c", "one", "one")
+    assert ceph.watchers("one/missing") == ceph.lockers("one/missing") == set()
+    with pytest.raises(CephError, match="--conf /c --id one status one/1 --format json"):
+        ceph.watchers("one/1")
+
+
+def random_addresses():
+    """Yield IPv4 and IPv6 addresses, each with the form that it has before a port."""
+    chance = random.Random(1)
+    for _ in range(100):
+        four, six = IPv4Address(chance.getrandbits(32)), IPv6Address(chance.getrandbits(48) << chance.randrange(80))
+        yield from ((four, str(four)), (six, f"[{six}]"))
+
+
+def test_any_blocklist_entry_matches_exactly_its_clients():
+    for address, host in random_addresses():
+        own, neighbour = str(address), str(type(address)(int(address) ^ 1))
+        assert client_ip(f"{host}:0/5") == client_ip(f"v1:{host}:0/5") == own
+        whole, single, wide = (
+            Blocklist.parse(f"{entry} {UNTIL}\nlisted 1 entries\n")
+            for entry in (f"{host}:0/0", f"{host}:0/5", f"cidr:{host}:0/24")
+        )
+        assert (whole.covering([own]), whole.covering([neighbour, "node1"])) == ([own], [])
+        assert (single.covering([own]), single.blocks(f"{host}:0/5"), single.blocks(f"{host}:0/6")) == ([], True, False)
+        assert wide.covering([neighbour]) == [f"{own}/24"]
+
+
+def test_monitor_addresses_are_parsed_in_any_notation():
+    for address, host in [*random_addresses(), ("ceph-1.example.org", "ceph-1.example.org")]:
+        for text in (address, host, f"{host}:3300, {host}:6789", f"[v2:{host}:3300/0,v1:{host}:6789/0]"):
+            found = parse_monitors(f"[global]\n# mon_host = old\n\tmon host = {text} # new\n")
+            assert found == [(str(address), 3300), (str(address), 6789)]

@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The node's guard, with real processes as VMs and a simulated network and Ceph."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from time import sleep
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard as node_guard
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
+
+from tests.support.pace import TIMEOUT_S
+from tests.support.programs import DAEMONS
+
+OWN = "10.1.0.1"
+FRONTENDS = {"192.0.2.11", "192.0.2.12", "192.0.2.13"}
+MONITORS = {OWN, "10.1.0.2", "10.1.0.3"}
+# A qemu test double. It maps the libraries named on its standard input, as qemu does for a disk, even a hot-plugged
+# one.
+QEMU = """
+import mmap, sys
+libraries = [mmap.mmap(file.fileno(), 0) for file in (open(name, "r+b") for name in input().split())]
+print(flush=True)
+sys.stdin.read()
+"""
+
+
+@dataclass
+class Node:
+    """The hosts that the node reaches, and how Ceph responds. The node is a monitor itself."""
+
+    reaches: set = field(default_factory=lambda: FRONTENDS | MONITORS)
+    blocklisted: bool = False
+    wrong_key: bool = False
+    delay: float = 0.0
+    now: float = 1000.0
+
+    def run(self, *words, timeout):
+        assert words == ("ceph", "osd", "blocklist", "ls"), "the guard must not depend on a pool"
+        delay = self.delay if self.reaches >= MONITORS else 300
+        self.now += min(delay, timeout)
+        if self.wrong_key or delay > timeout:
+            raise CephError("failed")
+        return f"{OWN}:0/77 2036\n10.1.0.11:0/0 2036\n" + (f"{OWN}:0/0 2036\n" if self.blocklisted else "")
+
+
+@pytest.fixture
+def node(monkeypatch: pytest.MonkeyPatch) -> Node:
+    found = Node()
+    # The monitors filter pings.
+    monkeypatch.setattr(node_guard, "find_reachable", lambda asked: frozenset(asked) & found.reaches - MONITORS)
+    monkeypatch.setattr(node_guard, "accepts", lambda address, _port: address in {OWN, *found.reaches})
+    monkeypatch.setattr(addresses, "probe", lambda _host: addresses.HostAddresses((OWN,)))
+    monkeypatch.setattr(Ceph, "_run", found.run)
+    monkeypatch.setattr(Ceph, "monitors", lambda _ceph: {address: {3300} for address in MONITORS})
+    monkeypatch.setattr(f"{DAEMONS}.vm_failover.guard.time.monotonic", lambda: found.now)
+    return found
+
+
+@pytest.fixture
+def guests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subprocess.Popen[bytes]]]:
+    """Start the VMs that the guard sees: with a hot-plugged Ceph disk, on other storage, and not OpenNebula's."""
+    library = tmp_path / "librbd.so.1"
+    library.write_bytes(b"library")
+    found = []
+    for name, libraries in (("one-1", library), ("one-2", ""), ("mine", library)):
+        command = [sys.executable, "-Sc", QEMU, f"guest={name},debug-threads=on"]
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        process.stdin.write(f"{libraries}\n".encode())
+        process.stdin.flush()
+        process.stdout.readline()
+        found.append(process)
+        (tmp_path / str(process.pid)).symlink_to(f"/proc/{process.pid}")
+    monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
+    yield found
+    for process in found:
+        process.kill()
+        process.communicate()
+
+
+def running(guests: Sequence[subprocess.Popen[bytes]], wanted: list[bool]) -> list[bool]:
+    """Return which processes run, waiting for signals to take effect."""
+    for _try in range(int(TIMEOUT_S / 0.01)):
+        texts = [Path(f"/proc/{one.pid}/stat").read_text() for one in guests]
+        found = [text.rpartition(")")[2].split()[0] != "T" for text in texts]
+        if found == wanted:
+            break
+        sleep(0.01)
+    return found
+
+
+def turns(node: Node, guard: Guard, number: int, seconds: float = 1.0) -> None:
+    for _turn in range(number):
+        node.now += seconds
+        guard.poll()
+
+
+def begin() -> Guard:
+    return Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), 6.0)
+
+
+ALL, MINE = [True, True, True], [False, False, True]
+
+
+def isolate(node, guests, reaches=()):
+    guard = begin()
+    node.reaches = set(reaches)
+    turns(node, guard, 5)
+    assert running(guests, ALL) == ALL
+    turns(node, guard, 1)
+    assert running(guests, MINE) == MINE
+    return guard
+
+
+@pytest.mark.parametrize("reaches", [FRONTENDS | MONITORS, FRONTENDS, MONITORS])
+@pytest.mark.parametrize("trouble", [{}, {"wrong_key": True}, {"delay": 5}, {"delay": 300}])
+def test_vms_of_a_healthy_node_are_never_frozen(node, guests, capsys, reaches, trouble):
+    vars(node).update(trouble, reaches=reaches)
+    turns(node, begin(), 12)
+    assert (running(guests, ALL), capsys.readouterr().err) == (ALL, "")
+
+
+def test_a_node_that_an_earlier_release_blocklisted_by_mistake_is_not_frozen(node, guests, capsys):
+    node.blocklisted = True
+    turns(node, begin(), 12)
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize(("reaches", "delay"), [((), 0), (["192.0.2.13"], 0), (MONITORS, 0), (MONITORS, 5)])
+def test_vms_of_a_fenced_node_stay_frozen_until_it_leaves_the_blocklist(node, guests, reaches, delay):
+    node.blocklisted, node.delay = True, delay
+    isolate(node, guests, reaches)
+    node.reaches, restarted = FRONTENDS | MONITORS, begin()
+    turns(node, restarted, 25, 5.0)
+    assert running(guests, MINE) == MINE
+    node.blocklisted = False
+    turns(node, restarted, 1)
+    assert running(guests, ALL) == ALL
+
+
+def test_with_a_wrong_key_vms_resume_after_the_leader_had_time_to_clean_up(node, guests):
+    node.wrong_key = True
+    guard = isolate(node, guests)
+    turns(node, guard, 30)
+    node.reaches = FRONTENDS | MONITORS
+    turns(node, guard, 17, 5.0)
+    assert running(guests, MINE) == MINE
+    turns(node, guard, 1, 5.0)
+    assert running(guests, ALL) == ALL
+
+
+@pytest.mark.parametrize(("trouble", "wanted"), [("blocklisted", MINE), ("wrong_key", ALL)])
+def test_stalled_node_freezes_its_vms_before_querying_ceph(node, guests, capsys, trouble, wanted):
+    setattr(node, trouble, True)
+    turns(node, begin(), 1, 30.0)
+    assert capsys.readouterr().err.startswith("<5>This node stalled: freezing one-1, one-2.")
+    assert running(guests, wanted) == wanted
+
+
+def test_a_stall_while_waiting_for_a_ping_is_noticed(node, guests, monkeypatch):
+    def stalling_ping(asked):
+        node.now += 30
+        return frozenset(asked)
+
+    guard, node.blocklisted = begin(), True
+    monkeypatch.setattr(node_guard, "find_reachable", stalling_ping)
+    turns(node, guard, 1)
+    assert running(guests, MINE) == MINE
+
+
+def test_the_shortest_timeout_does_not_turn_every_poll_into_a_stall(node, guests, capsys):
+    guard = Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), node_guard.HEAD_START * 1)
+    turns(node, guard, 3, node_guard.POLL_S)
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize(
+    ("result", "trouble", "wanted"),
+    [
+        ("success", {}, ALL),
+        ("success", {"wrong_key": True}, ALL),
+        ("success", {"blocklisted": True}, [False, True, True]),
+        ("signal", {}, MINE),
+    ],
+)
+def test_stopping_the_guard_resumes_all_but_fenced_vms(node, guests, tmp_path, monkeypatch, result, trouble, wanted):
+    isolate(node, guests)
+    vars(node).update(trouble, reaches=MONITORS)
+    (tmp_path / "config").write_text(json.dumps({"ceph": {"conf": "", "user": "", "pool": ""}}))
+    monkeypatch.setenv("VM_FAILOVER_CONFIG", str(tmp_path / "config"))
+    monkeypatch.setenv("SERVICE_RESULT", result)
+    assert main(["guard", "stopped"]) == 0
+    assert running(guests, wanted) == wanted
+
+
+def test_a_vm_whose_libraries_are_unreadable_counts_as_using_ceph(tmp_path, monkeypatch):
+    monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
+    assert node_guard.may_use_ceph(node_guard.Process(1, "one-1", frozen=True))

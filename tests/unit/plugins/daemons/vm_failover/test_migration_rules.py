@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Live migrations: those that restore VM groups, and those that lose a node or the leader."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import MIGRATING
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import OFF, Action, Policy
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Role, VmGroup
+
+from tests.support.ha_manager.states import (
+    ACTS,
+    LIVE_MIGRATE,
+    NODES,
+    USER,
+    cloud,
+    only,
+    record,
+    report,
+    silence,
+    steps,
+    vm,
+    why_down,
+)
+
+PAIR = VmGroup(0, "web", (Role("web", frozenset({1, 2}), "ANTI_AFFINED"),))
+TOGETHER = replace(cloud(vm(1), vm(2), node1=report(running=[1, 2])), groups=[PAIR])
+ATTEMPT = record(LIVE_MIGRATE, USER), record(node=2, ran=0)
+IN_FLIGHT = vm(1, *ATTEMPT, state=MIGRATING)
+
+
+def test_broken_group_rule_is_repaired_by_one_migration() -> None:
+    step = only(decide(TOGETHER, ACTS))
+    assert (step.action, step.guest, step.target) == (Action.MIGRATE, vm(1), NODES[1])
+    assert steps(replace(TOGETHER, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
+
+
+def test_group_repair_is_skipped_unless_the_cluster_is_stable() -> None:
+    fresh = {**TOGETHER.reports, "node2": report(5.0), "node3": report(5.0)}
+    assert steps(TOGETHER, Policy()) == []
+    assert steps(replace(TOGETHER, paused=True)) == []
+    assert steps(silence(TOGETHER, name="node3", seconds=1.0)) == []
+    assert steps(replace(TOGETHER, reports=fresh)) == []
+    assert steps(replace(TOGETHER, guests=[*TOGETHER.guests, replace(IN_FLIGHT, id=3)])) == []
+
+
+def test_failover_breaks_a_group_rule_unless_it_is_strict() -> None:
+    state = silence(cloud(vm(1, state=UNKNOWN), vm(2, record(node=2)), node2=report(running=[2])), OFF)
+    state = replace(state, nodes=NODES[:2], groups=[PAIR])
+    assert steps(state) == [(Action.MOVE, "vm1")]
+    assert steps(replace(state, groups=[replace(PAIR, strict=True)])) == [(Action.START, "node1")]
+
+
+def test_source_of_a_migration_stays_fenced_until_the_vm_returns() -> None:
+    assert steps(silence(cloud(IN_FLIGHT), OFF)) == []
+
+
+def test_vm_of_a_reverted_migration_fails_over_only_if_the_target_lacks_it() -> None:
+    guest = vm(1, *ATTEMPT, record(ran=10), state=UNKNOWN)
+    assert steps(silence(cloud(guest), OFF)) == [(Action.MOVE, "vm1")]
+    assert "copy that runs on node2" in why_down(silence(cloud(guest, node2=report(running=[1])), OFF))
+    assert "may be running on node2" in why_down(silence(cloud(guest, node2=None), OFF))
+    assert "may be running on node2" in why_down(cloud(guest, node1=report(failed=[1]), node2=None))
+
+
+@pytest.mark.parametrize(
+    ("source", "target", "action"),
+    [
+        pytest.param(report(running=[1]), report(running=[1]), None, id="in progress"),
+        pytest.param(report(running=[1]), report(), Action.RETRY, id="not begun"),
+        pytest.param(report(), report(running=[1]), Action.FINISH, id="arrived"),
+        pytest.param(report(), report(failed=[1]), Action.FINISH, id="crashed on the target"),
+        pytest.param(report(failed=[1]), report(), Action.RETRY, id="crashed on the source"),
+        pytest.param(None, report(running=[1]), None, id="source unknown"),
+        pytest.param(report(running=[1]), None, None, id="target unknown"),
+    ],
+)
+def test_interrupted_migration_is_finished_or_retried(
+    source: Report | None, target: Report | None, action: Action | None
+) -> None:
+    state = cloud(IN_FLIGHT, node1=source, node2=target)
+    assert steps(state) == []
+    assert steps(replace(state, interrupted=frozenset({1}))) == ([(action, "vm1")] if action else [])

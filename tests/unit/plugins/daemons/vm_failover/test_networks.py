@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The HA manager runs the network steps that died with OpenNebula's driver."""
+
+from __future__ import annotations
+
+import base64
+from concurrent.futures import wait
+from dataclasses import dataclass, replace
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, leader, network_drivers, ssh, status
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import MIGRATING, SHUTDOWN_POWEROFF
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.networks import NetworkJob, find_unfinished, plan_jobs
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import BLOCKLISTED, OFF, Policy
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+
+from tests.support.ha_manager import simulated_site
+from tests.support.ha_manager.simulated_site import ADA, BOOT_POWEROFF, RESUME, RUNNING, Site
+from tests.support.ha_manager.states import ACTS, LIVE_MIGRATE, USER, cloud, record, report, silence, vm
+
+site = simulated_site.site
+
+# A node is a directory: `domains` has the output of virsh, and `rules` that of iptables.
+PROGRAMS = {
+    "ssh": 'export NODE=$1 ROOT=$(dirname "$0")/..; PATH=$ROOT/bin:$PATH exec sh -c "$2"',
+    "virsh": 'cat "$ROOT/$NODE/domains"',
+    "sudo": 'test "$*" = "-n iptables -S" && cat "$ROOT/$NODE/rules"',
+}
+DRIVER = """cd "$ROOT/$NODE"
+cat >input
+echo "$NODE ${0#*/vnm/} $*" >>../calls
+until test ! -e hangs; do sleep 0.05; done
+test -e broken && { echo "iptables: No space left" >&2; exit 1; }
+case $0 in */post) echo "-N one-7-0-i" >rules ;; *) : >rules ;; esac
+"""
+CLEAN, POST = "node0 fw/clean node0", "node1 fw/post one-7 node0"
+
+
+@dataclass
+class Rack:
+    """The simulated site, whose VM 7 has a filtered NIC, with mock drivers on its nodes."""
+
+    site: Site
+    root: Path
+
+    @property
+    def calls(self) -> list[str]:
+        return (self.root / "calls").read_text().splitlines()
+
+    def poll(self, times: int = 6) -> None:
+        """Poll, and let the background work of each poll end."""
+        for _time in range(times):
+            self.site.poll(1)
+            steps = self.site.manager._networks
+            wait([*steps._jobs.values(), *steps._audits.values()])
+
+    def interrupt_migration(self) -> None:
+        """Let VM 7 arrive on node1 without a driver."""
+        cloud = self.site.cloud
+        cloud.history(7)[-1].update(ACTION=LIVE_MIGRATE, UID=ADA)
+        cloud.begin(7, (3, MIGRATING), 1, 0, -1)
+        cloud.arrived.add(7)
+        (self.root / "node0/domains").write_text("")
+        (self.root / "node1/domains").write_text("one-7\none-8\n")
+
+    def finish(self, number: int = 7) -> int:
+        return commands.finish_networks(self.site.config, Client(self.site.cloud.url, self.site.session, 5), [number])
+
+    def cause(self) -> str:
+        """Return why `status` does not count VM 7 as protected."""
+        state = status.read_state(self.site.config, Client(self.site.cloud.url, self.site.session, 5))
+        state = replace(state, bmcs=frozenset(self.site.config.addresses))
+        return evaluate(state, ACTS, Setup(frozenset(self.site.config.addresses))).vms[0].cause
+
+
+@pytest.fixture
+def rack(site, tmp_path, monkeypatch):
+    root = tmp_path / "rack"
+    drivers = {f"vnm/{name}/{action}": DRIVER for name in ("fw", "ovswitch") for action in ("post", "clean")}
+    scripts = {**drivers, **{f"bin/{name}": text for name, text in PROGRAMS.items()}}
+    files = {"calls": "", "node0/domains": "one-7\n", "node0/rules": "-N one-7-0-i\n", "node1/rules": ""}
+    for name, text in {**files, **{name: f"#!/bin/sh\n{text}" for name, text in scripts.items()}}.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+        (root / name).chmod(0o755)
+    monkeypatch.setattr(ssh, "SSH", (str(root / "bin/ssh"),))
+    monkeypatch.setattr(network_drivers, "DRIVERS", root / "vnm")
+    monkeypatch.setattr(network_drivers, "NODE_DRIVERS", str(root / "vnm"))
+    monkeypatch.setattr(leader, "follow", lambda *_arguments: None)
+    monkeypatch.setattr(status, "find_reachable", frozenset)
+    site.cloud.nics[7] = ["fw"]
+    return Rack(site, root)
+
+
+def test_interrupted_migration_moves_the_firewall_rules_once(rack):
+    rack.interrupt_migration()
+    rack.poll(40)
+    assert (rack.site.cloud.guests[7], rack.calls) == ((RUNNING, 1), [CLEAN, POST])
+    assert (rack.site.cloud.unfinished, rack.site.waits, rack.cause()) == ({0: "", 1: ""}, "", "")
+    document = ElementTree.fromstring(base64.b64decode((rack.root / "node1/input").read_text()))
+    assert [one.text for one in document.findall("HISTORY_RECORDS/HISTORY/HOSTNAME")] == ["node1"]
+    assert document.findtext("TEMPLATE/NIC/VN_MAD") == "fw"
+
+
+def test_each_installed_network_driver_runs_once(rack):
+    rack.site.cloud.nics[7] = ["fw", "ovswitch", "fw", "../bin"]
+    rack.interrupt_migration()
+    rack.poll()
+    assert [call.split()[1] for call in rack.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
+
+
+def test_failed_step_is_reported_and_continued_by_the_next_leader(rack):
+    rack.interrupt_migration()
+    (rack.root / "node1/broken").touch()
+    rack.poll()
+    assert (rack.site.cloud.guests[7], rack.cause()) == ((RUNNING, 1), "network")
+    assert all(part in rack.site.waits for part in ("VM 7 on node1", "No space left", "finish-network 7"))
+    (rack.root / "node1/broken").unlink()
+    rack.site.restart()
+    rack.poll(3)
+    assert (rack.calls.count(CLEAN), rack.calls[-1], rack.cause()) == (1, POST, "")
+
+
+def test_hanging_script_does_not_delay_a_restart(rack):
+    rack.interrupt_migration()
+    (rack.root / "node1/hangs").touch()
+    try:
+        rack.site.poll(4)
+        rack.site.cloud.gone[8] = "failed"
+        rack.site.poll(4)
+        assert ("resume", 8, simulated_site.MANAGER) in rack.site.cloud.commands
+        assert rack.cause() == "network"
+    finally:
+        (rack.root / "node1/hangs").unlink()
+        rack.poll(1)
+
+
+def test_interrupted_boot_gets_its_network_before_opennebula_notices_the_vm(rack):
+    rack.site.cloud.nics[7] = ["ovswitch"]
+    rack.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
+    rack.site.cloud.arrived.add(7)
+    rack.poll(1)
+    assert rack.calls == [], "the driver may still be running"
+    rack.poll()
+    assert rack.calls == ["node0 ovswitch/post one-7 node0"]
+
+
+def test_network_of_a_healthy_vm_is_not_touched(rack):
+    rack.poll(40)
+    assert (rack.calls, rack.site.cloud.changes) == ([], [])
+
+
+def test_vm_without_rules_is_repaired_after_a_second_check(rack):
+    (rack.root / "node0/rules").write_text("-N one-70-0-i\n")
+    rack.poll(2)
+    assert rack.calls == []
+    rack.poll(10)
+    assert rack.calls == ["node0 fw/post one-7 node0"]
+
+
+def test_rules_that_are_being_replaced_or_cannot_be_read_are_not_repaired(rack):
+    (rack.root / "node0/rules").write_text("")
+    rack.poll(2)
+    (rack.root / "node0/rules").write_text("-N one-7-0-i\n")
+    rack.poll()
+    (rack.root / "node0/rules").unlink()
+    rack.poll(40)
+    assert rack.calls == []
+
+
+def test_report_mode_names_the_vm_and_its_suggested_command_works(rack, capsys):
+    rack.site.restart(policy=Policy(reports=True))
+    rack.interrupt_migration()
+    rack.poll()
+    assert (rack.calls, rack.cause(), "finish-network 7" in rack.site.waits) == ([], "network", True)
+    assert (rack.finish(), "onevm recover --success 7" in capsys.readouterr().err) == (1, True)
+    rack.site.cloud.guests[7] = RUNNING, 1
+    assert (rack.finish(), rack.calls) == (0, [CLEAN, POST])
+    rack.poll()
+    assert (rack.cause(), rack.site.waits) == ("", "")
+
+
+def test_rules_stay_on_a_node_where_libvirt_has_the_vm(rack, capsys):
+    rack.site.cloud.unfinished[1] = "7"
+    (rack.root / "node1/domains").write_text("one-7\n")
+    assert (rack.finish(), rack.calls) == (1, ["node0 fw/post one-7 node0"])
+    assert "libvirt still has the VM" in capsys.readouterr().err
+
+
+def test_outdated_network_repair_job_does_nothing(rack):
+    oned = Client(rack.site.cloud.url, rack.site.session, 5)
+    rack.interrupt_migration()
+    assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), rack.calls) == ({}, [])
+
+
+def test_migration_in_progress_is_left_alone():
+    guest = vm(1, record(LIVE_MIGRATE, USER), record(node=2, ran=0), state=MIGRATING, network_drivers=("fw",))
+    state = cloud(guest, node1=report(running=[1]), node2=report(running=[1]))
+    state = replace(state, inherited=frozenset({1}), interrupted=frozenset({1}))
+    assert list(find_unfinished(state, ())) == []
+    assert plan_jobs(replace(state, unfinished=dict.fromkeys(("node1", "node2"), frozenset({1})))) == []
+
+
+@pytest.mark.parametrize(("mark", "nodes"), [(BLOCKLISTED, ["node1"]), (OFF, [])])
+def test_poweroff_on_a_fenced_node_leaves_rules_only_if_the_node_still_runs(mark, nodes):
+    state = silence(cloud(vm(state=SHUTDOWN_POWEROFF, network_drivers=("fw",))), mark)
+    assert [name for name, _guest in find_unfinished(state, decide(state, ACTS).steps)] == nodes
+
+
+def test_fenced_source_is_cleaned_when_it_returns():
+    state = replace(cloud(vm(1, record(node=2)), node2=report(running=[1])), unfinished={"node1": frozenset({1})})
+    assert plan_jobs(silence(state, BLOCKLISTED)) == []
+    assert plan_jobs(state) == [NetworkJob(1, ("node1",), "node2", False, 0)]

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the HA manager does differently with the cloud's own Ceph."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, leader, step_down
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import BLOCKLISTED, Action, Lease
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._fencing.ceph_blocklist import Blocklist
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
+from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool import parse_guests
+
+from tests.support.ha_manager import simulated_site
+from tests.support.ha_manager.simulated_site import RUNNING
+from tests.support.ha_manager.states import ACTS, cloud, only, silence, steps, vm
+from tests.unit.plugins.daemons.vm_failover import test_ceph_fencing
+from tests.unit.plugins.daemons.vm_failover.test_ceph_fencing import NODE0, VIP, fail_node0, link
+
+site, rack = simulated_site.site, test_ceph_fencing.rack
+RBD = "<TM_MAD>ceph</TM_MAD><TYPE>RBD</TYPE><SOURCE>one/one-4</SOURCE>"
+SWAP, FILE = "<TM_MAD>shared</TM_MAD><TYPE>swap</TYPE>", "<TM_MAD>shared</TM_MAD><TYPE>FILE</TYPE>"
+
+
+def test_own_ceph_and_cephfs_are_read_from_the_configuration(site):
+    assert (site.config.own_ceph, site.config.cephfs) == (False, False)
+    path = site.directory / "config"
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"own_ceph": True, "cephfs": True}))
+    assert Config.read(str(path)) == replace(site.config, own_ceph=True, cephfs=True)
+
+
+@pytest.mark.parametrize(
+    ("disks", "volatile"),
+    [
+        ([RBD, SWAP], True),
+        (["<TYPE>FS</TYPE>"], True),
+        ([RBD], False),
+        ([SWAP, FILE], False),
+        ([SWAP, RBD + "<SHAREABLE>yes</SHAREABLE>"], False),
+    ],
+)
+def test_volatile_files_are_recognized(disks, volatile):
+    template = "".join(f"<DISK>{disk}</DISK>" for disk in disks)
+    (guest,) = parse_guests(
+        "<VM><ID>1</ID><NAME>vm</NAME><STATE>3</STATE><LCM_STATE>3</LCM_STATE>"
+        f"<TEMPLATE><CPU>1</CPU><MEMORY>1</MEMORY>{template}</TEMPLATE><USER_TEMPLATE/>"
+        "<HISTORY_RECORDS><HISTORY><SEQ>0</SEQ><HID>0</HID></HISTORY></HISTORY_RECORDS></VM>"
+    )
+    assert guest.has_only_volatile_files is volatile
+
+
+@pytest.mark.parametrize(
+    ("cephfs", "volatile", "datastore", "covered"),
+    [(True, True, 0, True), (False, True, 0, False), (True, False, 0, False), (True, True, 100, False)],
+)
+def test_blocklisting_covers_volatile_disks_in_cephfs(cephfs, volatile, datastore, covered):
+    guest = vm(state=UNKNOWN, has_only_volatile_files=volatile, datastore=datastore)
+    state = replace(cloud(guest), bmcs=frozenset(), ceph=True, cephfs=cephfs, shared=frozenset({0, 100}))
+    leased = silence(replace(state, leases={"node1": Lease("lease", 30)}), seconds=60)
+    assert steps(leased) == [(Action.BLOCKLIST if covered else Action.REVOKE, "node1")]
+    assert steps(silence(state, BLOCKLISTED, seconds=60)) == ([(Action.MOVE, "vm1")] if covered else [])
+    back = only(decide(replace(state, marks={"node1": BLOCKLISTED}), ACTS))
+    assert (back.action, back.waiting, back.stay) == (Action.CLEAR, *(((1,), ()) if cephfs else ((), (1,))))
+
+
+def power_off_node0(site, own_ceph=True):
+    site.restart(own_ceph=own_ceph)
+    fail_node0(site, bmc=True)
+    site.until(lambda: site.cloud.marks.get(0, "").startswith("off"))
+
+
+@pytest.mark.parametrize("own_ceph", [False, True])
+def test_a_node_that_is_off_is_blocklisted_until_it_is_powered_on(site, rack, own_ceph):
+    power_off_node0(site, own_ceph)
+    assert rack.blocklist == (NODE0 if own_ceph else set())
+    site.restart()
+    site.poll()
+    assert (site.cloud.guests[7], rack.blocklist, "on" in site.bmc_log) == ((RUNNING, 1), set(), True)
+
+
+def test_address_that_a_healthy_host_has_taken_is_not_blocklisted(site, rack):
+    site.restart(own_ceph=True)
+    fail_node0(site, bmc=True)
+    rack.links["node1"].append(link("eth2", "10.1.0.1/24"))
+    site.until(lambda: rack.blocklist)
+    assert rack.blocklist == {"192.0.2.1"}
+
+
+def test_a_ceph_without_quorum_does_not_keep_the_node_off(site, rack, monkeypatch):
+    def time_out(*_arguments, **_options):
+        raise CephError("timed out")
+
+    monkeypatch.setattr(Ceph, "_run", time_out)
+    power_off_node0(site)
+    site.poll()
+    assert "on" in site.bmc_log
+
+
+@pytest.mark.parametrize(
+    ("listed", "followers", "servers", "due"),
+    [
+        ((1,), (2, 3), 3, True),
+        ((1, 2), (2, 3), 3, True),
+        ((1,), (2, 3, 4), 5, True),
+        ((2,), (2, 3), 3, False),
+        ((1, 2, 3), (2, 3), 3, False),
+        ((1,), (2,), 3, False),
+        ((1,), (2, 3), 5, False),
+    ],
+)
+def test_blocklisted_leader_steps_down_only_with_quorum_and_a_successor(listed, followers, servers, due):
+    blocklist = Blocklist(tuple(f"192.0.2.{n}" for n in listed))
+    others = {f"fe{n}": [f"192.0.2.{n}"] for n in followers}
+    assert step_down.should_step_down(blocklist, ["192.0.2.1"], others, servers) is due
+
+
+@pytest.fixture
+def count_kills(site, rack, monkeypatch):
+    """Return a function that polls as a leader with two followers, and returns how often oned was killed."""
+    kills, ceph = [], Ceph("", "", "")
+    config = replace(site.config, frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"}, virtual_ips=(VIP,))
+    rack.links[addresses.LOCAL] = [link("br0", "192.0.2.11/24"), link("br0", f"{VIP}/32")]
+    book = addresses.AddressBook(site.directory / "book", config.frontends, config.virtual_ips)
+    book.refresh(book.hosts, ceph)
+    peers = dict.fromkeys(config.frontends, SimpleNamespace(state=ServerState.FOLLOWER))
+    monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
+    monkeypatch.setattr(step_down, "kill_oned", lambda: kills.append(1))
+    watcher = step_down.StepDown(config, ceph, book, lambda: "")
+
+    def poll(times):
+        for _time in range(times):
+            watcher.poll()
+        return len(kills)
+
+    return poll
+
+
+def test_blocklisted_leader_steps_down_after_three_consecutive_polls(rack, count_kills):
+    rack.blocklist = {"192.0.2.11"}
+    assert count_kills(2) == 0
+    rack.blocklist = {VIP, "192.0.2.11:0/7"}
+    assert count_kills(3) == 0, "neither the virtual IP nor a single client is the host"
+    rack.blocklist = {"192.0.2.11"}
+    assert [count_kills(1) for _time in range(4)] == [0, 0, 1, 1]
+
+
+def test_blocklisted_follower_is_not_killed(site, rack, count_kills):
+    rack.blocklist = {"192.0.2.11"}
+    site.config.leads.unlink()
+    assert count_kills(3) == 0
+
+
+@pytest.mark.parametrize(
+    ("script", "killed"), [("echo 4242", [(4242, signal.SIGKILL)]), ("echo 0", []), ("exit 1", [])]
+)
+def test_only_a_running_oned_is_killed(tmp_path, monkeypatch, script, killed):
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{script}\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    signals = []
+    monkeypatch.setattr(os, "kill", lambda *arguments: signals.append(arguments))
+    step_down.kill_oned()
+    assert signals == killed

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Classification of the errors recorded from a real zone, and the retries that follow from it."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._api.call_errors import INTERNAL, Cause, cause_of
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change
+
+RECORDINGS = Path(__file__).resolve().parents[4] / "contract" / "recordings" / "6.10.5.jsonl"
+# All other recorded errors are permanent.
+EXPECTED = {
+    "ha3-cut.pending-write.0": Cause.LEAD_LOST,
+    "ha3-cut.pending-write.1": Cause.LEAD_LOST,
+    "ha3-cut.pending-write.2": Cause.LEAD_LOST,
+    "ha3-deleted.write-on-removed": Cause.ELECTION,
+    "ha3-disabled.write": Cause.DISABLED,
+    "ha3-noleader.system.version": Cause.ELECTION,
+    "ha3-noleader.write": Cause.ELECTION,
+}
+
+
+def test_all_recorded_errors_are_classified() -> None:
+    found = {}
+    refused = 0
+    for line in RECORDINGS.read_text().splitlines():
+        item = json.loads(line)
+        answer = [value for _kind, value in item.get("answer") or []]
+        if len(answer) > 2 and answer[0] == "0":
+            refused += 1
+            cause = cause_of(Failure(FailureKind.ERROR, answer[1], int(answer[2])))
+            if cause is not Cause.REFUSED:
+                found[item["name"]] = cause
+    assert found == EXPECTED
+    assert refused > 30
+
+
+CURL = "libcurl failed to execute the HTTP POST transaction, explaining:  "
+
+
+# Errors that a follower and a new leader logged during leader failures.
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        ("Cannot process request, no leader found", Cause.NO_LEADER),
+        ("Cannot process request, oned cluster is replicating log", Cause.REPLICATING),
+        (f"{CURL}Failed to connect to 10.98.0.2 port 2633 after 0 ms: Couldn't connect", Cause.LEADER_UNREACHED),
+        (f"{CURL}Recv failure: Connection reset by peer", Cause.LEADER_SILENT),
+        ("RPC call timed out and aborted", Cause.LEADER_SILENT),
+    ],
+)
+def test_errors_during_leader_change_are_classified(text: str, cause: Cause) -> None:
+    assert cause_of(Failure(FailureKind.ERROR, f"[one.group.allocate] {text}", INTERNAL)) is cause
+
+
+@pytest.mark.parametrize(
+    ("kind", "cause"),
+    [
+        (FailureKind.TIMEOUT, Cause.NO_ANSWER),
+        (FailureKind.DROPPED, Cause.NO_ANSWER),
+        (FailureKind.REFUSED, Cause.NOBODY_THERE),
+        (FailureKind.CREDENTIALS, Cause.REFUSED),
+        (FailureKind.FAULT, Cause.REFUSED),
+    ],
+)
+def test_transport_and_protocol_failures_are_classified(kind: FailureKind, cause: Cause) -> None:
+    assert cause_of(Failure(kind, "")) is cause
+
+
+def test_no_cause_is_both_transient_and_of_unknown_outcome() -> None:
+    assert not [cause for cause in Cause if cause.passing and cause.unknown]
+
+
+def failing(*details: str) -> tuple[Callable[[], None], list[str]]:
+    """Return a call that fails with each message in turn and then succeeds, and the list of unused messages."""
+    left = list(details)
+
+    def call() -> None:
+        if left:
+            raise CallError("http://fe1", "one.zone.addserver", Failure(FailureKind.ERROR, left.pop(0), INTERNAL))
+
+    return call, left
+
+
+def test_call_is_retried_while_there_is_no_leader() -> None:
+    call, left = failing("no leader found", "oned cluster in election mode")
+    assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
+    assert left == []
+
+
+def test_call_with_unknown_outcome_is_verified_instead_of_retried() -> None:
+    call, left = failing("[one.zone.addserver] ", "never made")
+    assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
+    assert left == ["never made"]
+    call, left = failing("RPC call timed out and aborted", "never made")
+    with pytest.raises(
+        ChangeError, match=r"fe4 is not there after 0 s. The call got no response .* may still be applied"
+    ):
+        change("adding fe4", call, lambda: None, "fe4 is not there", 0)
+    assert left == ["never made"]
+
+
+def test_permanent_error_is_not_retried() -> None:
+    call, left = failing("zone disabled", "never made")
+    with pytest.raises(ChangeError, match="The zone refused adding fe4: zone disabled"):
+        change("adding fe4", call, lambda: "seen", "fe4 is not there", 5)
+    assert left == ["never made"]

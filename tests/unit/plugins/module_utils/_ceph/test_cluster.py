@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import cluster
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_key
+
+from .recorded import load
+
+RBD, CEPHFS = {"application": "rbd", "placement_groups": 32}, {"application": "cephfs", "placement_groups": 8}
+FILE_SYSTEM = {"name": "one", "metadata_pool": "m", "data_pool": "d", "session_timeout": 30}
+
+
+def commands(changes) -> list[str]:
+    return [" ".join(change.words) for change in changes]
+
+
+def test_options_are_compared_as_ceph_stores_them() -> None:
+    wanted = {"auth_allow_insecure_global_id_reclaim": False, "mon_lease": 2, "osd_memory_target": 4 << 30}
+    assert commands(cluster.plan_options(wanted, load()["config dump"])) == []
+    assert commands(cluster.plan_options({"mon_lease": 5, "other": True}, load()["config dump"])) == [
+        "config set global mon_lease 5",
+        "config set global other true",
+    ]
+
+
+@pytest.mark.parametrize("scope", [{"section": "osd"}, {"mask": "host:one1"}])
+def test_an_option_for_some_daemons_is_not_global(scope: dict[str, str]) -> None:
+    dump = [{"section": "global", "name": "x", "value": "1", **scope}]
+    assert commands(cluster.plan_options({"x": 1}, dump)) == ["config set global x 1"]
+
+
+def test_only_users_that_differ_are_imported_and_keys_stay_in_stdin() -> None:
+    caps = {"mon": "allow r"}
+    dump = [{"entity": name, "key": derive_key("s", name), "caps": caps} for name in ("same", "caps", "key")]
+    dump[1]["caps"], dump[2]["key"] = {}, "old"
+    assert list(cluster.plan_users("s", {"same": caps}, dump)) == []
+    (change,) = cluster.plan_users("s", dict.fromkeys(("same", "caps", "key", "new"), caps), dump)
+    assert str(change) == "ceph auth import -i - # caps, key, new"
+    assert derive_key("s", "new") in change.stdin and "[same]" not in change.stdin
+
+
+def test_pools_are_created_once() -> None:
+    wanted = {"one": RBD, "one-fs-data": CEPHFS}
+    assert commands(cluster.plan_pools(wanted, load()["osd pool ls detail"])) == []
+    assert commands(cluster.plan_pools(wanted, [])) == [
+        "osd pool create one 32 --pg-num-min=32 --bulk",
+        "osd pool application enable one rbd",
+        "osd pool create one-fs-data 8 --pg-num-min=8",
+    ]
+
+
+def test_replica_counts_are_raised_but_not_lowered() -> None:
+    pools = [{"pool_name": name, "size": size, "min_size": size - 1} for name, size in (("few", 2), ("many", 4))]
+    assert commands(cluster.plan_pools({"few": CEPHFS, "many": RBD}, pools)) == [
+        "osd pool set few size 3",
+        "osd pool set few min_size 2",
+        "osd pool application enable many rbd",
+    ]
+
+
+def test_the_file_system_is_created_once() -> None:
+    assert commands(cluster.plan_file_system(FILE_SYSTEM, load()["fs dump"])) == []
+    assert commands(cluster.plan_file_system(FILE_SYSTEM, {"filesystems": []})) == [
+        "fs new one m d",
+        "fs set one session_timeout 30",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("states", "mds", "outage"),
+    [
+        (["active+undersized+degraded"], "up:active", ""),
+        (["active+clean", "activating", "undersized+peered"], "up:active", "4 placement groups are not active"),
+        ([], "up:active", "no manager has reported the placement groups"),
+        (["active+clean"], "up:replay", "no metadata server is active"),
+    ],
+)
+def test_cluster_outage_is_described(states: list[str], mds: str, outage: str) -> None:
+    status = load()["status"]
+    status["pgmap"] = {"pgs_by_state": [{"state_name": name, "count": 2} for name in states]} if states else {}
+    status["fsmap"]["by_rank"][0]["status"] = mds
+    assert cluster.describe_outage(status, needs_mds=True) == outage
+    assert cluster.describe_outage(status, needs_mds=False) == ("" if "metadata" in outage else outage)

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Which database tables are searched for objects that users created."""
+
+from __future__ import annotations
+
+from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import pools
+
+
+def test_only_pools_of_user_objects_are_queried() -> None:
+    """The tables are those of 7.4.0, where plan_pool has no ID column."""
+    tables = ["logdb", "pool_control", "group_vlans", "marketplaceapp_pool", "plan_pool", "zone_pool", "host_pool"]
+    assert pools(tables) == ["host_pool", "zone_pool"]

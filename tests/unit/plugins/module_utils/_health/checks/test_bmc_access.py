@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The health check of BMCs."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import bmc_access
+
+from tests.support.pace import growing_timeouts
+
+from ..clouds import Scene, all_of, check, check_texts, fails, says
+from ..probing import ask
+
+BROKEN = {"node1": {"on": True}, "node2": {"error": "fence_ipmilan: Connection timed out"}}
+OFF = says("fe1", "bmcs", nodes={"node2": {"on": False}})
+HEALTHY = ("healthy", ("node2", "healthy", ""))
+FAULTS = {
+    "a BMC that two front-ends cannot reach": (
+        all_of(says("fe2", "bmcs", nodes=BROKEN), says("fe3", "bmcs", nodes=BROKEN)),
+        ["bmc_failed"],
+        *HEALTHY,
+    ),
+    "a probe that times out": (fails("fe1", "bmcs", "no response within 30 s"), ["bmc_failed"], *HEALTHY),
+    "another host's BMC": (OFF, ["bmc_mismatch"], *HEALTHY),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_fault_is_reported_and_leaves_the_cloud_healthy(fault):
+    check(FAULTS[fault])
+
+
+def test_messages_match_the_recorded_text(fixtures):
+    check_texts(fixtures / "cloud/verdicts/bmc.txt", FAULTS, bmc_access.KINDS)
+
+
+def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():
+    scene = Scene()
+    OFF(scene)
+    scene.unreachable("node2")
+    assert scene.said("bmc_mismatch") == []
+
+
+def test_only_the_status_is_read_and_a_hanging_bmc_hides_no_other(tmp_path, monkeypatch):
+    boards = {"missing": {"agent": "fence_ipmitool"}, "unnamed": {"ip": "192.0.2.101"}}
+    for name, end in {"hangs": "exec sleep 600", "on": "exit 0", "off": "exit 2"}.items():
+        (tmp_path / name).write_text(f'#!/bin/sh\n[ "$(cat)" = action=status ] || exit 1\n{end}\n')
+        (tmp_path / name).chmod(0o755)
+        boards[name] = {"agent": str(tmp_path / name), "action": "reboot"}
+    (tmp_path / "config").write_text(json.dumps({"boards": boards}))
+    monkeypatch.setattr(bmc_access, "CONFIG", str(tmp_path / "config"))
+    monkeypatch.setattr(bmc_access, "RUNTIME_DIRECTORY", str(tmp_path / "run"))
+    monkeypatch.setattr(bmc_access, "SERVICE_USER", "root")
+    assert bmc_access.probe_bmcs({}) is None
+    (tmp_path / "run").mkdir()
+    for seconds in growing_timeouts(0.2):
+        found = ask(bmc_access.probe_bmcs, timeout=seconds)["nodes"]
+        late = {name for name, result in found.items() if re.search("timed out|not queried", result.get("error", ""))}
+        if late <= {"hangs"} and "not queried" not in str(found):
+            break
+    assert (found["on"], found["off"]) == ({"on": True}, {"on": False})
+    for name, cause in {"hangs": "timed out", "missing": "cannot run fence_ipmitool", "unnamed": "agent"}.items():
+        assert cause in found[name]["error"]

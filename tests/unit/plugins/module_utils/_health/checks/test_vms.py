@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The health check of VMs and the HA manager."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, replace
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar, trust_as_template
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import vms
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
+
+from ..clouds import GROUPS, Scene, all_of, fails, says
+
+WEB = VmStatus(1, "web", "node1", fencing=["bmc"])
+DOWN = VmStatus(1, "web", "node1", "down", "restart", "is being restarted", "Wait.")
+RUNS = says("fe1", "ha_manager", mode="act", state="active")
+BAD_BMC = says("fe2", "bmcs", nodes={"node1": {"error": "timed out"}})
+
+
+def status(*guests, **changes):
+    empty = {"mode": "act", "paused": False, "conflicts": [], "node_problems": []}
+    return all_of(RUNS, says("fe1", "protection", status={**empty, "vms": [asdict(vm) for vm in guests], **changes}))
+
+
+def node(kind, error="", **changes):
+    return status(node_problems=[{"node": "node1", "kind": kind, "message": "It fails", "error": error}], **changes)
+
+
+def report(change, scene=None):
+    scene = scene or Scene()
+    change(scene)
+    return scene.verdict().as_dict()
+
+
+@pytest.mark.parametrize(
+    ("change", "codes", "healthy"),
+    [
+        (status(WEB), [], True),
+        (status(DOWN), ["vm_down"], False),
+        (status(replace(DOWN, managed=False)), ["vm_down"], True),
+        (all_of(status(WEB), BAD_BMC), ["bmc_failed", "vm_unprotected"], True),
+        (all_of(status(replace(WEB, fencing=["bmc", "ceph"])), BAD_BMC), ["bmc_failed"], True),
+        (status(paused=True), ["ha_paused"], True),
+        (status(conflicts=[{"message": "a and b share node1"}]), ["vm_group_conflict"], True),
+        (node("agent"), ["vm_agent_down"], False),
+        (node("agent", mode="report"), ["vm_agent_down"], True),
+        (node("disk"), ["node_disk_failed"], False),
+        (node("storage"), ["node_storage_lost"], False),
+        (node("watchdog", "no device"), ["watchdog_unarmed"], False),
+        (node("watchdog"), ["watchdog_unarmed"], True),
+        (says("fe2", "ha_manager", mode="act", state="failed"), ["ha_manager_down"], False),
+        (says("fe2", "ha_manager", mode="report", state="failed"), ["ha_manager_down"], True),
+        (all_of(RUNS, fails("fe1", "protection")), ["ha_status_unknown"], False),
+        (all_of(RUNS, says("fe1", "protection", outdated=True)), ["ha_status_unknown"], True),
+    ],
+)
+def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healthy):
+    found = report(change)
+    assert (found["codes"], found["healthy"]) == (codes, healthy)
+
+
+def test_the_status_is_evaluated_inside_a_template():
+    """A filter gets Ansible's lazy containers instead of lists and dicts."""
+    result = {"mode": "act", "paused": False, "conflicts": [], "node_problems": [], "vms": [asdict(WEB)]}
+
+    def evaluate(lazy):
+        return report(all_of(RUNS, says("fe1", "protection", status=lazy)))["protection"]["vms"]
+
+    templar = Templar(DataLoader(), {"result": result, "evaluate": evaluate})
+    assert templar.template(trust_as_template("{{ evaluate(result) }}")) == [asdict(WEB)]
+
+
+def test_cloud_without_vms_adds_nothing_to_the_report():
+    assert cloud_lines(report(status(mode="report"))) == cloud_lines(Scene().verdict().as_dict())
+
+
+def test_nothing_is_checked_without_nodes_or_a_leader():
+    scene = Scene({name: parts for name, parts in GROUPS.items() if "nodes" not in parts})
+    found = report(all_of(status(DOWN), says("fe2", "ha_manager", mode="act", state="inactive")), scene)
+    assert (found["codes"], found["protection"]) == ([], None)
+    scene = Scene()
+    scene.zone_known = False
+    assert report(status(DOWN), scene)["protection"] is None
+
+
+def test_the_terminal_groups_vms_and_the_page_and_json_name_all():
+    local = [VmStatus(n, f"<vm{n}>", "node1").unprotected("local_disks", "has local disks") for n in range(2, 9)]
+    found = report(status(WEB, *local))
+    lines, page = cloud_lines(found), cloud_page(found)
+    assert lines[1] == "1 of 8 VMs is protected; any one node may fail."
+    (grouped,) = [line for line in lines if "local disks" in line]
+    assert grouped == (
+        " - Each of 7 VMs is not protected: it has local disks. "
+        "They are <vm2> (2), <vm3> (3), <vm4> (4), <vm5> (5), <vm6> (6) and 2 more."
+    )
+    assert found["problems"][-1]["sentence"] == "VM <vm8> (8) is not protected: it has local disks."
+    assert lines[1] in page and "&lt;vm8&gt; (8)" in page and "<vm" not in page
+
+
+def test_only_the_leader_runs_the_command_and_never_that_of_an_earlier_release(tmp_path, monkeypatch):
+    calls = []
+    output = json.dumps({"vms": [{"name": "{{ 1 }}{% x %}\x1b"}]})
+    monkeypatch.setattr(vms.probes, "output", lambda *command: calls.append(command) or output)
+    for name, path in {"PROGRAM": tmp_path, "COMMAND": tmp_path, "LEADER_MARKER": tmp_path / "leads"}.items():
+        monkeypatch.setattr(vms, name, str(path))
+    assert vms.probe_protection({}) is None
+    (tmp_path / "leads").touch()
+    assert vms.probe_protection({}) == {"outdated": True}
+    # An interrupted update has written the new modules, but not the launcher.
+    (tmp_path / "lib-new/vm_failover").mkdir(parents=True)
+    (tmp_path / "lib-new/vm_failover/status.py").touch()
+    (tmp_path / "__main__.py").write_text("lib-old")
+    assert vms.probe_protection({}) == {"outdated": True}
+    (tmp_path / "__main__.py").write_text("lib-new")
+    for mode in ("Ignore", False):
+        assert vms.probe_protection({"vm_failover_mode": mode}) is vms.probe_manager({"vm_failover_mode": mode}) is None
+    assert not calls
+    assert vms.probe_protection({}) == {"status": {"vms": [{"name": "{ { 1 }}{ % x %}?"}]}}

@@ -1,0 +1,362 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Health checks of the web hosts and the login, against test doubles with recorded or broken responses."""
+
+from __future__ import annotations
+
+import json
+import ssl
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health import probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import web
+from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeValues
+
+from tests.support.doubles.servers import self_signed
+from tests.support.ports import free_port
+
+from ..clouds import Fault, Scene, all_of, check, check_texts, fails, login, says, server, servers
+from ..probing import HERE, ask, http
+
+# Makes fe3 report FireEdge, as on 7.4.
+FIREEDGE = says("fe3", "web_interface", name="fireedge")
+
+FAULTS: dict[str, Fault] = {
+    "a web host is dead": (
+        all_of(
+            fails("fe3", "web"),
+            servers("lb1", server("web", "fe3", "down")),
+        ),
+        ["web_down"],
+        "degraded",
+        ("fe3", "degraded", "Sunstone unresponsive"),
+    ),
+    "a web host opens no console": (
+        fails("fe3", "consoles"),
+        ["consoles_closed"],
+        "degraded",
+        ("fe3", "degraded", "VM consoles unavailable"),
+    ),
+    "a web host with FireEdge is dead": (
+        all_of(FIREEDGE, fails("fe3", "web"), fails("fe3", "consoles")),
+        ["web_down", "consoles_closed"],
+        "degraded",
+        ("fe3", "degraded", "Sunstone unresponsive, VM consoles unavailable"),
+    ),
+    "an untested release of FireEdge": (
+        says("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
+        ["logins_apart"],
+        "healthy",
+        ("fe3", "healthy", "serves the web UI"),
+    ),
+    "a web host reaches no cache": (
+        fails("fe3", "web_cache"),
+        ["web_without_cache"],
+        "degraded",
+        ("fe3", "degraded", "session caches unreachable"),
+    ),
+    "a web host cannot reach the zone": (
+        fails("fe3", "web_zone"),
+        ["web_without_zone"],
+        "degraded",
+        ("fe3", "degraded", "oned unreachable"),
+    ),
+    "the web URL is unreachable": (
+        login("connect"),
+        ["web_unreachable"],
+        "no_service",
+        ("fe1", "healthy", "serves the web UI"),
+    ),
+    "the certificate is refused": (login("trust"), ["certificate_untrusted"], "no_service", ("fe1", "healthy", "")),
+    "the login is refused": (login("login"), ["web_login_refused"], "no_service", ("fe1", "healthy", "")),
+    "FireEdge refuses the login": (
+        login("login", interface="fireedge"),
+        ["web_login_refused"],
+        "no_service",
+        ("fe1", "healthy", ""),
+    ),
+    "the session is lost": (login("page"), ["web_session_lost"], "no_service", ("fe1", "healthy", "")),
+    "the logout fails": (login("logout"), ["web_logout_failed"], "healthy", ("fe1", "healthy", "")),
+    "FireEdge refuses the login from one front-end": (
+        login("login", "fe3", interface="fireedge"),
+        ["web_unsteady"],
+        "degraded",
+        ("fe3", "degraded", "login fails from this host"),
+    ),
+    "the login fails from one front-end": (
+        login("page", "fe3"),
+        ["web_unsteady"],
+        "degraded",
+        ("fe3", "degraded", "login fails from this host"),
+    ),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_fault_is_reported(fault: str) -> None:
+    check(FAULTS[fault])
+
+
+def test_health_and_fireedge_list_the_same_tested_releases() -> None:
+    role = Path(__file__).resolve().parents[6] / "roles/fireedge/files/shared_logins.js"
+    assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
+
+
+def test_messages_match_the_recorded_text(fixtures: Path) -> None:
+    check_texts(fixtures / "cloud/verdicts/web.txt", FAULTS, web.KINDS)
+
+
+class Sunstone(BaseHTTPRequestHandler):
+    """A Sunstone test double with recorded responses: login page, cookie, page with a CSRF token, and logout."""
+
+    lives = True  # whether sessions stay valid
+    breaks = False  # whether the login response is truncated
+    said: list[tuple[str, str, str]] = []
+
+    def do_GET(self) -> None:
+        known = self.headers.get("Cookie") == "rack.session=abc" and self.lives
+        self.answer(200, "<script>\nvar csrftoken = 'f00';</script>" if known else "<title>Login</title>")
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
+        self.said.append((self.path, self.headers.get("Authorization") or "", body))
+        if self.breaks:
+            return self.answer(200, "", **{"Content-Length": "9"})
+        if self.path == "/login":
+            good = self.headers.get("Authorization") == "Basic b25lYWRtaW46c2VjcmV0"
+            return self.answer(204 if good else 401, "", **{"Set-Cookie": "rack.session=abc; path=/; HttpOnly"})
+        return self.answer(204 if json.loads(body) == {"csrftoken": "f00"} else 401, "")
+
+    def answer(self, status: int, body: str, **headers: str) -> None:
+        self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name, value)
+        if status != 204:
+            self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def log_message(self, *arguments: Any) -> None:
+        pass
+
+
+@pytest.fixture
+def certificate(tmp_path: Path) -> Path:
+    path = tmp_path / "pem"
+    path.write_text("".join(part.read_text() for part in self_signed(tmp_path)))
+    return path
+
+
+class FireEdge(Sunstone):
+    """A FireEdge test double with recorded responses: a redirect to its page, and a cookie that API calls require."""
+
+    TOKEN = "FireedgeToken=%7B%22token%22%3A%22ab.c-d%22%7D"
+
+    def do_GET(self) -> None:
+        if self.path == "/":
+            return self.answer(302, "Found. Redirecting to /fireedge/sunstone", Location="/fireedge/sunstone")
+        if self.path == "/fireedge/sunstone":
+            return self.answer(200, "<title>Sunstone by OpenNebula</title>")
+        known = self.path == "/fireedge/api/user/info" and self.has_cookies()
+        return self.answer(200 if known else 401, '{"data":"expired"}')
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
+        self.said.append((self.path, self.headers.get("Content-Type") or "", body))
+        if self.path == "/fireedge/api/auth":
+            good = json.loads(body) == {"user": "oneadmin", "token": "secret"}
+            self.send_response(200 if good else 401)
+            self.send_header("Set-Cookie", f"{self.TOKEN}; Max-Age=10752; Path=/; HttpOnly; SameSite=Lax")
+            # The balancer's cookie, which pins a session to the host that has the login.
+            self.send_header("Set-Cookie", "nebula-web=fe1; path=/; HttpOnly; Secure; SameSite=Lax")
+            self.send_header("Content-Length", "0")
+            return self.end_headers()
+        return self.answer(200, "")
+
+    def has_cookies(self) -> bool:
+        sent = (self.headers.get("Cookie") or "").split("; ")
+        return self.lives and sorted(sent) == [self.TOKEN, "nebula-web=fe1"]
+
+
+@pytest.fixture
+def sunstone(certificate: Path) -> Iterator[Callable[..., int]]:
+    started = []
+
+    def start(secure: bool = True, shown: Path = certificate, like: type[Sunstone] = Sunstone, **manner: Any) -> int:
+        one = ThreadingHTTPServer((HERE, 0), type("Handler", (like,), {"said": [], **manner}))
+        if secure:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(shown)
+            one.socket = context.wrap_socket(one.socket, server_side=True)
+        threading.Thread(target=one.serve_forever, daemon=True).start()
+        started.append(one)
+        return one.server_address[1]
+
+    yield start
+    for one in started:
+        one.shutdown()
+        one.server_close()
+
+
+def log_in(port: int, ca: str, auth: str, name: str = HERE) -> ProbeValues:
+    return ask(web.probe_login, login={"address": HERE, "port": port, "name": name, "ca": ca}, auth_file=auth)
+
+
+def test_login_probe_succeeds_and_hides_the_password(
+    sunstone: Callable[..., int], certificate: Path, auth: str
+) -> None:
+    answer = log_in(sunstone(), certificate.read_text(), auth)
+    assert (answer["step"], answer["failure"]) == ("done", None)
+    assert "secret" not in json.dumps(answer)
+
+
+def test_sunstone_login_probe_reports_the_failed_step(
+    sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
+) -> None:
+    ca = certificate.read_text()
+    assert log_in(sunstone(lives=False), ca, auth)["step"] == "page"
+    (tmp_path / "wrong").write_text("oneadmin:wrong\n")
+    refused = log_in(sunstone(), ca, str(tmp_path / "wrong"))
+    assert (refused["step"], refused["failure"]) == ("login", "POST /login returned HTTP status 401")
+    assert log_in(sunstone(), ca, str(tmp_path / "missing"))["step"] == "login"
+    assert log_in(sunstone(), "", auth)["step"] == "trust"
+    assert log_in(sunstone(), ca, auth, "cloud.example.org")["step"] == "trust"
+    assert log_in(free_port(), ca, auth) == {"step": "connect", "failure": "connection refused"}
+
+
+def test_fireedge_login_probe_reports_the_failed_step(
+    sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
+) -> None:
+    ca = certificate.read_text()
+    said: list[tuple[str, str, str]] = []
+    assert log_in(sunstone(like=FireEdge, said=said), ca, auth) == {"step": "done", "failure": None}
+    assert [path for path, _kind, _body in said] == ["/fireedge/api/auth"], "a logout would also end other sessions"
+    (tmp_path / "wrong").write_text("oneadmin:wrong\n")
+    assert log_in(sunstone(like=FireEdge), ca, str(tmp_path / "wrong")) == {
+        "step": "login",
+        "interface": "fireedge",
+        "failure": "POST /fireedge/api/auth returned HTTP status 401",
+    }
+    assert log_in(sunstone(like=FireEdge, lives=False), ca, auth)["step"] == "page"
+
+
+@pytest.mark.parametrize(("version", "interface"), [("6.10.5-1", "sunstone"), ("7.4.0-1", "fireedge")])
+def test_the_load_balancers_error_page_points_to_the_releases_interface(
+    sunstone, certificate, auth, monkeypatch, version, interface
+):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": version}.get)
+
+    def refuse(handler):
+        handler.answer(503, "No server is available")
+
+    result = log_in(sunstone(do_GET=refuse, do_POST=refuse), certificate.read_text(), auth)
+    scene = Scene()
+    for name in scene.of("frontends"):
+        scene.looks(name)["login"].update(result)
+    (problem,) = (found for found in scene.verdict().problems if found.code == "web_login_refused")
+    assert f"{interface}.error" in problem.next_step
+    path = {"sunstone": "/login", "fireedge": "/fireedge/api/auth"}[interface]
+    assert f"POST {path} returned HTTP status 503" in problem.sentence
+
+
+def test_missing_credentials_point_to_the_releases_interface(sunstone, certificate, tmp_path, monkeypatch):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": "7.4.0-1"}.get)
+    assert log_in(sunstone(), certificate.read_text(), str(tmp_path / "missing"))["interface"] == "fireedge"
+
+
+def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, certificate, auth, monkeypatch):
+    monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
+    port = sunstone(do_GET=lambda handler: handler.answer(500, "Internal Server Error"))
+    assert log_in(port, certificate.read_text(), auth)["step"] == "page"
+
+
+def test_truncated_response_is_not_a_connection_failure(
+    sunstone: Callable[..., int], certificate: Path, auth: str
+) -> None:
+    """A connection failure would send the operator to look for the VIP's holder instead."""
+    answer = log_in(sunstone(breaks=True), certificate.read_text(), auth)
+    assert (answer["step"], answer["failure"]) == ("login", "the response is not HTTP (IncompleteRead)")
+
+
+def test_supplied_certificate_is_trusted_without_its_root(
+    sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
+) -> None:
+    """The file may lack the root CA, which no front-end has, and may contain free text."""
+    given, key = tmp_path / "given", tmp_path / "given.key"
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=leaf"
+    files = ["-CA", str(certificate), "-CAkey", str(certificate), "-keyout", str(key), "-out", str(given)]
+    subprocess.run([*command.split(), "-addext", "subjectAltName=IP:127.0.0.1", *files], check=True)
+    ca = f"Für die Wolke\n{given.read_text()}"
+    given.write_text(given.read_text() + key.read_text())
+    assert log_in(sunstone(shown=given), ca, auth) == {"step": "done", "failure": None}
+
+
+def test_web_probe_accepts_the_sunstone_login_page(sunstone: Callable[..., int]) -> None:
+    assert ask(web.probe_web, address=HERE, port=sunstone(secure=False)) == {"failure": None}
+
+
+@pytest.fixture
+def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Simulate a host with the packages of 7.4."""
+    monkeypatch.setattr(probes, "package", {"opennebula-fireedge": "7.4.0-1"}.get)
+
+
+@pytest.mark.parametrize(
+    ("packages", "name"),
+    [
+        ({}, "sunstone"),
+        ({"opennebula-fireedge": "7.4.0-1"}, "fireedge"),
+        # 6.10 has both packages.
+        ({"opennebula-fireedge": "6.10.5-1", "opennebula-sunstone": "6.10.5-1"}, "sunstone"),
+    ],
+)
+def test_web_interface_is_detected_from_packages(
+    monkeypatch: pytest.MonkeyPatch, packages: dict[str, str], name: str
+) -> None:
+    monkeypatch.setattr(probes, "package", packages.get)
+    version = packages.get(f"opennebula-{name}", "")
+    assert ask(web.probe_interface) == {"name": name, "version": version, "failure": None}
+
+
+@pytest.mark.usefixtures("fireedge")
+def test_web_probe_requires_the_fireedge_page_on_7_4(sunstone: Callable[..., int]) -> None:
+    assert ask(web.probe_web, address=HERE, port=sunstone(secure=False, like=FireEdge)) == {"failure": None}
+    failure = ask(web.probe_web, address=HERE, port=sunstone(secure=False))["failure"]
+    assert failure == "no login page in the response (HTTP status 200)"
+
+
+@pytest.mark.usefixtures("fireedge")
+def test_fireedge_console_probe_connects_to_guacd(monkeypatch: pytest.MonkeyPatch, serve: Callable[..., int]) -> None:
+    """Guacd sends nothing until it gets a request. Sunstone's console port is ignored."""
+    monkeypatch.setattr(web, "GUACD_PORT", serve(lambda connection: None))
+    assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": None}
+    monkeypatch.setattr(web, "GUACD_PORT", free_port())
+    assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": "connection refused"}
+
+
+def test_console_probe_accepts_any_http_response(serve: Callable[..., int]) -> None:
+    """The console proxy serves no pages and returns an HTTP error."""
+    assert ask(web.probe_consoles, address=HERE, console_port=serve(http("405 Method Not Allowed", ""))) == {
+        "failure": None
+    }
+    assert ask(web.probe_consoles, address=HERE, console_port=serve(lambda connection: None))["failure"]
+
+
+def test_web_probe_rejects_other_pages(serve: Callable[..., int]) -> None:
+    failure = ask(web.probe_web, address=HERE, port=serve(http("200 OK", "It works!")))["failure"]
+    assert failure == "no login page in the response (HTTP status 200)"
+    failure = ask(web.probe_web, address=HERE, port=serve(http("502 Bad", "login")))["failure"]
+    assert failure == "no login page in the response (HTTP status 502)"
+    failure = ask(web.probe_web, address=HERE, port=serve(lambda connection: None))["failure"]
+    assert failure
+
+
+def test_zone_probe_reaches_oned_through_the_proxy(serve: Callable[..., int]) -> None:
+    assert ask(web.probe_zone, oned_port=serve(http("200 OK", "<methodResponse>"))) == {"failure": None}
+    answer = ask(web.probe_zone, oned_port=serve(http("503 Service Unavailable", "none")))
+    assert answer == {"failure": "HTTP status 503"}

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+import pytest
+from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.filter.health_table import health_table
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import judge
+
+from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
+
+
+def test_degraded_zone_report_has_the_expected_text() -> None:
+    of = zone(3)
+    answers = [up(0, ServerState.LEADER, of, index=1000), up(1, ServerState.FOLLOWER, of, index=998), down(2), down(3)]
+    verdict = judge(answers, expected(4)).as_dict()
+    assert health_table(verdict) == [
+        (
+            "Zone OpenNebula is degraded: fe1 leads 2 of 3 servers in term 5 at index 1000. fe3 "
+            "(http://10.0.0.3:2633/RPC2) does not respond: connection refused. fe4 "
+            "(http://10.0.0.4:2633/RPC2) is in the inventory but not in the zone OpenNebula."
+        ),
+        "",
+        "  SERVER  ID  STATE                    TERM  INDEX  LAG  VERSION  ENDPOINT",
+        "  fe1      0  leader                      5   1000    0  6.10.5   http://10.0.0.1:2633/RPC2",
+        "  fe2      1  follower                    5    998    2  6.10.5   http://10.0.0.2:2633/RPC2",
+        "  fe3      2  error                       -      -    -  -        http://10.0.0.3:2633/RPC2",
+        "  fe4      -  error (not in the zone)     -      -    -  -        http://10.0.0.4:2633/RPC2",
+        "",
+        " ! fe3 (http://10.0.0.3:2633/RPC2) does not respond: connection refused.",
+        "     oned is not running. On fe3: systemctl status opennebula [server_unreachable]",
+        " ! fe4 (http://10.0.0.4:2633/RPC2) is in the inventory but not in the zone OpenNebula.",
+        "     Run nebula.ha.site to add the server to the zone. [server_missing]",
+    ]
+
+
+def test_a_healthy_zone_has_no_problems_below_its_table() -> None:
+    of = zone(3)
+    lines = health_table(
+        judge([up(0, ServerState.LEADER, of), *(up(i, ServerState.FOLLOWER, of) for i in (1, 2))]).as_dict()
+    )
+    assert len(lines) == 6
+
+
+def test_zone_without_responses_is_out_of_service() -> None:
+    assert health_table(judge([]).as_dict())[0].startswith("The zone is out of service")
+
+
+def test_health_table_rejects_other_input() -> None:
+    with pytest.raises(AnsibleFilterError, match="zone_health"):
+        health_table({"changed": False})

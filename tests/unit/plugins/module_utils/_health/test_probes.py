@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How probes run on a host: each in its own process."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health import probes
+
+from tests.support.pace import TIMEOUT_S, growing_timeouts, wait_until
+
+
+def ask(question: Callable[[], probes.ProbeValues], seconds: float = TIMEOUT_S) -> probes.ProbeValues:
+    return probes.run_probes({"it": (question, seconds)})["it"]
+
+
+def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> None:
+    """Two of the probes share a FIFO, so they can only finish if they run at the same time."""
+    meeting = tmp_path / "meeting"
+    os.mkfifo(meeting)
+
+    def reads() -> probes.ProbeValues:
+        return {"heard": meeting.read_text()}
+
+    def writes() -> probes.ProbeValues:
+        return {"said": meeting.write_text("word")}
+
+    def hangs() -> probes.ProbeValues:
+        time.sleep(600)
+        return {}
+
+    assert probes.run_probes({"a": (reads, TIMEOUT_S), "b": (writes, TIMEOUT_S), "c": (hangs, 0.5)}) == {
+        "a": {"heard": "word", "failure": None},
+        "b": {"said": 4, "failure": None},
+        "c": {"failure": "no response within 0.5 s"},
+    }
+
+
+def test_long_result_is_read_completely_after_its_deadline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The result was ready, but is read only after a slower probe with a longer timeout."""
+    monkeypatch.setattr(probes, "CHUNK_TIMEOUT", TIMEOUT_S)
+    words, meeting = "word " * 100_000, tmp_path / "meeting"
+    os.mkfifo(meeting)
+
+    def long() -> dict[str, str]:
+        meeting.write_text(str(os.getpid()))
+        return {"said": words}
+
+    def slow() -> dict[str, str]:
+        status = Path(f"/proc/{meeting.read_text()}/status")
+        wait_until("the long result has filled its pipe", lambda: "(sleeping)" in status.read_text())
+        return {}
+
+    answers = probes.run_probes({"slow": (slow, TIMEOUT_S), "long": (long, 0.0)})
+    assert answers["long"] == {"said": words, "failure": None}
+
+
+def command_line(pid: int) -> bytes:
+    """Return a process's command line, which is empty once it has exited, even before it is reaped."""
+    try:
+        return Path(f"/proc/{pid}/cmdline").read_bytes()
+    except OSError:
+        return b""
+
+
+def test_child_process_is_killed_with_its_probe(tmp_path: Path) -> None:
+    script = tmp_path / "hangs"
+    script.write_text(f"#!/bin/sh\ncd {tmp_path}\necho $$ > new\nmv new pid\nexec sleep 600\n")
+    script.chmod(0o755)
+    for seconds in growing_timeouts(0.25):
+        assert ask(lambda: probes.output(str(script)), seconds)["failure"] == f"no response within {seconds:g} s"
+        if (tmp_path / "pid").exists():
+            break
+    pid = int((tmp_path / "pid").read_text())
+    wait_until("the program has exited", lambda: not command_line(pid))
+
+
+def test_probe_inherits_no_file_descriptors(tmp_path: Path) -> None:
+    """The reader of the module's output waits until every process that holds the pipe has exited."""
+    held = os.open(tmp_path / "held", os.O_CREAT | os.O_RDWR)
+
+    try:
+        assert ask(lambda: {"held": Path(f"/proc/self/fd/{held}").exists()})["held"] is False
+    finally:
+        os.close(held)
+
+
+def test_crashed_probe_is_reported() -> None:
+    assert ask(lambda: os._exit(1))["failure"] == "the probe exited without a result"
+    nothing: probes.ProbeValues = {}
+    assert ask(lambda: nothing["said"])["failure"] == "the probe exited without a result"
+
+
+def test_command_failures_have_readable_messages(tmp_path: Path) -> None:
+    assert ask(lambda: probes.output("no-such-program"))["failure"] == "no-such-program is not installed"
+    assert ask(lambda: probes.output("ls", str(tmp_path / "no")))["failure"].endswith("No such file or directory")
+
+
+def test_probe_that_returns_none_has_no_result() -> None:
+    assert probes.run_probes({"it": (lambda: None, TIMEOUT_S)}) == {}
+
+
+def test_package_version_is_none_unless_installed() -> None:
+    assert probes.package("dpkg")
+    assert probes.package("no-such-package") is None
+
+
+@pytest.mark.parametrize(
+    ("said", "version"),
+    [
+        ("ii  6.10.5-1", "6.10.5-1"),
+        ("hi  6.10.5-1", "6.10.5-1"),  # on hold
+        ("rc  6.10.5-1", None),  # removed, configuration files remain
+        ("un  ", None),  # never installed, but referenced by another package
+    ],
+)
+def test_package_version_depends_on_status_not_selection(
+    monkeypatch: pytest.MonkeyPatch, said: str, version: str | None
+) -> None:
+    monkeypatch.setattr(probes, "output", lambda *_command: said)
+    assert probes.package("opennebula") == version
+
+
+def test_unit_states_are_parsed(fixtures: Path) -> None:
+    states = probes.unit_states((fixtures / "cloud/systemctl.show.txt").read_text())
+    assert states == {"keepalived": "inactive", "ssh": "active"}

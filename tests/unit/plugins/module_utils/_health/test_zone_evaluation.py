@@ -1,0 +1,1207 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Zone health evaluation: the expected status, leader and problem codes for each zone state."""
+
+from __future__ import annotations
+
+import ast
+import os
+import random
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
+    Answer,
+    Awaited,
+    DatabaseState,
+    ExpectedServer,
+    Failure,
+    FailureKind,
+    Held,
+    LogFacts,
+    MachineFacts,
+    RaftStatus,
+    ServerState,
+    Zone,
+    ZoneServer,
+    parse_raft,
+    parse_zone,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._health import zone_checks
+from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation as judge_module
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import health_lines
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import (
+    CODES,
+    Health,
+    Verdict,
+    authority,
+    judge,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record
+
+from tests.unit.plugins.module_utils._api.zones import down, endpoint, expected, raft, up, zone
+
+SOLO, CANDIDATE, FOLLOWER, LEADER = ServerState.SOLO, ServerState.CANDIDATE, ServerState.FOLLOWER, ServerState.LEADER
+Z1, Z2, Z3, Z4, Z5 = (zone(n) for n in (1, 2, 3, 4, 5))
+EMPTY = Zone(0, "OpenNebula", True, "", ())
+LOCAL = "http://localhost:2633/RPC2"
+DOUBLE = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endpoint(2))))
+
+# name: (answers, expected servers, state, leader, codes)
+SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | None, list[str]]] = {
+    "three healthy servers": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        expected(3),
+        Health.HEALTHY,
+        "fe1",
+        [],
+    ),
+    "a follower is down": (
+        [up(0, FOLLOWER, Z3), up(1, LEADER, Z3), down(2)],
+        expected(3),
+        Health.DEGRADED,
+        "fe2",
+        ["server_unreachable"],
+    ),
+    "only the leader responds": (
+        [up(0, LEADER, Z3), down(1, FailureKind.TIMEOUT), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "server_unreachable"],
+    ),
+    "an old leader and a new one": (
+        [up(0, LEADER, Z3, term=5), up(1, LEADER, Z3, term=6), up(2, FOLLOWER, Z3, term=6)],
+        [],
+        Health.DEGRADED,
+        "fe2",
+        ["two_leaders"],
+    ),
+    "the old leader has the longer log": (
+        [up(0, LEADER, Z3, term=5, index=200), up(1, LEADER, Z3, term=6), up(2, FOLLOWER, Z3, term=6)],
+        [],
+        Health.DEGRADED,
+        "fe2",
+        ["two_leaders"],
+    ),
+    "two leaders of one term": (
+        [up(0, LEADER, Z3), up(1, LEADER, Z3), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "two_leaders", "server_unreachable"],
+    ),
+    "no leader": (
+        [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), up(2, FOLLOWER, Z3, version=None)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "candidate"],
+    ),
+    "a leader without followers": (
+        [up(0, LEADER, Z3, term=5), up(1, CANDIDATE, Z3, term=6), up(2, CANDIDATE, Z3, term=6)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "candidate"],
+    ),
+    "a partitioned candidate in a higher term than a leader with quorum": (
+        [up(0, LEADER, Z3, term=5), up(1, FOLLOWER, Z3, term=5), up(2, CANDIDATE, Z3, term=9)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["candidate"],
+    ),
+    "credentials differ": (
+        [
+            up(0, LEADER, Z3),
+            up(1, FOLLOWER, Z3),
+            Answer(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "refused", 256)),
+        ],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["credentials_refused"],
+    ),
+    "another service has the port": (
+        [
+            up(0, LEADER, Z3),
+            up(1, FOLLOWER, Z3),
+            Answer(endpoint(2), failure=Failure(FailureKind.HTTP, "HTTP status 404 Not Found")),
+        ],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["server_unreachable"],
+    ),
+    "a partial upgrade": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.4")],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["version_differs"],
+    ),
+    "both followers differ from the leader's version": (
+        [up(0, LEADER, Z3, version="6.10.5"), *(up(i, FOLLOWER, Z3, version="6.10.4") for i in (1, 2))],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["version_differs"],
+    ),
+    "a wrong SERVER_ID": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, server_id=7)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["wrong_server_id"],
+    ),
+    "one SERVER_ID twice": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, server_id=1)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["duplicate_server_id", "wrong_server_id"],
+    ),
+    "a solo server in a working zone": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["diverged"],
+    ),
+    "an interrupted bootstrap": (
+        [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
+        expected(3),
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "unfinished_bootstrap", "server_unreachable"],
+    ),
+    "a follower far behind": (
+        [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=899), up(2, FOLLOWER, Z3, index=700)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["lagging"],
+    ),
+    "four servers": (
+        [up(0, LEADER, Z4), *(up(i, FOLLOWER, Z4) for i in (1, 2, 3))],
+        [],
+        Health.HEALTHY,
+        "fe1",
+        ["even_servers"],
+    ),
+    "two of four servers are up": (
+        [up(0, LEADER, Z4), up(1, FOLLOWER, Z4), down(2), down(3)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "server_unreachable", "even_servers"],
+    ),
+    "three of five servers are up": (
+        [up(0, LEADER, Z5), up(1, FOLLOWER, Z5), up(2, FOLLOWER, Z5), down(3), down(4)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["server_unreachable"],
+    ),
+    "disabled": (
+        [up(0, LEADER, zone(3, enabled=False)), *(up(i, FOLLOWER, zone(3, enabled=False)) for i in (1, 2))],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["zone_disabled"],
+    ),
+    "a server that is not in the inventory": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        expected(2),
+        Health.DEGRADED,
+        "fe1",
+        ["endpoint_unknown"],
+    ),
+    "an inventory host that is not in the zone": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3), down(3)],
+        expected(4),
+        Health.DEGRADED,
+        "fe1",
+        ["server_missing"],
+    ),
+    "deleted from the zone and still running with its old document": (
+        [up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3)],
+        expected(3),
+        Health.DEGRADED,
+        "fe1",
+        ["server_missing", "even_servers"],
+    ),
+    "a duplicate server entry": (
+        [up(0, LEADER, DOUBLE), up(1, FOLLOWER, DOUBLE), up(2, FOLLOWER, DOUBLE)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["duplicate_entry", "even_servers"],
+    ),
+    "a duplicate entry has no second vote": (
+        [up(0, LEADER, DOUBLE), down(1), up(2, FOLLOWER, DOUBLE)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "duplicate_entry", "server_unreachable", "even_servers"],
+    ),
+    "solo as installed": (
+        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [],
+        Health.DEGRADED,
+        "localhost",
+        ["single"],
+    ),
+    "solo with three hosts in the inventory": (
+        [Answer(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
+        expected(3),
+        Health.DEGRADED,
+        "fe1",
+        ["server_missing", "single"],
+    ),
+    "a single server with Raft": ([up(0, LEADER, Z1)], [], Health.DEGRADED, "fe1", ["single"]),
+    "a single server in solo mode": ([up(0, SOLO, Z1, server_id=-1)], [], Health.DEGRADED, "fe1", ["single"]),
+    "a single server in its warm-up": (
+        [up(0, FOLLOWER, Z1, version=None)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "single"],
+    ),
+    "no server responds": (
+        [down(0), down(1), Answer(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "no", 256))],
+        expected(3),
+        Health.NO_SERVICE,
+        None,
+        ["no_zone", "server_unreachable", "credentials_refused"],
+    ),
+    "several versions at once": (
+        [
+            up(0, FOLLOWER, Z5, version="6.10.3"),
+            up(1, FOLLOWER, Z5, version="6.10.4"),
+            up(2, LEADER, Z5, version=None),
+            up(3, FOLLOWER, Z5, version="6.10.4"),
+            down(4),
+        ],
+        [],
+        Health.DEGRADED,
+        "fe3",
+        ["version_differs", "server_unreachable"],
+    ),
+    "solo with an unresponsive peer": (
+        [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable", "even_servers"],
+    ),
+    "two old leaders": (
+        [
+            up(0, LEADER, Z5, term=4),
+            up(1, LEADER, Z5, term=5),
+            up(2, LEADER, Z5, term=6),
+            *(up(n, FOLLOWER, Z5, term=6) for n in (3, 4)),
+        ],
+        [],
+        Health.DEGRADED,
+        "fe3",
+        ["two_leaders"],
+    ),
+    "two leaders without followers": (
+        [up(0, LEADER, Z3, term=4), up(1, LEADER, Z3, term=5), up(2, CANDIDATE, Z3, term=6)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "two_leaders", "candidate"],
+    ),
+    "unexpected hosts and no zone document": (
+        [down(0, FailureKind.UNREACHABLE), Answer(endpoint(1), raft(1, FOLLOWER))],
+        [ExpectedServer("fe1", endpoint(0))],
+        Health.NO_SERVICE,
+        None,
+        ["no_zone", "server_unreachable"],
+    ),
+    "a listed server was not polled": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["server_unreachable"],
+    ),
+    "many problems at once": (
+        [
+            up(0, LEADER, Z5, index=900),
+            up(1, FOLLOWER, Z5, index=700, server_id=7),
+            up(2, FOLLOWER, Z5, index=900, version="6.10.4"),
+            up(3, SOLO, Z5, server_id=-1),
+            Answer(endpoint(4), failure=Failure(FailureKind.CREDENTIALS, "no", 256)),
+        ],
+        expected(4),
+        Health.DEGRADED,
+        "fe1",
+        [
+            "diverged",
+            "wrong_server_id",
+            "credentials_refused",
+            "lagging",
+            "version_differs",
+            "endpoint_unknown",
+        ],
+    ),
+    "no server was polled": ([], [], Health.NO_SERVICE, None, ["no_zone"]),
+    "solo, and the others stopped with their records": (
+        [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "diverged", "server_unreachable"],
+    ),
+    "solo, and another was elected once": (
+        [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, CANDIDATE, Z3, version=None), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "diverged", "candidate", "server_unreachable"],
+    ),
+    "solo after it was a member": (
+        [up(0, SOLO, Z3, server_id=-1, term=4, index=-1), down(1), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "diverged", "server_unreachable"],
+    ),
+    "solo and others that started empty": (
+        [
+            up(0, SOLO, Z3, server_id=-1, term=0, index=-1),
+            up(1, CANDIDATE, Z3, term=3, index=0),
+            up(2, FOLLOWER, Z3, term=2, index=0),
+        ],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "unfinished_bootstrap", "candidate"],
+    ),
+    "two copies of a zone that run solo": (
+        [*(up(n, SOLO, Z3, server_id=-1, term=0, index=-1) for n in (0, 1)), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "diverged", "server_unreachable"],
+    ),
+    "a new host and the seed of a bootstrap": (
+        [
+            up(0, SOLO, Z2, server_id=-1, term=0, index=-1),
+            Answer(endpoint(1), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"),
+        ],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "unfinished_bootstrap", "even_servers"],
+    ),
+    "a candidate in both polls": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=9)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["candidate"],
+    ),
+    "a candidate only in the second poll": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=6)],
+        [],
+        Health.HEALTHY,
+        "fe1",
+        [],
+    ),
+    "a stalled log": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["out_of_window"],
+    ),
+    "a log that catches up": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=91)],
+        [],
+        Health.HEALTHY,
+        "fe1",
+        [],
+    ),
+    "a lagging log in an idle zone": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
+        [],
+        Health.HEALTHY,
+        "fe1",
+        [],
+    ),
+    "a stalled log within the leader's log window": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["lagging"],
+    ),
+    "a log that ends before the leader's begins": (
+        [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=790)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["out_of_window"],
+    ),
+    "a stopped server whose log ends before the leader's begins": (
+        [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), down(2)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["out_of_window", "server_unreachable"],
+    ),
+    "both followers' logs are stalled": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["no_quorum", "out_of_window"],
+    ),
+    "the leader's database is dead": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["leader_unable", "database_dead"],
+    ),
+    "a follower's database rejects writes": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["database_dead"],
+    ),
+    "both followers' databases are dead": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["no_quorum", "database_dead"],
+    ),
+    "a newly installed server with a dead database": (
+        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [],
+        Health.NO_SERVICE,
+        "localhost",
+        ["leader_unable", "database_dead", "single"],
+    ),
+    "all databases are dead": (
+        [Answer(endpoint(0), raft(0, LEADER)), Answer(endpoint(1), raft(1, FOLLOWER))],
+        expected(2),
+        Health.NO_SERVICE,
+        None,
+        ["no_zone", "database_dead", "disk_full"],
+    ),
+    "a leader that cannot read the zone": (
+        [Answer(endpoint(0), raft(0, LEADER)), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["no_document"],
+    ),
+    "a full disk": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["disk_full"],
+    ),
+    "a skipped record on a follower": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["record_skipped"],
+    ),
+    "many skipped records on the leader": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["record_skipped"],
+    ),
+    "every database refuses a record": (
+        [up(0, LEADER, Z3, version="6.10.0.1"), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.0.1")],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["record_refused", "version_differs"],
+    ),
+    "a follower's database alone refuses a record": (
+        [up(n, LEADER if n == 0 else FOLLOWER, Z3, version="6.10.0.1") for n in range(3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["record_skipped"],
+    ),
+    "other credentials on one server": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["credentials_differ"],
+    ),
+    "other credentials on the leader": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["credentials_differ"],
+    ),
+    "other credentials on the only running follower": (
+        [up(1, LEADER, Z3), up(0, FOLLOWER, Z3), down(2)],
+        [],
+        Health.DEGRADED,
+        "fe2",
+        ["credentials_differ", "server_unreachable"],
+    ),
+    "two leaders, the newer one with a follower": (
+        [
+            up(0, LEADER, Z5, term=4),
+            up(1, LEADER, Z5, term=5),
+            up(2, FOLLOWER, Z5, term=5),
+            *(up(n, CANDIDATE, Z5, term=6) for n in (3, 4)),
+        ],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "two_leaders", "candidate"],
+    ),
+    "a leader in a newer term without followers": (
+        [up(0, LEADER, Z3, term=9), up(1, LEADER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe2",
+        ["two_leaders"],
+    ),
+    "a single server is down, and another host has the zone document": (
+        [down(0), Answer(endpoint(1), raft(-1, SOLO, 0, -1), Z1)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "server_unreachable", "single"],
+    ),
+    "a single solo server with a dead database": (
+        [up(0, SOLO, Z1, server_id=-1)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["leader_unable", "database_dead", "single"],
+    ),
+    "a single Raft server with a dead database": (
+        [up(0, LEADER, Z1)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["leader_unable", "database_dead", "single"],
+    ),
+    "a single server on a healthy host": (
+        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [],
+        Health.DEGRADED,
+        "localhost",
+        ["single"],
+    ),
+    "the only follower's database is dead": (
+        [up(0, LEADER, Z2), up(1, FOLLOWER, Z2)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["no_quorum", "database_dead", "even_servers"],
+    ),
+    "a server without any response": (
+        [Answer(endpoint(0)), down(1)],
+        expected(3),
+        Health.NO_SERVICE,
+        None,
+        ["no_zone", "server_unreachable"],
+    ),
+    "a host reports no credentials": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.HEALTHY,
+        "fe1",
+        [],
+    ),
+    "an inventory host was not polled": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        expected(4),
+        Health.DEGRADED,
+        "fe1",
+        ["server_missing"],
+    ),
+    "the leader of two servers has a dead database": (
+        [up(0, LEADER, Z2), up(1, FOLLOWER, Z2)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        ["leader_unable", "database_dead", "even_servers"],
+    ),
+    "a candidate has a dead database": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["database_dead", "candidate"],
+    ),
+    "a log stalled by a dead database": (
+        [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["database_dead", "lagging", "agent_silent"],
+    ),
+    "solo, and the log of another cannot be read": (
+        [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "solo_with_others", "database_dead", "server_unreachable", "even_servers"],
+    ),
+    "solo, and a peer without any response": (
+        [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), Answer(endpoint(1))],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable", "even_servers"],
+    ),
+    "solo with two unresponsive peers": (
+        [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), *(down(n, FailureKind.TIMEOUT) for n in (1, 2))],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable"],
+    ),
+    "solo with an elected peer": (
+        [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, LEADER, Z3, term=1, index=0), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "diverged", "server_unreachable"],
+    ),
+    "a solo server outside the leader's log window": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["diverged"],
+    ),
+    "an agent does not respond": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), down(2)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        ["agent_silent", "server_unreachable"],
+    ),
+    "the start guard waits for a leader": (
+        [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), down(2)],
+        [],
+        Health.NO_SERVICE,
+        None,
+        ["no_leader", "held_back", "candidate"],
+    ),
+    "the start guard waits for a quorum": (
+        [down(0), down(1, FailureKind.TIMEOUT)],
+        expected(3),
+        Health.NO_SERVICE,
+        None,
+        ["no_zone", "held_back", "server_unreachable"],
+    ),
+}
+
+FINE = MachineFacts(disk_free=5 * 2**30, disk_total=10 * 2**30, log=LogFacts(1, 100, 100), credentials="a")
+DEAD = replace(FINE, database=DatabaseState.DEAD, database_detail="Connection refused")
+REFUSES = replace(FINE, database=DatabaseState.REFUSES_WRITES)
+FULL = replace(FINE, disk_free=3 * 2**20)
+OTHER = replace(FINE, credentials="b")
+SKIPPED = replace(FINE, log=LogFacts(1, 100, 100, (54,), 1))
+ELECTION = Held(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
+LONELY = Held(Awaited.MAJORITY, "Waiting for a quorum to verify unapplied record 101: fe2 and fe3 do not respond.")
+GAPS = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 70)), 31))
+STANDS = replace(FINE, log=LogFacts(1, 100, 95, tuple(range(96, 101)), 5))
+
+
+def machines(*found: MachineFacts | None) -> dict[str, MachineFacts]:
+    return {endpoint(number): facts for number, facts in enumerate(found) if facts is not None}
+
+
+# Extra inputs for some situations: the previous poll, and the host facts from the health agents.
+BESIDE: dict[str, dict[str, Any]] = {
+    "solo, and the others stopped with their records": {"machines": machines(FINE, FINE)},
+    "a candidate in both polls": {
+        "earlier": [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=8)],
+    },
+    "a candidate only in the second poll": {
+        "earlier": [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+    },
+    "a stalled log": {
+        "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
+    },
+    "a log that catches up": {
+        "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
+    },
+    "a lagging log in an idle zone": {
+        "earlier": [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
+    },
+    "a stalled log within the leader's log window": {
+        "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
+        "machines": machines(FINE, FINE, FINE),
+    },
+    "a log that ends before the leader's begins": {
+        "machines": machines(replace(FINE, log=LogFacts(791, 900, 900)), FINE, FINE),
+    },
+    "a stopped server whose log ends before the leader's begins": {
+        "machines": machines(replace(FINE, log=LogFacts(101, 900, 900)), FINE, FINE),
+    },
+    "both followers' logs are stalled": {
+        "earlier": [up(0, LEADER, Z3, index=126), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
+    },
+    "a single solo server with a dead database": {"machines": machines(REFUSES)},
+    "a single Raft server with a dead database": {"machines": machines(REFUSES)},
+    "a single server on a healthy host": {"machines": {LOCAL: FINE}},
+    "the only follower's database is dead": {"machines": machines(FINE, DEAD)},
+    "a host reports no credentials": {"machines": machines(FINE, FINE, replace(FINE, credentials=None))},
+    "the leader of two servers has a dead database": {"machines": machines(DEAD, FINE)},
+    "a candidate has a dead database": {"machines": machines(FINE, FINE, DEAD)},
+    "a log stalled by a dead database": {
+        "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
+        "machines": machines(None, None, replace(DEAD, log=None)),
+    },
+    "solo, and the log of another cannot be read": {
+        "machines": machines(replace(FINE, log=None), replace(DEAD, log=None)),
+    },
+    "a solo server outside the leader's log window": {
+        "machines": machines(FINE, FINE, replace(FINE, log=LogFacts(0, 0, 0))),
+    },
+    "the leader's database is dead": {"machines": machines(DEAD, FINE, FINE)},
+    "a follower's database rejects writes": {"machines": machines(FINE, REFUSES, FINE)},
+    "both followers' databases are dead": {"machines": machines(FINE, DEAD, REFUSES)},
+    "a newly installed server with a dead database": {"machines": {LOCAL: DEAD}},
+    "all databases are dead": {"machines": machines(DEAD, replace(DEAD, disk_free=0))},
+    "a full disk": {"machines": machines(FINE, FULL, FINE)},
+    "a skipped record on a follower": {"machines": machines(FINE, FINE, SKIPPED)},
+    "many skipped records on the leader": {"machines": machines(GAPS, FINE, FINE)},
+    "every database refuses a record": {
+        "machines": machines(STANDS, FINE, STANDS),
+        "record": Record(96, "a change of virtual machine 12 'web\\t1'"),
+    },
+    "a follower's database alone refuses a record": {"machines": machines(FINE, FINE, STANDS)},
+    "other credentials on one server": {"machines": machines(OTHER, OTHER, FINE)},
+    "other credentials on the leader": {"machines": machines(OTHER, FINE, FINE)},
+    "other credentials on the only running follower": {"machines": machines(FINE, OTHER)},
+    "an agent does not respond": {"machines": machines(FINE)},
+    "the start guard waits for a leader": {"machines": machines(FINE, FINE, replace(FINE, held=ELECTION))},
+    "the start guard waits for a quorum": {"machines": machines(replace(FINE, held=LONELY))},
+}
+
+
+def judged(name: str, answers: list[Answer] | None = None) -> Verdict:
+    """Evaluate a named situation, optionally with its responses in another order."""
+    return judge(answers or SITUATIONS[name][0], SITUATIONS[name][1], **BESIDE.get(name, {}))
+
+
+@pytest.mark.parametrize("name", SITUATIONS)
+def test_zone_state_gives_expected_health_leader_and_codes(name: str) -> None:
+    _answers, _wanted, state, leader, codes = SITUATIONS[name]
+    verdict = judged(name)
+    assert (verdict.state, verdict.leader, sorted(verdict.codes())) == (state, leader, sorted(codes)), verdict.sentence
+    assert verdict.healthy == (state is Health.HEALTHY)
+    assert verdict.serving == (state is not Health.NO_SERVICE)
+    _readable(verdict)
+
+
+def _page(name: str) -> str:
+    """Render a situation's full health report for review."""
+    verdict = judged(name)
+    figures = (
+        f"quorum {verdict.quorum}, answering {verdict.answering}, following {verdict.following}, term {verdict.term}, "
+        f"index {verdict.index}, leader {verdict.leader} {verdict.leader_id} {verdict.leader_endpoint}, "
+        f"zone {verdict.zone_id} {verdict.zone_name}, serving {verdict.serving}"
+    )
+    rows = [f"  {row}" for row in (server.as_dict() for server in verdict.servers)]
+    return "\n".join([f"== {name}", *health_lines(verdict.as_dict()), figures, *rows, ""])
+
+
+def test_health_reports_match_golden_file(fixtures: Path) -> None:
+    """On failure, review the differences. If they are intended, WRITE_VERDICTS=1 regenerates the file."""
+    path = fixtures / "verdicts.txt"
+    text = "\n".join(_page(name) for name in SITUATIONS)
+    if os.environ.get("WRITE_VERDICTS"):
+        path.write_text(text)
+    assert text == path.read_text()
+
+
+def test_response_order_does_not_affect_health() -> None:
+    for name, (answers, *_rest) in SITUATIONS.items():
+        if name == "two leaders of one term":  # this state has no single correct result
+            continue
+        for seed in range(5):
+            mixed = list(answers)
+            random.Random(seed).shuffle(mixed)
+            got, want = judged(name, mixed), judged(name)
+            assert (got.state, got.leader, set(got.codes())) == (want.state, want.leader, set(want.codes())), name
+
+
+def test_every_problem_code_has_a_test_case() -> None:
+    covered = {code for *_rest, codes in SITUATIONS.values() for code in codes}
+    assert covered == set(CODES)
+
+
+def test_problem_codes_in_source_match_declared_codes() -> None:
+    used = {
+        node.args[0].value
+        for module in (judge_module, zone_checks)
+        for node in ast.walk(ast.parse(Path(module.__file__).read_text()))
+        if isinstance(node, ast.Call)
+        and getattr(node.func, "attr", getattr(node.func, "id", "")) == "problem"
+        and isinstance(node.args[0], ast.Constant)
+    }
+    assert used == set(CODES)
+
+
+def _readable(verdict: Verdict) -> None:
+    assert verdict.sentence[0].isupper() and verdict.sentence.endswith((".", ")"))
+    for problem in verdict.problems:
+        assert problem.sentence.endswith(".") and "  " not in problem.sentence and "None" not in problem.sentence
+        assert problem.next_step and "None" not in problem.next_step
+    assert verdict.as_dict()["problems"] == [problem.as_dict() for problem in verdict.problems]
+
+
+def test_two_leaders_problem_names_the_stale_leader() -> None:
+    answers = SITUATIONS["an old leader and a new one"][0]
+    (problem,) = judge(answers).problems
+    assert problem.server == "fe1"
+    assert "fe1 is a stale leader from term 5: fe2 is the leader in term 6." in problem.sentence
+
+
+def test_healthy_zone_has_the_expected_summary() -> None:
+    verdict = judge(SITUATIONS["three healthy servers"][0])
+    assert verdict.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
+
+
+def test_report_includes_quorum_term_index_and_lag() -> None:
+    verdict = judge([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
+    assert (verdict.quorum, verdict.answering, verdict.following) == (2, 2, 2)
+    assert (verdict.term, verdict.index, verdict.leader_id, verdict.leader_endpoint) == (5, 120, 0, endpoint(0))
+    assert verdict.as_dict()["leader"] == {"name": "fe1", "id": 0, "endpoint": endpoint(0)}
+    assert [(row.name, row.state, row.lag) for row in verdict.servers] == [
+        ("fe1", "leader", 0),
+        ("fe2", "follower", 2),
+        ("fe3", "error", None),
+    ]
+
+
+def test_lag_limit_is_configurable() -> None:
+    answers = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
+    assert judge(answers, max_lag=10).healthy
+    assert judge(answers, max_lag=9).codes() == ("lagging",)
+
+
+def test_running_non_member_gets_advice_to_stop_oned() -> None:
+    verdict = judge([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
+    problem = next(item for item in verdict.problems if item.code == "server_missing")
+    assert "although it runs as leader in term 4" in problem.sentence
+    assert problem.next_step.startswith("Stop oned on fe3")
+
+
+def test_removed_server_that_still_leads_is_reported(fixtures: Path) -> None:
+    def status(name: str) -> RaftStatus:
+        return parse_raft((fixtures / "zone" / f"ha3-leader-deleted.raftstatus.{name}.payload.xml").read_text())
+
+    left = zone(3, ids=(0, 2))
+    answers = [
+        Answer(endpoint(0), status("ob1"), left, "6.10.5"),
+        Answer(endpoint(1), status("ob2"), left, "6.10.5"),
+        Answer(endpoint(2), status("ob3"), left, "6.10.5"),
+    ]
+    verdict = judge(answers, expected(3))
+    assert verdict.state == Health.NO_SERVICE
+    (problem,) = [item for item in verdict.problems if item.code == "no_leader"]
+    assert problem is verdict.problems[0]
+    assert "fe2 (http://10.0.0.2:2633/RPC2), which is not a member, claims leadership in term 66." in problem.sentence
+    assert problem.next_step.startswith("Stop oned on fe2")
+
+
+def test_removed_follower_is_not_reported_as_leader() -> None:
+    verdict = judge([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
+    assert verdict.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
+
+
+def test_first_polled_server_wins_among_equal_zone_documents() -> None:
+    """Three freshly installed hosts are three single-server zones. The report is about the first one polled."""
+    fresh = [Answer(endpoint(number), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5") for number in range(3)]
+    assert judge(fresh, expected(3)).leader == "fe1"
+    assert judge(fresh[::-1], expected(3)).leader == "fe3"
+
+
+def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) -> None:
+    def read(name: str) -> str:
+        return (fixtures / "zone" / name).read_text()
+
+    document = parse_zone(read("ha3-cut.zone.info.returned.payload.xml"))
+    stale = parse_zone(read("ha3-cut.zone.info.cut.ex-leader.payload.xml"))
+    ends = [server.endpoint for server in document.servers]
+    during = [
+        Answer(ends[0], parse_raft(read("ha3-cut.raftstatus.cut.ex-leader.payload.xml")), stale, "6.10.5"),
+        Answer(ends[1], parse_raft(read("ha3-cut.raftstatus.cut.new-leader.payload.xml")), document, "6.10.5"),
+        Answer(ends[2], parse_raft(read("ha3-cut.raftstatus.returned.fe3.payload.xml")), document, "6.10.5"),
+    ]
+    verdict = judge(during)
+    assert (verdict.state, verdict.leader, verdict.codes()) == (Health.DEGRADED, "fe2", ("two_leaders",))
+    after = [
+        Answer(end, parse_raft(read(f"ha3-cut.raftstatus.returned.fe{number}.payload.xml")), document, "6.10.5")
+        for number, end in enumerate(ends, 1)
+    ]
+    assert judge(after).sentence == "Zone OpenNebula is healthy: fe2 leads 3 of 3 servers in term 17 at index 761."
+
+
+@pytest.mark.parametrize(
+    ("recording", "code"),
+    [
+        ("mismatch-server-id.1", "duplicate_server_id"),
+        ("mismatch-server-id.7", "wrong_server_id"),
+        ("mismatch-server-id.-1", "diverged"),
+    ],
+)
+def test_recorded_server_id_mismatches_are_reported(fixtures: Path, recording: str, code: str) -> None:
+    status = parse_raft((fixtures / "zone" / f"{recording}.raftstatus.payload.xml").read_text())
+    verdict = judge(
+        [
+            up(0, LEADER, Z3, term=39, index=387),
+            up(1, FOLLOWER, Z3, term=39, index=387),
+            Answer(endpoint(2), status, Z3, "6.10.5"),
+        ]
+    )
+    assert code in verdict.codes()
+    assert verdict.state == Health.DEGRADED
+
+
+def recorded_zone(fixtures: Path, *names: str) -> list[Answer]:
+    """Load recorded Raft statuses as the responses of a three-server zone."""
+    return [
+        Answer(endpoint(number), parse_raft((fixtures / "zone" / f"{name}.payload.xml").read_text()), Z3, "6.10.5")
+        for number, name in enumerate(names)
+    ]
+
+
+def test_recorded_partitioned_follower_is_reported_as_a_candidate(fixtures: Path) -> None:
+    end = [f"ha3-lag.raftstatus.end.fe{n}" for n in (1, 2, 3)]
+    assert judge(recorded_zone(fixtures, *end)).healthy
+    answers = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
+    verdict = judge(answers, max_lag=20, earlier=answers)
+    assert [(item.code, item.server) for item in verdict.problems] == [("candidate", "fe3")]
+    # The follower's log ends at 791, and the leader's may begin after that.
+    facts = {endpoint(0): replace(FINE, log=LogFacts(792, 812, 812))}
+    assert "out_of_window" in judge(answers, earlier=answers, machines=facts).codes()
+
+
+def test_recorded_follower_outside_the_log_window_is_reported(fixtures: Path) -> None:
+    (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
+    lost = replace(follower, endpoint=endpoint(2))
+
+    def zone_at(index: int) -> list[Answer]:
+        return [up(0, LEADER, Z3, term=41, index=index), up(1, FOLLOWER, Z3, term=41, index=index), lost]
+
+    assert judge(zone_at(730), earlier=zone_at(730)).codes() == ("lagging",)
+    assert judge(zone_at(731), earlier=zone_at(730)).codes() == ("out_of_window",)
+    assert judge(zone_at(731)).codes() == ("lagging",)
+
+
+def test_recorded_candidate_with_zero_commit_index_causes_no_extra_problem(fixtures: Path) -> None:
+    """The candidate has a long log but reports COMMIT 0, which must not cause a problem of its own."""
+    (candidate,) = recorded_zone(fixtures, "ha3-noleader.zone.raftstatus")
+    assert candidate.raft is not None and candidate.raft.commit == 0
+    verdict = judge([candidate, down(1), down(2)])
+    assert verdict.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
+
+
+def test_recorded_leader_without_quorum_is_reported(fixtures: Path) -> None:
+    (leader,) = recorded_zone(fixtures, "ha3-down2.zone.raftstatus.leader-alone")
+    verdict = judge([leader, down(1), down(2)])
+    assert (verdict.state, verdict.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
+
+
+def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None:
+    """Term and commit index are 0 in solo mode, both as installed and after servers were added."""
+    for name in ("solo", "solo1"):
+        (solo,) = recorded_zone(fixtures, f"{name}.zone.raftstatus")
+        assert "unfinished_bootstrap" in judge([solo, down(1), down(2)]).codes()
+
+
+def test_recorded_follower_with_different_credentials_is_reported(fixtures: Path) -> None:
+    """The follower's oned still accepts the zone's password. Only the credential files differ."""
+    (follower,) = recorded_zone(fixtures, "mismatch-one_auth.raftstatus-good-pw")
+    answers = [
+        up(0, LEADER, Z3, term=41, index=730),
+        up(1, FOLLOWER, Z3, term=41, index=730),
+        replace(follower, endpoint=endpoint(2)),
+    ]
+    assert judge(answers).healthy
+    assert judge(answers, machines=machines(FINE, FINE, OTHER)).codes() == ("credentials_differ",)
+
+
+EMPTY_LOG = replace(FINE, log=LogFacts(0, 0, 0))
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "facts", "code"),
+    [
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), machines(), "unfinished_bootstrap"),
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 1), machines(), "diverged"),
+        (raft(-1, SOLO, 1, -1), raft(1, FOLLOWER, 3, 0), machines(), "diverged"),
+        (replace(raft(-1, SOLO, 0, -1), commit=1), raft(1, FOLLOWER, 3, 0), machines(), "diverged"),
+        (raft(-1, SOLO, 0, -1), raft(1, LEADER, 3, 0), machines(), "diverged"),
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), machines(EMPTY_LOG, EMPTY_LOG), "unfinished_bootstrap"),
+        (
+            raft(-1, SOLO, 0, -1),
+            raft(1, FOLLOWER, 3, 0),
+            machines(None, replace(FINE, log=None)),
+            "unfinished_bootstrap",
+        ),
+        (
+            raft(-1, SOLO, 0, -1),
+            raft(1, FOLLOWER, 3, 0),
+            machines(replace(FINE, log=LogFacts(0, 1, 1)), EMPTY_LOG),
+            "diverged",
+        ),
+        (raft(-1, SOLO, 0, -1), raft(-1, SOLO, 0, -1), machines(), "diverged"),
+        (raft(-1, SOLO, 0, -1), None, machines(None, EMPTY_LOG), "unfinished_bootstrap"),
+        (raft(-1, SOLO, 0, -1), None, machines(), "solo_with_others"),
+    ],
+)
+def test_bootstrap_is_resumable_only_while_all_logs_are_empty(
+    own: RaftStatus, other: RaftStatus | None, facts: dict[str, MachineFacts], code: str
+) -> None:
+    second = down(1, FailureKind.TIMEOUT) if other is None else Answer(endpoint(1), other, Z3)
+    verdict = judge([Answer(endpoint(0), own, Z3), second, down(2)], machines=facts)
+    assert {item.code for item in verdict.problems if item.server == "fe1"} - {"agent_silent"} == {code}
+
+
+def test_solo_server_of_another_zone_is_not_divergence() -> None:
+    answers = [
+        Answer(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
+        Answer(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
+        down(2),
+    ]
+    assert "unfinished_bootstrap" in judge(answers).codes()
+
+
+REIGN = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)]
+
+
+@pytest.mark.parametrize(
+    ("first", "codes"),
+    [
+        (REIGN, ("out_of_window",)),
+        ([up(0, CANDIDATE, Z3, index=120), *REIGN[1:]], ()),
+        ([up(0, LEADER, Z3, term=4, index=120), *REIGN[1:]], ()),
+        ([*REIGN[:2], up(2, FOLLOWER, Z3, term=4, index=90)], ()),
+        ([*REIGN[:2], up(2, CANDIDATE, Z3, index=90)], ()),
+        ([*REIGN[:2], up(2, FOLLOWER, Z3, index=89)], ()),
+        ([*REIGN[:2], down(2)], ()),
+        ([down(0), *REIGN[1:]], ()),
+        ([up(0, LEADER, Z3, index=130), *REIGN[1:]], ()),
+        ([up(0, LEADER, Z3, index=90), *REIGN[1:]], ()),
+        ([up(0, LEADER, Z3, index=91), *REIGN[1:]], ("out_of_window",)),
+        ([up(0, LEADER, Z3, index=129), *REIGN[1:]], ("out_of_window",)),
+        ([], ()),
+    ],
+)
+def test_stalled_log_is_detected_across_two_polls(first: list[Answer], codes: tuple[str, ...]) -> None:
+    now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)]
+    assert judge(now, earlier=first).codes() == codes
+
+
+def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
+    now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, term=6, index=90)]
+    assert judge(now, earlier=REIGN).codes() == ()
+
+
+@pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
+def test_follower_is_outside_the_log_window_once_its_last_record_is_purged(oldest: int, code: str) -> None:
+    """To replicate a record, the leader must still have the preceding one to compare."""
+    answers = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
+    facts = machines(replace(FINE, log=LogFacts(oldest, 900, 900)), FINE, FINE)
+    assert judge(answers, machines=facts).codes() == (code,)
+
+
+def test_lag_is_reported_above_the_default_limit() -> None:
+    for index, codes in ((100, ()), (99, ("lagging",))):
+        answers = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
+        assert judge(answers).codes() == codes
+
+
+@pytest.mark.parametrize(("count", "said"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
+def test_skipped_records_are_counted_and_first_five_listed(count: int, said: str) -> None:
+    answers = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
+    gaps = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
+    (problem,) = judge(answers, machines=machines(FINE, FINE, gaps)).problems
+    assert problem.server == "fe3" and said in problem.sentence
+
+
+def test_zone_document_of_the_newest_leader_or_log_is_authoritative() -> None:
+    old, new = zone(2), zone(3)
+    # The newest leader wins, even if a stale leader's log is longer and ends in a later term.
+    stale = Answer(endpoint(0), replace(raft(0, LEADER, 5, 900), log_term=5), old)
+    fresh = Answer(endpoint(1), replace(raft(1, LEADER, 6, 800), log_term=4), new)
+    assert authority([stale, fresh]) is fresh
+    assert authority([fresh, stale]) is fresh
+    # Without a leader, the most recent log wins, not the term, which only counts election attempts.
+    asking = Answer(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
+    longer = Answer(endpoint(1), replace(raft(1, CANDIDATE, 7, 800), log_term=5), new)
+    assert authority([asking, longer]) is longer
+    # A zone document without servers is the last choice.
+    nobody = Answer(endpoint(0), raft(0, LEADER, 9, 900), EMPTY)
+    assert authority([nobody, asking]) is asking
+    assert authority([nobody, down(1)]) is nobody
+    assert authority([Answer(endpoint(0), None, new), Answer(endpoint(1), raft(1, LEADER))]) is None
+
+
+def test_health_result_is_immutable() -> None:
+    verdict = judge(SITUATIONS["three healthy servers"][0])
+    with pytest.raises(AttributeError):
+        verdict.serving = False
+    with pytest.raises(AttributeError):
+        verdict.servers[0].name = "fe9"
+    assert judged("no leader").as_dict()["leader"] is None
+
+
+def test_never_healthy_without_a_leader_backed_by_a_quorum() -> None:
+    """Compare 3,000 random zones of 1 to 7 servers with an independent quorum count."""
+    dice = random.Random(20261121)
+    healthy = 0
+    for _round in range(3_000):
+        count = dice.randint(1, 7)
+        document = zone(count)
+        answers: list[Answer] = []
+        for number in range(count):
+            if dice.random() < 0.15:
+                answers.append(down(number, dice.choice(list(FailureKind))))
+            else:
+                state = dice.choice((FOLLOWER, FOLLOWER, FOLLOWER, LEADER, CANDIDATE, SOLO))
+                answers.append(up(number, state, document, term=dice.randint(5, 6), index=dice.randint(99, 101)))
+        verdict = judge(answers)
+        _readable(verdict)
+        held = any(
+            sum(
+                1
+                for other in answers
+                if other.raft and other.raft.state is FOLLOWER and other.raft.term == leader.raft.term
+            )
+            >= count // 2
+            for leader in answers
+            if leader.raft and leader.raft.state is LEADER
+        )
+        if count == 1 and answers[0].raft and answers[0].raft.state is SOLO:
+            assert verdict.serving and not verdict.healthy
+            continue
+        assert verdict.serving == held
+        assert not (verdict.healthy and not held)
+        healthy += verdict.healthy
+    assert healthy > 30

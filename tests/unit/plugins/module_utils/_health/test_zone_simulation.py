@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Compare the health evaluation with an oracle on 10,000 simulated zones. Set SIMULATOR_ZONES=100000 for more."""
+
+from __future__ import annotations
+
+import ast
+import os
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health.problems import CODES
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import judge
+
+from tests.support.simulator import oracle, world
+from tests.support.simulator.run import Case, Score, case, caught, differences, faults, run, verdict_on
+
+ZONES = int(os.environ.get("SIMULATOR_ZONES", "10000"))
+FIRST = int(os.environ.get("SIMULATOR_SEED", "0"))
+# The minimum occurrences of each problem code in 10,000 zones.
+EACH = 200
+
+
+@pytest.fixture(scope="module")
+def score() -> Score:
+    return run(case(seed) for seed in range(FIRST, FIRST + ZONES))
+
+
+def test_health_evaluation_matches_the_oracle(score: Score) -> None:
+    assert score.zones == ZONES >= 10_000
+    assert score.mistakes == []
+
+
+@pytest.mark.parametrize("code", CODES)
+def test_every_problem_code_is_exercised_and_detected(score: Score, code: str) -> None:
+    assert score.had_to[code] >= EACH
+    assert (score.recall(code), score.precision(code)) == (1.0, 1.0)
+
+
+def test_simulated_zones_cover_all_health_states(score: Score) -> None:
+    for state in ("healthy", "degraded", "no_service"):
+        assert score.states[state] >= score.zones / 20
+    # Undecidable cases must remain rare.
+    assert score.states["undecidable"] <= score.zones / 50
+    assert all(score.undecided[code] < score.had_to[code] for code in CODES)
+
+
+def test_seed_determines_the_world() -> None:
+    assert case(17) == case(17)
+    assert case(17) != case(18)
+
+
+@pytest.mark.parametrize("module", [oracle, world])
+def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> None:
+    tree = ast.parse(Path(str(module.__file__)).read_text())  # type: ignore[attr-defined]
+    names = {
+        alias.name.rpartition(".")[2]
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Import | ast.ImportFrom)
+        for alias in (*node.names, ast.alias(str(getattr(node, "module", ""))))
+    }
+    assert not names & {"responses", "Answer", "Asked", "judge", "zone_evaluation", "problems", "client", "run"}
+
+
+def a_case(state: str) -> Case:
+    return next(item for item in map(case, range(500)) if verdict_on(item, judge).state.value == state)
+
+
+def test_faulty_evaluation_is_detected() -> None:
+    """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
+    item = a_case("degraded")
+    verdict = verdict_on(item, judge)
+    assert not faults(item, verdict)
+    silent = replace(verdict, problems=())
+    assert differences(item, silent)[0] == item.truth.must
+    other = a_case("no_service")
+    invented = replace(verdict, problems=verdict_on(other, judge).problems)
+    assert any(differences(item, invented))
+    hopeful = replace(verdict_on(other, judge), state=verdict_on(a_case("healthy"), judge).state)
+    assert any("healthy" in fault for fault in faults(other, hopeful))
+    assert caught([item], lambda *_arguments, **_named: silent)
+    assert not caught([item, other], judge)

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How user input for a variable is parsed for preflight and the roles."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
+    warn_about_groups,
+    warn_about_variables,
+)
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+OPTIONAL = [name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged]
+NTP = ["ntp1.example.org", "ntp2.example.org"]
+
+
+@pytest.mark.parametrize(
+    ("variable", "typed", "clean"),
+    [
+        ("one_rpc_connections", "400", 400),
+        ("one_rpc_connections", " 400\r\n", 400),
+        ("one_rpc_connections", "\ufeff'400'", 400),
+        ("one_xmlrpc_timeout_ms", "1_000", 1000),
+        ("one_api_port", "8443", 8443),
+        *(("one_adopt", word, True) for word in (True, 1, "true", "True", "yes", "on", "1")),
+        *(("one_adopt", word, False) for word in (False, 0, "false", "No", "off", "0")),
+        ("one_ntp_servers", "ntp1.example.org,ntp2.example.org", NTP),
+        ("one_ntp_servers", "ntp1.example.org ntp2.example.org", NTP),
+        ("one_ntp_servers", "['ntp1.example.org', \"ntp2.example.org\"]", NTP),
+        ("one_ntp_servers", ["ntp1.example.org, ntp2.example.org", None], NTP),
+        ("one_ntp_servers", "ntp1.example.org", NTP[:1]),
+        (
+            "one_ntp_servers",
+            ["ntp1.example.org prefer minpoll 4", NTP[1]],
+            ["ntp1.example.org prefer minpoll 4", NTP[1]],
+        ),
+        ("one_trusted_sources", "192.0.2.200; 198.51.100.0/24", ["192.0.2.200", "198.51.100.0/24"]),
+        ("one_leaving", "node3", ["node3"]),
+        ("one_ceph_monitors", "192.0.2.71, mon2:3300;mon3", ["192.0.2.71", "mon2:3300", "mon3"]),
+        ("one_workarounds_off", "parting", ["parting"]),
+        ("one_workarounds_off", "['Reset-Guard', 'logs']", ["reset_guard", "logs"]),
+        ("one_floating_address", " 192.0.2.10 ", "192.0.2.10"),
+        ("one_floating_address", "[2001:db8::10]", "2001:db8::10"),
+        ("one_service_name", "cloud.example.org.", "cloud.example.org"),
+        ("one_service_name", "2001:db8::10", "2001:db8::10"),
+        ("one_service_name", "wolke-münchen.example.org", "xn--wolke-mnchen-jlb.example.org"),
+        ("one_service_name", "WOLKE-MU\u0308NCHEN.example.org", "xn--wolke-mnchen-jlb.example.org"),
+        ("one_timezone", "America/New_York ", "America/New_York"),
+        ("one_timing", "Fast", "fast"),
+        ("one_datastore_fstype", "NFS", "nfs"),
+        ("one_zone_name", 42, "42"),
+        ("one_zone_name", "Zone #1", "Zone #1"),
+        ("one_zone_name", "Zone\u00a0Zu\u0308rich", "Zone Zürich"),
+        ("one_db_password", " kept as it is ", " kept as it is "),
+    ],
+)
+def test_input_is_normalized(variable: str, typed: Any, clean: Any) -> None:
+    found = read(variable, typed)
+    assert (found, type(found)) == (clean, type(clean))
+
+
+@pytest.mark.parametrize(
+    ("variable", "typed", "words"),
+    [
+        # Ambiguous: 250000 or 250, depending on the locale. INI inventories turn it into a float or a tuple.
+        *(("one_log_retention", typed, "only digits") for typed in ("250.000", 250.0, "250,000", (250, 0))),
+        ("one_rpc_port", 65536, "from 1 to 65535"),
+        ("one_rpc_port", "9" * 5000, "only digits"),
+        ("one_adopt", "maybe", "write true or false"),
+        ("one_adopt", 2, "write true or false"),
+        ("one_timing", "quick", "choose one of default, fast, upstream"),
+        ("one_timezone", "Europe/Frankfurt", "timedatectl list-timezones"),
+        ("one_timezone", "europe/berlin", "write Europe/Berlin, if"),
+        ("one_timezone", "America/New York", "write America/New_York, if"),
+        ("one_timezone", "../localtime", "timedatectl list-timezones"),
+        # /etc/localtime would link to itself.
+        ("one_timezone", "localtime", "no such time zone"),
+        ("one_service_name", "https://cloud.example.org/", "write only cloud.example.org"),
+        ("one_service_name", "cloud.example.org:8443", "write only cloud.example.org"),
+        ("one_service_name", "cloud.example.org/login", "write only cloud.example.org"),
+        ("one_service_name", "https://[", "write only the name"),
+        ("one_service_name", "cloud.example.org, www.example.org", "write one name"),
+        ("one_service_name", "*.example.org", "write one name"),
+        # Python implements IDNA 2003, which would turn this into a different name, strasse.
+        ("one_service_name", "straße.example.org", "the xn-- form"),
+        ("one_service_name", "a..ü", "the xn-- form"),
+        ("one_ceph_monitors", "rbd://mon1/one", "write only mon1"),
+        ("one_ceph_monitors", ["mon1:99999"], "from 1 to 65535"),
+        ("one_ntp_servers", "https://ntp1.example.org", "write only ntp1.example.org"),
+        ("one_ntp_servers", {"ntp1.example.org": None}, "in brackets"),
+        (
+            "one_workarounds_off",
+            ["parting", "partin"],
+            "no workaround named partin; choose from backup_ids, ",
+        ),
+        ("one_zone_name", ["a"], "a single value"),
+        ("one_datastore_source", "a\nb", "one line"),
+        ("one_zone_name", "Berlin # the first", "its own line"),
+        # How Ansible decodes a byte that is not valid UTF-8.
+        ("one_zone_name", "Z\udcfcrich", "save the file as UTF-8"),
+    ],
+)
+def test_invalid_value_is_rejected_with_a_fix(variable: str, typed: Any, words: str) -> None:
+    found = read(variable, typed)
+    assert isinstance(found, InvalidSetting)
+    assert found.fault.variable == variable and words in found.fault.sentence
+
+
+@pytest.mark.parametrize("nothing", [None, "", " \r\n", "\ufeff", "''", [], [None, ""]])
+def test_an_empty_value_is_the_default(nothing: Any) -> None:
+    assert {name: read(name, nothing) for name in OPTIONAL} == {name: SETTINGS[name].default for name in OPTIONAL}
+
+
+ODD = st.recursive(
+    st.none() | st.booleans() | st.integers() | st.floats() | st.text() | st.from_regex(r"[\w.:/@\[\]' -]{1,30}"),
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=3), inner, max_size=2),
+    max_leaves=4,
+)
+
+
+@settings(max_examples=400)
+@given(st.sampled_from(OPTIONAL), ODD)
+def test_any_input_is_parsed_or_rejected(variable: str, typed: Any) -> None:
+    found = read(variable, typed)
+    if isinstance(found, InvalidSetting):
+        assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()
+    else:
+        assert read(variable, found) == found, "parsing is idempotent"
+
+
+def test_unknown_variable_warning_suggests_the_closest_name() -> None:
+    known = [*SETTINGS, "one_db_password_before"]
+    slips = {
+        "one_datastore_sorce": "one_datastore_source",
+        "one_ntp_server": "one_ntp_servers",
+        "one_api_prot": "one_api_port",
+        "ONE_VERSION": "one_version",
+        "one-timezone": "one_timezone",
+        "one_time_zone": "one_timezone",
+        "one_servicename": "one_service_name",
+    }
+    for name, meant in slips.items():
+        (sentence,) = warn_about_variables([name, "onerous", "common_packages", *known], known)
+        assert f" {name};" in sentence and f"did you mean {meant}?" in sentence
+    (sentence,) = warn_about_variables(["one_xyz"], known)
+    assert "one_xyz" in sentence and "did you mean" not in sentence
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "sunstones")],
+)
+def test_group_synonym_gets_a_warning(name: str, meant: str) -> None:
+    (sentence,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
+    assert name in sentence and f"did you mean {meant}?" in sentence
+    assert warn_about_groups({"frontends": ["a"], name: ["b"], meant: ["b"]}) == []
+    assert warn_about_groups({"frontends": ["a"], name: []}) == []
+
+
+@pytest.mark.parametrize(
+    ("variable", "typed", "clean"),
+    [
+        ("one_ceph_disks", "sdb, /dev/sdb nvme0n1", ["/dev/sdb", "/dev/nvme0n1"]),
+        ("one_ceph_disks", ["/dev/disk/by-path/pci-0:1.2"], ["/dev/disk/by-path/pci-0:1.2"]),
+        ("one_ceph_wipe", "one1:sdb,one2:/dev/by-path/pci-0:1", ["one1:/dev/sdb", "one2:/dev/by-path/pci-0:1"]),
+        *(("one_ceph_disks", typed, None) for typed in ("/dev/sd*", "/dev/sd[bc]1", "/srv/disk", "dev/sdb", True)),
+        *(("one_ceph_wipe", typed, None) for typed in (True, "true", "/dev/sdb", "/dev/a:b", "one1:", "one1:sd?")),
+        *(("one_ceph_wipe", typed, None) for typed in ("one1:''", "one1:[,one2:sdb")),
+    ],
+)
+def test_ceph_disks_must_be_single_device_paths(variable: str, typed: Any, clean: list[str] | None) -> None:
+    found = read(variable, typed)
+    assert isinstance(found, InvalidSetting) if clean is None else found == clean
+
+
+DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"]), max_size=6).map("".join)
+
+
+@settings(max_examples=150)
+@given(DISK_TEXT | st.lists(DISK_TEXT | st.none() | st.integers(), max_size=3))
+def test_any_disk_input_gives_single_devices_or_is_rejected(typed: Any) -> None:
+    for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):
+        found = read(variable, typed)
+        assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)

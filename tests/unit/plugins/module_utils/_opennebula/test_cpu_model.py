@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Selection of a cluster's default CPU model."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.cpu_model import Cluster, Node, plan_cluster
+
+EMULATED = Node("tcg", "auto", ("qemu64", "Nehalem", "Westmere"), joining=True)
+HASWELL = Node("haswell", "auto", (*EMULATED.models, "Haswell", "Haswell-noTSX"), "Intel", joining=True)
+ICELAKE = replace(HASWELL, name="icelake", models=(*HASWELL.models, "Icelake-Server", "Icelake-Server-noTSX"))
+MILAN = replace(HASWELL, name="milan", vendor="AMD", models=(*HASWELL.models, "EPYC", "EPYC-Milan"))
+PENRYN = replace(HASWELL, name="penryn", models=("qemu64", "Penryn"))
+BROKEN = Node("broken", "auto", (), error="libvirt is down", joining=True)
+NEW, RUNNING = Cluster("default"), Cluster("default", has_vms=True)
+
+
+def ours(model):
+    return {"MODEL": model, "NEBULA_HA": model}
+
+
+def member(node, setting="auto"):
+    return replace(node, joining=False, setting=setting)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "model", "remark"),
+    [
+        ([ICELAKE], "Icelake-Server-noTSX", ""),
+        ([MILAN], "EPYC-Milan", ""),
+        ([ICELAKE, HASWELL], "Haswell-noTSX", ""),
+        ([ICELAKE, MILAN], "Haswell-noTSX", "mixes CPU vendors (AMD: milan; Intel: icelake)"),
+        ([MILAN, EMULATED], "Westmere", "RHEL 10"),
+    ],
+)
+def test_new_cluster_gets_the_best_shared_model(nodes, model, remark):
+    plan = plan_cluster(NEW, nodes)
+    assert (plan.cpu_model, plan.errors) == (ours(model), {})
+    text = " ".join(plan.messages)
+    assert remark in text if remark else text.endswith(f"default: {model}.")
+
+
+def test_nodes_without_a_shared_model_are_registered_with_advice():
+    plan = plan_cluster(NEW, [ICELAKE, PENRYN])
+    assert (plan.cpu_model, plan.errors) == ({}, {})
+    assert "share no x86-64-v2" in plan.messages[0]
+
+
+def test_cluster_with_vms_gets_advice_only():
+    plan = plan_cluster(RUNNING, [member(ICELAKE), HASWELL])
+    assert (plan.cpu_model, plan.errors) == ({}, {})
+    assert "kvm_node_cpu_model: Haswell-noTSX" in plan.messages[0]
+    assert plan_cluster(replace(RUNNING, others=("haswell",)), [member(ICELAKE)]).messages == []
+
+
+@pytest.mark.parametrize(
+    "cluster",
+    [
+        replace(NEW, cpu_model=ours("Westmere")),
+        replace(NEW, cpu_model={"MODEL": "Westmere"}),
+        replace(NEW, evc_mode="Westmere"),
+        replace(RUNNING, driver_default=True),
+        replace(NEW, driver_default=True),
+    ],
+)
+def test_existing_choice_is_kept_when_a_better_model_fits(cluster):
+    plan = plan_cluster(cluster, [ICELAKE])
+    assert (plan.cpu_model, plan.errors, plan.messages) == (cluster.cpu_model, {}, [])
+
+
+@pytest.mark.parametrize(
+    ("node", "text"), [(HASWELL, "kvm_node_cpu_model: Haswell-noTSX"), (BROKEN, "libvirt is down")]
+)
+def test_node_without_the_model_is_refused_if_new_and_reported_if_registered(node, text):
+    cluster = replace(RUNNING, cpu_model=ours("Icelake-Server-noTSX"))
+    plan = plan_cluster(cluster, [member(ICELAKE), node])
+    assert (plan.cpu_model, list(plan.errors)) == (cluster.cpu_model, [node.name])
+    assert text in plan.errors[node.name]
+    reported = plan_cluster(cluster, [member(ICELAKE), member(node)])
+    assert (reported.errors, reported.messages) == ({}, [f"Warning: {plan.errors[node.name]}"])
+
+
+@pytest.mark.parametrize("setting", ["auto", "Westmere"])
+def test_no_model_is_set_while_a_member_is_unchecked(setting):
+    node = member(ICELAKE, setting)
+    for plan in (plan_cluster(replace(NEW, others=("broken",)), [node]), plan_cluster(NEW, [node, member(BROKEN)])):
+        assert plan.cpu_model == {}
+        assert "could not check broken" in plan.messages[0]
+
+
+def test_named_model_applies_to_a_cluster_with_vms_and_keeps_features():
+    cluster = replace(RUNNING, cpu_model={"MODEL": "Westmere", "FEATURES": "pcid"})
+    plan = plan_cluster(cluster, [member(ICELAKE, " haswell-notsx"), member(HASWELL)])
+    assert plan.cpu_model == {**ours("Haswell-noTSX"), "FEATURES": "pcid"}
+    assert "next power-on" in plan.messages[0]
+
+
+@pytest.mark.parametrize(
+    ("settings", "failed"),
+    [
+        (("Icelake-Server", "auto"), ["haswell"]),
+        (("Haswel", "Haswel"), ["icelake", "haswell"]),
+        (("Westmere", "Nehalem"), ["icelake", "haswell"]),
+    ],
+)
+def test_unsupported_or_conflicting_names_change_nothing(settings, failed):
+    plan = plan_cluster(RUNNING, [member(ICELAKE, settings[0]), member(HASWELL, settings[1])])
+    assert (plan.cpu_model, list(plan.errors)) == ({}, failed)
+
+
+@pytest.mark.parametrize("setting", ["none", "None", "False", "off", ""])
+def test_none_removes_only_our_model_and_checks_nothing(setting):
+    nodes = [replace(PENRYN, setting=setting), ICELAKE]
+    edited = {**ours("Westmere"), "MODEL": "Haswell"}
+    plans = [plan_cluster(replace(NEW, cpu_model=found), nodes) for found in ({}, ours("Westmere"), edited)]
+    assert [(plan.cpu_model, plan.errors) for plan in plans] == [({}, {}), ({}, {}), (edited, {})]

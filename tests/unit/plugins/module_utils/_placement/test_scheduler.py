@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Selection of target nodes for the VMs of an evacuated or failed node."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import REMEDIES
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
+    UNKNOWN,
+    Guest,
+    HistoryRecord,
+    Lock,
+    Node,
+    evacuate,
+    parse_guests,
+    parse_nodes,
+    place,
+)
+from hypothesis import given
+from hypothesis import strategies as st
+
+GIB = 1024 * 1024
+OLD = Node(1, "old", 0, True, 0, 0)
+LARGE = Node(2, "large", 0, True, 8 * GIB, 400)
+SMALL = Node(3, "small", 0, True, 4 * GIB, 400)
+WEB = Guest(7, "web", 1, 3, 3 * GIB, 100)
+
+
+def test_vm_goes_to_node_with_most_free_capacity() -> None:
+    found = evacuate("old", [OLD, SMALL, LARGE], [WEB, replace(WEB, id=8, memory=GIB), replace(WEB, id=9, node=2)])
+    assert [(guest.id, target.name) for guest, target in found.moves] == [(7, "large"), (8, "large")]
+    full = evacuate("old", [OLD, SMALL, LARGE], [replace(WEB, id=number, memory=5 * GIB) for number in (7, 8)])
+    assert [(guest.id, target.name) for guest, target in full.moves] == [(7, "large")]
+    assert full.sentence == ("web (8) needs 5120 MiB and 1 CPU, and no other node in its cluster has that capacity")
+
+
+@pytest.mark.parametrize("change", [{"serves": False}, {"cluster": 100}, {"cpu": 50}])
+def test_unsuitable_node_is_not_a_target(change: dict[str, int]) -> None:
+    assert evacuate("old", [OLD, replace(LARGE, **change)], [WEB]).moves == ()
+
+
+def test_host_bound_or_unresponsive_vm_is_not_moved() -> None:
+    silent, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
+    found = evacuate("old", [OLD, LARGE], [silent, bound])
+    assert (found.moves, set(found.stays)) == ((), {silent, bound})
+
+
+def test_locked_vm_is_not_moved(fixtures: Path) -> None:
+    lock = "<LOCK><LOCKED>2</LOCKED><OWNER>4</OWNER><TIME>1</TIME><REQ_ID>1</REQ_ID></LOCK>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</VM>", f"{lock}</VM>"))
+    assert guest.lock == Lock(2, 4)
+    assert evacuate("old", [replace(OLD, id=5), LARGE], [guest]).sentence == "tiny-4 (3) is locked (onevm unlock 3)"
+
+
+ROOM = st.integers(0, 9)
+
+
+@given(
+    st.lists(st.builds(Node, st.integers(2, 9), st.just("n"), st.integers(0, 1), st.booleans(), ROOM, ROOM)),
+    st.lists(st.builds(Guest, st.integers(), st.just("g"), st.integers(1, 2), st.just(3), ROOM, ROOM)),
+)
+def test_placement_never_exceeds_node_capacity(nodes: list[Node], guests: list[Guest]) -> None:
+    nodes = [OLD, *{node.id: node for node in nodes}.values()]
+    guests = list({guest.id: guest for guest in guests}.values())
+    found = evacuate("old", nodes, guests)
+    assert {guest for guest, _ in found.moves} | set(found.stays) == {guest for guest in guests if guest.node == 1}
+    for node in nodes:
+        come = [guest for guest, target in found.moves if target.id == node.id]
+        assert not come or (node.serves and node.cluster == OLD.cluster)
+        assert sum(guest.memory for guest in come) <= node.memory
+        assert sum(guest.cpu for guest in come) <= node.cpu
+
+
+def test_parse_recorded_host_and_vm_pools(fixtures: Path) -> None:
+    (node,) = parse_nodes((fixtures / "zone/placement/hostpool.xml").read_text())
+    assert node == Node(5, "kvm1", 0, True, 24684096 - 32768, 190)
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text()
+    assert parse_guests(pool) == [Guest(3, "tiny-4", 5, 3, 32768, 10)]
+    for template, bound in (
+        ("<PCI><ADDRESS>0</ADDRESS></PCI>", "uses a PCI device of the node"),
+        ("<TOPOLOGY><PIN_POLICY>CORE</PIN_POLICY></TOPOLOGY>", "is pinned to CPUs of the node"),
+        ("<TOPOLOGY><PIN_POLICY>NONE</PIN_POLICY></TOPOLOGY>", ""),
+    ):
+        assert parse_guests(pool.replace("</TEMPLATE>", f"{template}</TEMPLATE>"))[0].bound == bound
+    assert parse_guests(pool.replace("<STATE>3<", "<STATE>8<")) == []
+
+
+@pytest.mark.parametrize(("attribute", "pool"), [("<POOL_NAME>fast</POOL_NAME>", "fast"), ("", "one")])
+def test_a_volatile_ceph_disk_is_found_in_its_pool(fixtures: Path, attribute: str, pool: str) -> None:
+    disk = f"<DISK><DISK_ID>9</DISK_ID><TM_MAD>ceph</TM_MAD>{attribute}</DISK>"
+    text = (fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", f"{disk}</TEMPLATE>")
+    assert parse_guests(text)[0].own_images == (f"{pool}/one-sys-3-9",)
+
+
+def test_vm_with_fireedge_default_requirements_is_placed(fixtures: Path) -> None:
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
+    (node,) = parse_nodes(hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR>"))
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text()
+    pool = pool.replace("<USER_TEMPLATE>", "<USER_TEMPLATE><SCHED_REQUIREMENTS>HYPERVISOR=kvm</SCHED_REQUIREMENTS>")
+    # The VM's automatic requirements still name a cluster that its host has left.
+    (guest,) = parse_guests(pool.replace("CLUSTER_ID = 0", "CLUSTER_ID = 100"))
+    assert place(OLD, [node], [guest]).moves == ((guest, node),)
+    assert node.vms == {3}
+    (pinned,) = parse_nodes(
+        hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR><PIN_POLICY>PINNED</PIN_POLICY>")
+    )
+    assert "has AUTOMATIC_REQUIREMENTS that no other node" in place(OLD, [pinned], [guest]).sentence
+
+
+@pytest.mark.parametrize(
+    ("requirements", "reason"),
+    [
+        ("NAME = old", "has SCHED_REQUIREMENTS that no other node in its cluster meets (NAME = old)"),
+        ("NAME =", "has SCHED_REQUIREMENTS that cannot be evaluated (NAME =): expected a value at the end"),
+    ],
+)
+def test_unmet_requirements_are_quoted(requirements: str, reason: str) -> None:
+    plan = place(OLD, [LARGE], [replace(WEB, requirements=requirements)])
+    assert (plan.stays, plan.causes) == ({WEB: reason}, {WEB: "requirements"})
+
+
+def test_a_vm_follows_the_vm_that_it_requires() -> None:
+    guests = [replace(WEB, requirements="CURRENT_VMS = 8"), replace(WEB, id=8, memory=GIB, requirements="ID = 3")]
+    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, SMALL]
+
+
+def test_higher_priority_vm_gets_scarce_capacity() -> None:
+    urgent = replace(WEB, id=8, memory=2 * GIB, priority=1)
+    plan = place(OLD, [SMALL], [WEB, urgent])
+    assert (plan.moves, plan.causes) == (((urgent, SMALL),), {WEB: "capacity"})
+
+
+def test_placement_keeps_another_vms_only_eligible_node_free() -> None:
+    guests = [replace(WEB, memory=4 * GIB), replace(WEB, id=8, cpu=400, requirements="NAME = large")]
+    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
+
+
+def test_avoided_nodes_are_skipped() -> None:
+    assert place(OLD, [LARGE, SMALL], [WEB], avoid={7: {2}}).moves == ((WEB, SMALL),)
+    assert place(OLD, [LARGE], [WEB], avoid={7: {2}}).stays == {WEB: "has no suitable node left to try"}
+
+
+@pytest.mark.parametrize(
+    ("driver", "live", "moves"),
+    [("kvm", True, True), ("qemu", False, True), ("qemu", True, False), ("lxc", False, False)],
+)
+def test_target_driver_must_be_compatible(driver: str, live: bool, moves: bool) -> None:
+    assert bool(place(replace(OLD, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
+
+
+def test_a_filesystem_disk_prevents_only_live_migration(fixtures: Path) -> None:
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("[FILE]", "[FILESYSTEM]"))
+    assert place(OLD, [LARGE], [guest]).moves
+    assert place(OLD, [LARGE], [guest], live=True).causes == {guest: "bound"}
+
+
+def test_huge_pages_are_counted(fixtures: Path) -> None:
+    pages = "<NODE><HUGEPAGE><PAGES>30</PAGES><SIZE>2048</SIZE><USAGE>10</USAGE></HUGEPAGE><NODE_ID>0</NODE_ID></NODE>"
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text().replace("<NUMA_NODES>", f"<NUMA_NODES>{pages}")
+    topology = "<TOPOLOGY><HUGEPAGE_SIZE>2</HUGEPAGE_SIZE></TOPOLOGY></TEMPLATE>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", topology))
+    plan = place(OLD, [LARGE, *parse_nodes(hosts)], [guest, replace(guest, id=4)])
+    assert [(one.id, node.id) for one, node in plan.moves] == [(3, 5)]
+    assert plan.sentence.startswith("tiny-4 (4) needs 32 MiB in huge pages of 2 MiB")
+
+
+@pytest.mark.parametrize(
+    ("text", "priority"), [(" 10 ", 10), ("-1", -1), ("+5", 5), ("'7'", 7), ("2.0", 2), ("high", 0)]
+)
+def test_priority_accepts_common_number_formats(fixtures: Path, text: str, priority: int) -> None:
+    attribute = f"<USER_TEMPLATE><NEBULA_HA_PRIORITY>{text}</NEBULA_HA_PRIORITY>"
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text().replace("<USER_TEMPLATE>", attribute)
+    assert parse_guests(pool)[0].priority == priority
+
+
+def test_parse_large_pool_of_stopped_vms(fixtures: Path) -> None:
+    one = (fixtures / "zone/placement/vmpool.xml").read_text().strip()[len("<VM_POOL>") : -len("</VM_POOL>")]
+    one = one.replace("<STATE>3<", "<STATE>8<").replace("</OS>", "<FIRMWARE>UEFI</FIRMWARE></OS>")
+    one = one.replace("</TEMPLATE>", "<TPM><MODEL>tpm-crb</MODEL></TPM></TEMPLATE>")
+    one = one.replace("<USER_TEMPLATE>", "<USER_TEMPLATE><VM>a user's attribute</VM>")
+    pool = "".join(one.replace("<ID>3<", f"<ID>{number}<") for number in range(100))
+    guests = parse_guests(f"<VM_POOL>{pool}</VM_POOL>", stopped=True)
+    assert [guest.id for guest in guests] == list(range(100))
+    assert {(guest.vm_state, guest.uefi, guest.tpm, guest.system_driver) for guest in guests} == {
+        (8, True, True, "ssh")
+    }
+    assert guests[-1].history == (HistoryRecord(0, 5, 0, -1, 1795277539, 1795277541, 0),)
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "lacking"),
+    [
+        ("<DATASTORES><ID>0</ID><ID>101</ID></DATASTORES><VNETS><ID>7</ID></VNETS>", "<VNETS><ID>7</ID></VNETS>", ""),
+        ("", "", ""),
+        ("", "<DATASTORES><ID>0</ID><ID>7</ID></DATASTORES>", "datastore 0"),
+        ("", "<DATASTORES><ID>101</ID></DATASTORES><VNETS><ID>7</ID></VNETS>", "datastore 101 and network 7"),
+    ],
+)
+def test_vm_is_not_moved_if_cluster_lacks_its_datastore_or_network(
+    fixtures: Path, own: str, other: str, lacking: str
+) -> None:
+    clusters = f"<CLUSTER_POOL><CLUSTER><ID>0</ID>{own}</CLUSTER><CLUSTER><ID>100</ID>{other}</CLUSTER></CLUSTER_POOL>"
+    (node,) = parse_nodes((fixtures / "zone/placement/hostpool.xml").read_text(), clusters)
+    devices = "<DISK><DATASTORE_ID>101</DATASTORE_ID></DISK><NIC><NETWORK_ID>7</NETWORK_ID></NIC></TEMPLATE>"
+    (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", devices))
+    found = place(node, [replace(node, id=6)], [guest])
+    assert found.stays == ({guest: f"uses {lacking}, which the cluster of its node lacks"} if lacking else {})
+    assert all("onecluster" in REMEDIES[cause] for cause in found.causes.values())
+
+
+def test_node_affinity_needs_memory_on_that_numa_node(fixtures: Path) -> None:
+    numa = f"<NODE><MEMORY><TOTAL>{6 * GIB}</TOTAL><USAGE>{GIB}</USAGE></MEMORY><NODE_ID>7</NODE_ID></NODE>"
+    hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
+    (node,) = parse_nodes(hosts.replace("</HOST_SHARE>", f"<NUMA_NODES>{numa}</NUMA_NODES></HOST_SHARE>"))
+    first, second = (replace(WEB, id=number, cpu=10, numa_node=7) for number in (7, 8))
+    found = place(OLD, [replace(LARGE, memory=64 * GIB), node], [first, second])
+    assert found.moves == ((first, node),)
+    assert "web (8) needs 3072 MiB on NUMA node 7 and" in found.sentence

@@ -1,0 +1,426 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Leadership as one host determines it: partitions, freezes, two leaders, solo mode, and all three-server states."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+
+from plugins.module_utils._api.model import Failure, FailureKind, RaftStatus, ServerState, Zone, ZoneServer
+from plugins.module_utils._raft.leadership import (
+    LEAP,
+    NEVER,
+    Leadership,
+    Limits,
+    Membership,
+    Observation,
+    Role,
+    catching_up,
+    leaderless,
+    leadership,
+    membership,
+    min_free_bytes,
+    read_refusal,
+    services_run,
+    write_refusal,
+)
+
+LIMITS = Limits()
+NOW = 1000.0
+REFUSED = Failure(FailureKind.REFUSED, "connection refused")
+TIMEOUT = Failure(FailureKind.TIMEOUT, "no response within 2 s")
+ENDPOINTS = [f"http://10.0.0.{number + 1}:2633/RPC2" for number in range(5)]
+
+
+def raft(state: ServerState, term: int = 5) -> RaftStatus:
+    return RaftStatus(0, state, term, -1, 10, 10, term, -1)
+
+
+def seen(
+    place: int,
+    state: ServerState | None,
+    term: int = 5,
+    age: float = 0.1,
+    failure: Failure | None = None,
+) -> Observation:
+    status = None if state is None else raft(state, term)
+    return Observation(f"one{place + 1}", ENDPOINTS[place], status, NOW - age if status else NEVER, failure)
+
+
+def of(size: int, listed: int | None = None) -> Membership:
+    servers = tuple(ZoneServer(place, f"one{place + 1}", ENDPOINTS[place]) for place in range(listed or size))
+    return membership(Zone(0, "OpenNebula", True, "", servers), ENDPOINTS[:size])
+
+
+LEADER, FOLLOWER, CANDIDATE, SOLO = (
+    ServerState.LEADER,
+    ServerState.FOLLOWER,
+    ServerState.CANDIDATE,
+    ServerState.SOLO,
+)
+
+
+def role(own: Observation, *peers: Observation, size: int = 3, listed: int | None = None) -> Leadership:
+    return leadership(own, peers, of(size, listed), NOW, LIMITS)
+
+
+def test_leader_with_followers_is_confirmed() -> None:
+    word = role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, FOLLOWER))
+    assert word.leads
+    assert (word.term, word.reason) == (5, "one1 is the leader in term 5")
+
+
+@pytest.mark.parametrize("state", [FOLLOWER, CANDIDATE])
+def test_follower_or_candidate_does_not_lead(state: ServerState) -> None:
+    word = role(seen(0, state), seen(1, FOLLOWER), seen(2, FOLLOWER))
+    assert word.role is Role.FOLLOWS
+    assert state.name.lower() in word.reason
+
+
+def test_leadership_requires_a_quorum() -> None:
+    assert role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, None)).leads
+    assert role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, FOLLOWER), seen(3, None), seen(4, None), size=5).leads
+    one = role(seen(0, LEADER), seen(1, FOLLOWER), *(seen(place, None) for place in (2, 3, 4)), size=5)
+    assert one.role is Role.UNCONFIRMED
+    assert "only 2 of 5 servers" in one.reason
+
+
+@pytest.mark.parametrize(("age", "leads"), [(0.0, True), (1.19, True), (1.21, False), (60.0, False)])
+def test_partitioned_leader_leads_until_confirmation_expires(age: float, leads: bool) -> None:
+    word = role(seen(0, LEADER, age=0.0), seen(1, FOLLOWER, age=age), seen(2, FOLLOWER, age=age + 5))
+    assert word.leads is leads
+    assert word.confirmed == pytest.approx(NOW - age)
+
+
+def test_confirmation_time_is_that_of_the_oldest_quorum_response() -> None:
+    followers = [seen(place, FOLLOWER, age=place / 10) for place in (1, 2, 3, 4)]
+    # The age of the leader's own response counts like that of its peers.
+    own = seen(0, LEADER, age=0.9)
+    assert role(own, *followers, size=5).confirmed == pytest.approx(NOW - 0.9)
+    assert role(replace(own, seen=NOW), *followers, size=5).confirmed == pytest.approx(NOW - 0.2)
+
+
+@pytest.mark.parametrize(("age", "leads"), [(0.1, True), (1.19, True), (1.21, False), (60.0, False)])
+def test_recent_election_counts_as_confirmation(age: float, leads: bool) -> None:
+    own = replace(seen(0, LEADER, 6, age=0.0), entered=NOW - age)
+    word = role(own, seen(1, FOLLOWER), seen(2, None))
+    assert word.leads is leads
+    assert word.confirmed == pytest.approx(NOW - age)
+    # A peer in a newer term invalidates the election.
+    assert role(own, seen(1, FOLLOWER, 7), seen(2, None)).role is Role.FOLLOWS
+
+
+def test_thawed_leader_ignores_confirmations_from_before_the_freeze() -> None:
+    """The local oned was frozen too and still claims to lead. Its response is fresh, but the peers' are stale."""
+    word = role(seen(0, LEADER, age=0.0), seen(1, FOLLOWER, age=30), seen(2, FOLLOWER, age=30))
+    assert word.role is Role.UNCONFIRMED
+    assert not services_run(word, word.confirmed, NOW, LIMITS)
+
+
+@pytest.mark.parametrize("age", [2.1, 30.0])
+def test_stale_local_status_does_not_confirm_leadership(age: float) -> None:
+    word = role(seen(0, LEADER, age=age, failure=TIMEOUT), seen(1, FOLLOWER), seen(2, FOLLOWER))
+    assert word.role is Role.UNCONFIRMED
+    assert f"{age:.1f} s ago: no response within 2 s" in word.reason
+
+
+def test_single_timeout_does_not_end_leadership() -> None:
+    assert role(seen(0, LEADER, age=1.9, failure=TIMEOUT), seen(1, FOLLOWER), seen(2, FOLLOWER)).leads
+
+
+def test_stopped_oned_does_not_lead() -> None:
+    word = role(seen(0, LEADER, age=0.1, failure=REFUSED), seen(1, FOLLOWER), seen(2, FOLLOWER))
+    assert word.role is Role.GONE
+
+
+@pytest.mark.parametrize(("failure", "gone"), [(TIMEOUT, True), (Failure(FailureKind.CREDENTIALS, "no"), False)])
+def test_stopped_oned_counts_as_gone_until_it_responds(failure: Failure, gone: bool) -> None:
+    """A starting oned times out, so a timeout does not mean that it is back."""
+    own = seen(0, LEADER).failed(TIMEOUT)
+    assert not own.gone
+    assert own.failed(REFUSED).failed(failure).failed(failure).gone is gone
+
+
+def test_peer_with_stopped_oned_does_not_confirm() -> None:
+    gone = seen(1, FOLLOWER, failure=REFUSED)
+    assert role(seen(0, LEADER), gone, seen(2, None)).role is Role.UNCONFIRMED
+
+
+@pytest.mark.parametrize("state", [FOLLOWER, LEADER])
+def test_higher_term_deposes_leader(state: ServerState) -> None:
+    word = role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, state, 6))
+    assert word.role is Role.FOLLOWS
+    assert "but one3 is in term 6" in word.reason
+
+
+def test_candidates_higher_term_does_not_depose_leader() -> None:
+    """Otherwise a server that is partitioned or has the wrong secret would take a working zone out of service."""
+    assert role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, CANDIDATE, 66)).leads
+
+
+def test_newer_of_two_leaders_wins() -> None:
+    old, new, follower = seen(0, LEADER, 5), seen(1, LEADER, 6), seen(2, FOLLOWER, 6)
+    assert role(new, old, follower).leads
+    assert role(old, new, follower).role is Role.FOLLOWS
+
+
+def test_neither_of_two_leaders_in_one_term_leads() -> None:
+    one, two, follower = seen(0, LEADER), seen(1, LEADER), seen(2, FOLLOWER)
+    for own, other in ((one, two), (two, one)):
+        word = role(own, other, follower)
+        assert word.role is Role.FOLLOWS
+        assert "both claim leadership in term 5" in word.reason
+
+
+def test_stale_higher_term_does_not_override_current_quorum() -> None:
+    """A stale higher term comes from a dead server after the zone was redeployed or restored from a dump."""
+    assert role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=10.1)).leads
+    assert not role(seen(0, LEADER, 5), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 90, age=9.9)).leads
+
+
+def test_followers_in_an_older_term_do_not_confirm() -> None:
+    assert role(seen(0, LEADER, 6), seen(1, FOLLOWER, 5), seen(2, FOLLOWER, 5)).role is Role.UNCONFIRMED
+
+
+def test_non_member_neither_leads_nor_confirms() -> None:
+    inside = of(3, listed=2)
+    outsider = leadership(seen(2, LEADER), [seen(0, FOLLOWER), seen(1, FOLLOWER)], inside, NOW, LIMITS)
+    assert outsider.role is Role.FOLLOWS
+    assert "does not list its endpoint http://10.0.0.3:2633/RPC2" in outsider.reason
+    word = leadership(seen(0, LEADER), [seen(1, None), seen(2, FOLLOWER)], inside, NOW, LIMITS)
+    assert word.role is Role.UNCONFIRMED
+    higher = leadership(seen(0, LEADER), [seen(1, FOLLOWER), seen(2, LEADER, 9)], inside, NOW, LIMITS)
+    assert higher.leads, "a removed server that still leads is ignored"
+
+
+def test_self_and_duplicate_confirmations_do_not_count() -> None:
+    own = seen(0, LEADER)
+    assert not role(own, replace(own, raft=raft(FOLLOWER)), seen(1, None), seen(2, None)).leads
+    twice = [seen(1, FOLLOWER), seen(1, FOLLOWER)]
+    assert not role(own, *twice, *(seen(place, None) for place in (2, 3, 4)), size=5).leads
+
+
+def test_endpoints_match_despite_case_and_trailing_slash() -> None:
+    own = replace(seen(0, LEADER), endpoint="HTTP://10.0.0.1:2633/RPC2/")
+    assert role(own, seen(1, FOLLOWER), seen(2, None)).leads
+
+
+def test_server_of_a_single_server_zone_leads_without_peers() -> None:
+    for state in (SOLO, LEADER):
+        assert role(seen(0, state, 0), size=1).leads
+        assert role(seen(0, state, 0, age=2.5), size=1).role is Role.UNCONFIRMED
+        assert role(seen(0, state, failure=REFUSED), size=1).role is Role.GONE
+    assert not role(seen(0, FOLLOWER), size=1).leads
+    # While the zone lists no servers, the inventory determines its size.
+    nobody = Zone(0, "OpenNebula", True, "", ())
+    assert membership(nobody, ENDPOINTS[:3]).total == 3
+    assert leadership(seen(0, SOLO), [], membership(None, ENDPOINTS[:1]), NOW, LIMITS).leads
+    assert not leadership(seen(0, SOLO), [], membership(None, ENDPOINTS[:3]), NOW, LIMITS).leads
+
+
+def test_solo_server_with_peers_does_not_lead() -> None:
+    for listed in (1, 3):
+        word = role(seen(0, SOLO), seen(1, FOLLOWER), seen(2, FOLLOWER), listed=listed)
+        assert word.role is Role.FOLLOWS
+        assert "the zone should have 3 servers" in word.reason
+
+
+def test_single_server_zone_beside_the_real_zone_does_not_lead() -> None:
+    """A server that was reinstalled by mistake lists only itself."""
+    word = role(seen(0, LEADER, 9), seen(1, LEADER, 5), seen(2, FOLLOWER, 5), listed=1)
+    assert word.role is Role.FOLLOWS
+    assert "a single-server zone" in word.reason
+    assert role(seen(0, LEADER), seen(1, None), seen(2, None), listed=1).leads, "a zone that grows"
+
+
+def test_zone_recovered_from_a_survivor_overrides_the_lost_servers() -> None:
+    """The lost servers still have the old server list, and form a quorum of it."""
+    survivor, first, second = seen(0, LEADER, LEAP + 3), seen(1, LEADER, 4), seen(2, FOLLOWER, 4)
+    assert role(survivor, first, second, listed=1).leads
+    assert role(first, survivor, second).role is Role.FOLLOWS
+    assert "the zone was recovered from one1" in reads(first, survivor, second)
+    assert "the zone was recovered from one1" in reads(second, survivor, first)
+    # A server that was once rejected is in the maximum term, which is not a sign of recovery.
+    assert reads(first, seen(0, CANDIDATE, 2**32 - 1), second) == ""
+
+
+def test_quorum_matches_oned_for_even_sizes_and_duplicate_entries() -> None:
+    assert of(2).quorum == 2
+    assert of(4).quorum == 3
+    assert not role(seen(0, LEADER), seen(1, FOLLOWER), seen(2, None), seen(3, None), size=4).leads
+    servers = tuple(ZoneServer(number, "x", ENDPOINTS[place]) for number, place in enumerate((0, 1, 2, 2)))
+    members = membership(Zone(0, "OpenNebula", True, "", servers), ENDPOINTS[:3])
+    assert members.quorum == 3
+    assert not leadership(seen(0, LEADER), [seen(1, FOLLOWER)], members, NOW, LIMITS).leads
+
+
+def test_oned_that_never_responded_is_unconfirmed() -> None:
+    word = role(seen(0, None), seen(1, FOLLOWER), seen(2, FOLLOWER))
+    assert word.role is Role.UNCONFIRMED
+    assert "has not reported its state yet" in word.reason
+    assert not services_run(word, NEVER, NOW, LIMITS)
+
+
+def worlds() -> Iterator[tuple[Observation, Observation, Observation]]:
+    ages = (0.0, 1.0, 5.0, 20.0)
+
+    def peers(place: int) -> list[Observation]:
+        told = itertools.product((LEADER, FOLLOWER, CANDIDATE), (4, 5, 6), ages, (None, REFUSED))
+        return [seen(place, None), *(seen(place, state, term, age, failure) for state, term, age, failure in told)]
+
+    others = peers(1)
+    own = [
+        seen(0, LEADER, 5, 0.5),
+        seen(0, LEADER, 5, 0.5, TIMEOUT),
+        seen(0, LEADER, 5, 3.0, TIMEOUT),
+        seen(0, LEADER, 5, 0.5, REFUSED),
+        seen(0, FOLLOWER, 5, 0.5),
+    ]
+    yield from itertools.product(own, others, peers(2))
+
+
+def follows(peer: Observation) -> bool:
+    status = peer.raft
+    return status is not None and (status.state, status.term) == (FOLLOWER, 5) and peer.failure is None
+
+
+def contradicts(peer: Observation) -> bool:
+    status = peer.raft
+    if status is None or peer.failure is not None or NOW - peer.seen > 10:
+        return False
+    return (status.state in (LEADER, FOLLOWER) and status.term == 6) or (status.state, status.term) == (LEADER, 5)
+
+
+def test_leadership_is_correct_in_every_state_of_three_servers() -> None:
+    """Compare the result with an independent, plain statement of the rules."""
+    counts = dict.fromkeys(Role, 0)
+    members = of(3)
+    for own, one, two in worlds():
+        word = leadership(own, (one, two), members, NOW, LIMITS)
+        counts[word.role] += 1
+        assert own.raft is not None
+        if own.failure is REFUSED:
+            expected = Role.GONE
+        elif own.raft.state is FOLLOWER or contradicts(one) or contradicts(two):
+            expected = Role.FOLLOWS
+        elif NOW - own.seen > 2 or not any(follows(peer) and NOW - peer.seen <= 1.2 for peer in (one, two)):
+            expected = Role.UNCONFIRMED
+        else:
+            expected = Role.LEADS
+        assert word.role is expected, (own, one, two, word)
+        assert word.reason
+        if word.leads:
+            assert NOW - word.confirmed <= 1.2
+            assert services_run(word, NEVER, NOW, LIMITS)
+        # No peer that observes this leader considers itself the leader too.
+        if word.leads and one.raft is not None and one.failure is None:
+            other = leadership(one, (own, two), members, NOW, LIMITS)
+            assert not other.leads
+    assert min(counts.values()) > 300
+
+
+# Leader services
+
+
+@pytest.mark.parametrize(
+    ("word", "since", "run"),
+    [
+        (Role.LEADS, None, True),
+        (Role.LEADS, 100.0, True),
+        (Role.FOLLOWS, 0.0, False),
+        (Role.GONE, 0.0, False),
+        (Role.UNCONFIRMED, 0.0, True),
+        (Role.UNCONFIRMED, 10.0, True),
+        (Role.UNCONFIRMED, 10.1, False),
+        (Role.UNCONFIRMED, None, False),
+    ],
+)
+def test_leader_services_run_only_with_recent_confirmation(word: Role, since: float | None, run: bool) -> None:
+    confirmed = NEVER if since is None else NOW - since
+    assert services_run(Leadership(word, "", 5), confirmed, NOW, LIMITS) is run
+
+
+# Routing of writes and reads
+
+LEADS = Leadership(Role.LEADS, "one1 is the leader in term 5", 5, NOW)
+ROOM = (10**9, 10**10)
+
+
+def writes(
+    word: Leadership = LEADS,
+    database: str = "",
+    written: float = 0.5,
+    disk: tuple[int, int] | None = ROOM,
+    disk_age: float = 1.0,
+    limits: Limits = LIMITS,
+) -> str:
+    return write_refusal(word, database, NOW - written, disk, NOW - disk_age, NOW, limits)
+
+
+def test_writes_require_a_leader_with_a_writable_database() -> None:
+    assert writes() == ""
+    assert writes(Leadership(Role.FOLLOWS, "one1 is follower in term 5")) == "one1 is follower in term 5"
+    assert writes(Leadership(Role.UNCONFIRMED, "only 1 of 3")) == "only 1 of 3"
+    assert writes(database="connection refused") == "the database does not accept writes: connection refused"
+    assert writes(written=3.0) == ""
+    assert writes(written=3.1) == "last successful database write: 3.1 s ago"
+    assert write_refusal(LEADS, "", NEVER, ROOM, NOW, NOW, LIMITS) == "last successful database write: never"
+
+
+def test_writes_wait_until_new_leader_has_replicated_its_log() -> None:
+    """Only the previous leader's records delay writes, and only early in the new term."""
+    new = replace(raft(LEADER), log_term=4, commit=8)
+
+    def said(status: RaftStatus | None, ago: float = 1.0) -> str:
+        return catching_up(replace(seen(0, LEADER), raft=status, entered=NOW - ago), NOW)
+
+    assert said(new) == "one1 is the leader in term 5 but is still replicating 2 records"
+    assert [said(replace(new, commit=10)), said(replace(new, log_term=5)), said(new, 10.1), said(None)] == [""] * 4
+    assert catching_up(replace(seen(0, LEADER), raft=new), NOW) == ""
+
+
+def test_writes_require_free_disk_space() -> None:
+    least = 128 * 1024 * 1024
+    assert writes(disk=(least, 10**12)) == ""
+    assert (
+        writes(disk=(least - 1, 10**12)) == f"only {least - 1} bytes of disk space are free, and the minimum is {least}"
+    )
+    assert "last successful check of free disk space" in writes(disk=None)
+    assert "30.1 s ago" in writes(disk_age=30.1)
+    share = Limits(disk_share=0.1)
+    assert min_free_bytes(10**10, share) == 10**9
+    assert writes(disk=(10**9 - 1, 10**10), limits=share) != ""
+    assert writes(disk=(10**9, 10**10), limits=share) == ""
+
+
+def reads(own: Observation, *peers: Observation, readable: float = 0.5, size: int = 3) -> str:
+    return read_refusal(own, NOW - readable, peers, of(size), NOW, LIMITS)
+
+
+@pytest.mark.parametrize("state", [LEADER, FOLLOWER, CANDIDATE])
+def test_reads_require_contact_with_a_quorum(state: ServerState) -> None:
+    assert reads(seen(0, state), seen(1, CANDIDATE, 9, age=2.0), seen(2, None)) == ""
+    assert "only 1 of 3 servers" in reads(seen(0, state), seen(1, FOLLOWER, age=2.1), seen(2, None))
+    assert "only 1 of 3" in reads(seen(0, state), seen(1, FOLLOWER, failure=REFUSED), seen(2, None))
+
+
+def test_reads_require_a_working_local_oned() -> None:
+    own, peer = seen(0, FOLLOWER), seen(1, LEADER)
+    assert "is not running" in reads(replace(own, failure=REFUSED), peer)
+    assert "has not reported its state yet" in reads(seen(0, None), peer)
+    assert "last reported its state 2.1 s ago" in reads(seen(0, FOLLOWER, age=2.1), peer)
+    assert "last successful read from oned on one1: 6.1 s ago" in reads(own, peer, readable=6.1)
+    assert "runs in solo mode" in reads(seen(0, SOLO), peer)
+    assert reads(seen(0, SOLO), size=1) == ""
+    assert "only 1 of 3" in reads(own, own, own), "a server does not count as its own peer"
+
+
+def test_zone_is_leaderless_without_a_recent_leader_response() -> None:
+    assert not leaderless([seen(0, FOLLOWER), seen(1, LEADER, age=0.9)], NOW, 1.0)
+    assert leaderless([seen(0, FOLLOWER), seen(1, LEADER, age=1.1)], NOW, 1.0)
+    assert leaderless([seen(0, FOLLOWER), seen(1, LEADER, failure=REFUSED)], NOW, 1.0)
+    assert leaderless([seen(0, FOLLOWER), seen(1, CANDIDATE), seen(2, None)], NOW, 1.0)
+    assert not leaderless([seen(0, SOLO)], NOW, 1.0)

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+import random
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import (
+    affected,
+    described,
+    packed,
+    unpacked,
+)
+
+
+@pytest.mark.parametrize(
+    ("statement", "words"),
+    [
+        # The first three statements were recorded from OpenNebula 6.10.0.1.
+        (
+            "UPDATE vm_pool SET name = 'we\tb', body = '<VM><ID>0</ID><NAME>we\tb</NAME></VM>', uid = 0 WHERE oid = 12",
+            "a change of virtual machine 12 'we\\tb'",
+        ),
+        ("REPLACE INTO pool_control (tablename, last_oid) VALUES ('vm_pool',1)", "a change of the table pool_control"),
+        ("DELETE FROM image_pool WHERE oid=3", "the deletion of image 3"),
+        (
+            "INSERT INTO vm_pool (oid, name, body) VALUES (5,'it\\'s \\\\ \\n','x')",
+            "the new virtual machine 5 'it's \\ \\n'",
+        ),
+        ("REPLACE INTO host_pool (oid, name, body) VALUES (7,'Müller 😀','')", "a change of host 7 'Müller 😀'"),
+        ("INSERT INTO history (vid, seq, body) VALUES (9,0,'')", "the new history of virtual machine 9"),
+        ("UPDATE user_pool SET body = 'SET name = \\'x\\'' WHERE oid = 2", "a change of user 2"),
+        ("DO 0", "a change of the database"),
+    ],
+)
+def test_sql_statement_is_described_by_the_object_it_changes(statement: str, words: str) -> None:
+    assert described(statement) == words
+
+
+def test_any_object_name_is_described_on_one_printable_line() -> None:
+    dice = random.Random(7025)
+    signs = "a'\\\"\n\r\t\0\x1aü😀\u2028(),;= "
+    for _ in range(500):
+        name = "".join(dice.choices(signs, k=dice.randrange(90)))
+        escaped = "".join({"'": "\\'", "\\": "\\\\", "\n": "\\n", "\0": "\\0"}.get(sign, sign) for sign in name)
+        words = described(f"UPDATE vm_pool SET name = '{escaped}', body = '{escaped}' WHERE oid = 4")
+        assert words.startswith("a change of virtual machine 4"), (name, words)
+        assert words.isprintable() and len(words) < 300
+        shown = "".join(sign if sign.isprintable() else repr(sign)[1:-1] for sign in name[:60])
+        assert not name or f"'{shown}" in words
+
+
+def test_statement_round_trips_through_log_encoding() -> None:
+    sql = "UPDATE zone_pool SET body = 'ü' WHERE oid = 0"
+    assert "\n" not in packed(sql)
+    assert unpacked(packed(sql)).decode() == sql
+
+
+def test_releases_before_6_10_4_stall_on_a_rejected_record() -> None:
+    assert [version for version in ("6.10.0", "6.10.0.1", "6.10.3", "6.8.3") if not affected(version)] == []
+    assert [version for version in ("6.10.4", "6.10.5", "7.0.0", "7.4.0", "", None) if affected(version)] == []

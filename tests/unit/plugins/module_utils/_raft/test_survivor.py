@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from plugins.module_utils._api.model import ZoneServer, parse_zone
+from plugins.module_utils._raft.leadership import LEAP
+from plugins.module_utils._raft.survivor import SurvivorError, reduce_zone
+
+RECORDED = Path(__file__).parents[3] / "fixtures" / "zone" / "ha3.zone.info.from-leader-ob1.payload.xml"
+ZONE = RECORDED.read_text(encoding="utf-8")
+RAFT = (
+    "<TEMPLATE><MESSAGE><![CDATA[bootstrap state]]></MESSAGE><TERM><![CDATA[7]]></TERM><VOTEDFOR>2</VOTEDFOR>"
+    "</TEMPLATE>"
+)
+SURVIVOR = "http://10.98.0.2:2633/RPC2"
+
+
+def test_the_zone_keeps_everything_but_the_lost_servers() -> None:
+    before, founding = parse_zone(ZONE), reduce_zone(ZONE, RAFT, SURVIVOR, 5)
+    after = parse_zone(founding.zone)
+    assert after.servers == (ZoneServer(1, "ob2", SURVIVOR),) == (founding.server,)
+    assert (after.id, after.name, after.enabled, after.endpoint) == (0, "OpenNebula", True, before.endpoint)
+    assert [server.name for server in founding.lost] == ["ob1", "ob3"]
+
+
+@pytest.mark.parametrize(("last_term", "term"), [(5, 7 + LEAP), (9, 9 + LEAP)], ids=["voted since", "old state"])
+def test_new_term_exceeds_any_term_of_the_lost_servers(last_term: int, term: int) -> None:
+    founding = reduce_zone(ZONE, RAFT, SURVIVOR, last_term)
+    assert founding.term == term
+    assert f"<TERM>{term}</TERM><VOTEDFOR>-1</VOTEDFOR>" in founding.raft
+    assert "bootstrap state" in founding.raft
+
+
+def test_reducing_a_single_server_zone_removes_no_server() -> None:
+    founding = reduce_zone(ZONE, RAFT, SURVIVOR, 5)
+    assert reduce_zone(founding.zone, founding.raft, SURVIVOR, founding.term).lost == ()
+
+
+def test_survivor_must_be_in_the_zone() -> None:
+    with pytest.raises(SurvivorError, match=r"lists http://10.98.0.9:2633/RPC2 0 times; it lists ob1 \(http"):
+        reduce_zone(ZONE, RAFT, "http://10.98.0.9:2633/RPC2", 5)
+
+
+def test_survivor_listed_twice_is_rejected() -> None:
+    with pytest.raises(SurvivorError, match="2 times"):
+        reduce_zone(ZONE.replace("10.98.0.3", "10.98.0.2"), RAFT, SURVIVOR, 5)

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Text to copy is not followed by a period."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import cli
+from ansible_collections.nebula.ha.plugins.daemons.backup.state import State
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding
+
+KEY = "Add this line to ~backup/.ssh/authorized_keys there: ecdsa-sha2-nistp256 AAAAE2Vj+/= nebula-backup"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        KEY,
+        "Run there as root: apt install jq qemu-utils rsync; install -d -o backup /var/lib/one/datastores",
+        "to erase it, run once with -e one_ceph_wipe=one1:/dev/sdb",
+        "Make sure that n1 is off, then run on this front-end: sudo -u oneadmin nebula-vm-failover is-off n1.example",
+        "did not start. Fix the cause, and run: onevm recover --retry 5",
+        "List the backups with: nebula.ha.backup -e backup_list=true",
+        "write it as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET",
+        "use CIDR notation, such as 192.0.2.0/24",
+        "write only cloud.example.org",
+    ],
+)
+def test_text_to_copy_ends_the_message(text):
+    assert end_sentence(text) == text
+    assert Finding("one_variable", "", None, "it is invalid", text).sentence.endswith(text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Cannot open the repository: connection refused",
+        "Timed out (on the leader: journalctl -u nebula-backup)",
+        'write a time such as "02:00"',
+        "The probe failed: ssh failed with status 255",
+        "The probe failed: ssh: connect to host n1 port 22: No route to host",
+    ],
+)
+def test_prose_gets_a_period(text):
+    assert end_sentence(text) == f"{text}."
+
+
+def test_nebula_backup_prints_the_key_as_it_must_be_pasted(monkeypatch, capsys):
+    def reject(_config):
+        raise BackupError(KEY)
+
+    monkeypatch.setattr(cli.Config, "read", lambda: None)
+    monkeypatch.setattr(cli.commands, "check", reject)
+    assert cli.main(["check"]) == 1
+    assert capsys.readouterr().err == f"{KEY}\n"
+
+
+def test_ssh_key_to_copy_is_printed_after_the_other_errors():
+    assert State(control_error=KEY, vms_error="VM 5 failed").error == f"VM 5 failed. {KEY}"

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The settings for backups are read as people type them, and refused where they cannot work."""
+
+import subprocess
+from datetime import time
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible_collections.nebula.ha.plugins.filter.backup_access import backup_access
+from ansible_collections.nebula.ha.plugins.module_utils._backup.location import parse_location
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from .inventories import faults, hosts, one
+
+REPOSITORY, SCHEDULE, PASSWORD = "one_backup_repository", "one_backup_schedule", "one_backup_password"
+SFTP = {REPOSITORY: "sftp:me@nas:/srv/cloud", PASSWORD: "a-long-password", "one_version": "7.4"}
+REGION, FRANKFURT = "one_backup_s3_region", "s3.eu-central-1.amazonaws.com"
+S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key", "one_backup_s3_secret": "123456"}
+
+
+@pytest.mark.parametrize(
+    ("variable", "typed", "value"),
+    [
+        (REPOSITORY, " 'me@nas:/srv//cloud/'\r", "sftp:me@nas:/srv/cloud"),
+        (REPOSITORY, "SFTP:me@nas:~/cloud", "sftp:me@nas:cloud"),
+        (REPOSITORY, "sftp://me@[2001:db8::1]:23//srv", "sftp://me@[2001:db8::1]:23//srv"),
+        (REPOSITORY, "sftp://me@nas:/srv", "sftp:me@nas:/srv"),
+        (REPOSITORY, "sftp:me@nas:./2222", "sftp:me@nas:./2222"),
+        (REPOSITORY, "sftp:me@nas:~/2024/cloud", "sftp://me@nas/2024/cloud"),
+        (SCHEDULE, "2,22:30", ["02:30", "22:30"]),
+        (SCHEDULE, "2:15,22:30", ["02:15", "22:30"]),
+        (SCHEDULE, "2, 14:00", ["02:00", "14:00"]),
+        (SCHEDULE, "0300 1430", ["03:00", "14:30"]),
+        (SCHEDULE, "2:00; 14.30", ["02:00", "14:30"]),
+        (SCHEDULE, [1380, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "23:00"]),
+    ],
+)
+def test_input_is_normalized(variable, typed, value):
+    assert read(variable, typed) == value
+    assert faults(hosts(**{**SFTP, variable: typed})) == []
+
+
+@pytest.mark.parametrize("typed", ["s3://s3.example.org/bucket/a/", "s3:s3.example.org/bucket/a"])
+def test_s3_defaults_to_https(typed):
+    assert read(REPOSITORY, typed) == "s3:https://s3.example.org/bucket/a"
+
+
+@pytest.mark.parametrize(
+    "endpoint",
+    [
+        FRANKFURT,
+        "s3.amazonaws.com",
+        "s3-eu-west-1.amazonaws.com",
+        "s3.dualstack.us-gov-west-1.amazonaws.com",
+        "s3.eu-central-003.backblazeb2.com",
+        "fra1.digitaloceanspaces.com",
+        "storage.googleapis.com",
+    ],
+)
+@pytest.mark.parametrize(("bucket", "prefix"), [("cloud-backups", "/nebula"), ("my.s3.backups", "")])
+def test_bucket_in_the_host_name_moves_to_the_path(endpoint, bucket, prefix):
+    wanted = f"s3:https://{endpoint}/{bucket}{prefix}"
+    assert read(REPOSITORY, f"s3:https://{bucket}.{endpoint}{prefix}") == read(REPOSITORY, wanted) == wanted
+
+
+@pytest.mark.parametrize(
+    "host", ["eu.s3.example.org", "bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com", "minio:9000"]
+)
+def test_other_endpoints_are_kept(host):
+    assert read(REPOSITORY, f"s3://{host}/backups") == f"s3:https://{host}/backups"
+
+
+@pytest.mark.parametrize("region", ["", "eu-central-1"])
+def test_region_is_optional(region):
+    assert faults(hosts(**{**SFTP, **S3, REGION: region})) == []
+
+
+@pytest.mark.parametrize("form", ["{:%H%M}", "{:%H:%M}", "{:%-H:%M}", "{:%H:%M}:00"])
+def test_unquoted_time_is_never_misread(form):
+    times = [time(hour, minute) for hour in range(24) for minute in range(0, 60, 5)]
+    loaded = DataLoader().load("".join(f"- {form.format(typed)}\n" for typed in times))
+    for typed, value in zip(times, loaded, strict=True):
+        found = read(SCHEDULE, value)
+        if isinstance(found, InvalidSetting):
+            assert "in quotes" in found.fault.fix
+        else:
+            assert found == [f"{typed:%H:%M}"]
+
+
+@pytest.mark.parametrize(
+    ("changed", "variable", "words"),
+    [
+        ({REPOSITORY: "/srv/backups"}, REPOSITORY, "sftp:USER@HOST:/PATH"),
+        ({REPOSITORY: "rest:https://nas/"}, REPOSITORY, "not an SFTP or S3"),
+        ({REPOSITORY: "s3://bucket"}, REPOSITORY, "s3:https://ENDPOINT/BUCKET/PREFIX"),
+        ({REPOSITORY: "s3://cloud-backups/nebula"}, REPOSITORY, "s3:https://ENDPOINT/BUCKET/PREFIX"),
+        ({REPOSITORY: f"s3:https://{FRANKFURT}/"}, REPOSITORY, "names no bucket"),
+        ({**S3, REGION: "us-east-1"}, REGION, "is in eu-central-1"),
+        ({**S3, REGION: "Europe (Frankfurt)"}, REGION, "not a region's code"),
+        ({REPOSITORY: "sftp:me@nas:2222:/srv"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp:me@nas:2222"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "me@nas:2222/"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp://me@nas:2222:/srv"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp://me@nas:2222"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({SCHEDULE: "2, 22:30"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "2:00,15"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "2,10 pm"}, SCHEDULE, "ambiguous"),
+        ({SCHEDULE: "mon..fri 21:00"}, SCHEDULE, '"02:00"'),
+        ({SCHEDULE: 0o300}, SCHEDULE, 'in quotes: "03:00" or "03:12"'),
+        ({SCHEDULE: 1350}, SCHEDULE, 'in quotes: "13:50" or "22:30"'),
+        ({REPOSITORY: "sftp:nas:/srv"}, REPOSITORY, "names no user"),
+        ({REPOSITORY: "sftp:me@nas:2222/srv"}, REPOSITORY, "HOST:PORT//PATH"),
+        ({REPOSITORY: "sftp:me@nas:/my backups"}, REPOSITORY, "special characters"),
+        ({REPOSITORY: "sftp:me:123456@nas:/srv"}, REPOSITORY, "sftp:USER@HOST:/PATH"),
+        ({REPOSITORY: "sftp:me@fe1:/srv"}, REPOSITORY, "outside the cloud"),
+        ({REPOSITORY: "s3:nas/bucket", "one_backup_s3_key": "k"}, "one_backup_s3_secret", "add it to the vault"),
+        ({"one_version": "6.10"}, REPOSITORY, "not supported with OpenNebula 6.10"),
+        ({PASSWORD: ""}, PASSWORD, "nebula.ha.secrets"),
+        (
+            {REPOSITORY: "s3:a/b", "one_backup_s3_key": "k", "one_backup_s3_secret": "123456'"},
+            "one_backup_s3_secret",
+            "a quote",
+        ),
+        ({PASSWORD: "123456"}, PASSWORD, "at least 12"),
+        ({SCHEDULE: "25:00"}, SCHEDULE, "not a time of day"),
+        ({SCHEDULE: "0 2 * * *"}, SCHEDULE, '"02:00"'),
+        ({"one_backup_keep_days": "2 weeks"}, "one_backup_keep_days", "only digits"),
+    ],
+)
+def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, words):
+    finding = one(hosts(**{**SFTP, **changed}))
+    assert finding.variable == variable
+    assert words in finding.sentence
+    assert "123456" not in finding.sentence
+
+
+@settings(max_examples=300)
+@given(
+    st.lists(st.sampled_from(["sftp:", "s3:", "//", "/", ":", "me@", "nas", "22", "[::1]", "'", " ", "-", "pm", "~"]))
+)
+def test_any_input_is_refused_or_has_a_stable_safe_form(parts):
+    for variable in (REPOSITORY, SCHEDULE):
+        value = read(variable, "".join(parts))
+        if isinstance(value, InvalidSetting):
+            continue
+        assert read(variable, value) == value
+        if value and variable == REPOSITORY:
+            assert not set("' ") & set(value)
+            assert not parse_location(value).path.startswith("-")
+
+
+def test_openssh_accepts_the_derived_key_which_never_changes(tmp_path):
+    access = backup_access(SFTP[REPOSITORY], SFTP[PASSWORD])
+    (tmp_path / "key").write_text(access["private_key"])
+    (tmp_path / "key").chmod(0o600)
+    public = subprocess.check_output(["ssh-keygen", "-y", "-f", tmp_path / "key"], text=True).strip()
+    assert access["public_key"] == f"{public} nebula-backup"
+    assert "BBBEJ4N2f1iO6qMkWWdy8rrU+GZSzn3IvIZ" in public

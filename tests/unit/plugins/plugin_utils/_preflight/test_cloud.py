@@ -1,0 +1,260 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preflight's errors and warnings for inconsistent cloud layouts."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import find_intended_group
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
+    check_inventory,
+    collect_inventory_warnings,
+)
+
+from .inventories import CA, NAMES, hosts, judged, whole
+
+COMPACT = {
+    "frontends": NAMES,
+    "sunstones": NAMES,
+    "caches": NAMES,
+    "balancers": NAMES[:2],
+    "nodes": ("node1", "node2"),
+}
+
+
+def sentences(groups: dict[str, Any], **common: Any) -> list[str]:
+    return [fault.sentence for fault in judged(groups, **common)]
+
+
+@pytest.mark.parametrize("groups", [whole(), COMPACT, {"frontends": NAMES}], ids=["whole", "compact", "front-ends"])
+def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
+    assert sentences(groups, one_floating_address="192.0.2.100" if "balancers" in groups else "") == []
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [
+        ("node", "nodes"),
+        ("Nodes", "nodes"),
+        ("balancer", "balancers"),
+        ("front_ends", "frontends"),
+        ("front-end", "frontends"),
+        ("sunstone", "sunstones"),
+        ("cache", "caches"),
+        ("nodes", ""),
+        ("databases", ""),
+        ("webnodes", ""),
+        ("storage", ""),
+        ("lab", ""),
+    ],
+)
+def test_misspelt_group_names_are_recognized(name: str, meant: str) -> None:
+    assert find_intended_group(name) == meant
+
+
+def test_misspelt_group_is_reported_with_the_right_name() -> None:
+    groups = whole()
+    groups["node"] = groups.pop("nodes")
+    (sentence,) = sentences(groups)
+    assert sentence.startswith("group node is node1, node2:") and "rename it to nodes" in sentence
+
+
+def test_a_misspelt_group_of_front_ends_is_named_beside_the_missing_one() -> None:
+    found = check_inventory({"frontend": NAMES}, {})
+    assert [fault.variable for fault in found] == ["group frontend", "group frontends"]
+
+
+def test_similarly_named_subgroup_is_accepted() -> None:
+    assert sentences({**whole(), "node": ("node1",), "cache": ()}) == []
+
+
+def test_nodes_are_validated_too() -> None:
+    of = hosts((*NAMES, "node_1", "node2"), **CA)
+    of["node2"]["one_address"] = of["fe1"]["one_address"]
+    of["node_1"]["one_rpc_port"] = 2634
+    found = check_inventory({"frontends": NAMES, "nodes": ("node_1", "node2")}, of)
+    assert [(fault.variable, fault.host) for fault in found] == [
+        ("inventory_hostname", "node_1"),
+        ("one_rpc_port", "node_1"),
+        ("one_address", "node2"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("address", "words"),
+    [
+        ("192.0.2.300", "not an IP address"),
+        ("cloud.example.org", "not an IP address"),
+        ("192.0.2.100/24", "not an IP address"),
+        ("192.0.3.100", "outside one_subnet"),
+        ("192.0.2.255", "the broadcast address"),
+        ("192.0.2.0", "the network address"),
+        ("192.0.2.11", "the address of fe1"),
+        ("127.0.0.1", "other hosts cannot reach"),
+        ("", "lb1 and lb2 are load balancers"),
+    ],
+)
+def test_invalid_vip_is_rejected(address: str, words: str) -> None:
+    (fault,) = judged(whole(), one_floating_address=address)
+    assert fault.variable == "one_floating_address" and words in fault.problem
+
+
+def test_vip_without_balancers_is_rejected() -> None:
+    (sentence,) = sentences(whole(balancers=()))
+    assert "one_floating_address is '192.0.2.100': there is no load balancer" in sentence
+
+
+def test_three_balancers_are_rejected() -> None:
+    (fault,) = judged(whole(balancers=("lb1", "lb2", "lb3")))
+    assert fault.variable == "group balancers" and "lb3" in fault.value
+
+
+def test_single_balancer_needs_no_vip() -> None:
+    assert sentences(whole(balancers=("lb1",)), one_floating_address="") == []
+
+
+def test_leaving_balancer_is_not_counted() -> None:
+    assert sentences(whole(), one_leaving=["lb2"], one_floating_address="") == []
+    assert sentences(whole(balancers=("lb1", "lb2", "lb3")), one_leaving=["lb3"]) == []
+
+
+@pytest.mark.parametrize(
+    ("leaving", "words"),
+    [(["node9"], "node9"), ("node8", "node8"), (["node1", "node8", "node9"], "node8, node9")],
+)
+def test_unknown_leaving_hosts_are_rejected(leaving: Any, words: str) -> None:
+    (sentence,) = sentences(whole(), one_leaving=leaving)
+    assert "one_leaving" in sentence and words in sentence
+
+
+def test_web_hosts_require_a_cache() -> None:
+    (fault,) = judged(whole(caches=()))
+    assert fault.variable == "group caches" and "web1, web2" in fault.problem
+    (left,) = judged(whole(caches=("cache1",)), one_leaving=["cache1"])
+    assert left.variable == "group caches"
+    assert sentences(whole(caches=(), sunstones=())) == []
+
+
+def test_port_conflict_is_reported_once_for_all_hosts() -> None:
+    (fault,) = judged(COMPACT, one_sunstone_port=11211)
+    assert fault.variable == "port 11211" and fault.host == "fe1, fe2, fe3"
+    assert "memcached (role memcached) and Sunstone (role sunstone)" in fault.problem
+    assert "one_memcached_port or one_sunstone_port" in fault.fix
+
+
+def test_balancer_on_a_front_end_needs_a_vip_or_other_ports() -> None:
+    alone = {**COMPACT, "balancers": NAMES[:1]}
+    fault, flow, gate = judged(alone, one_floating_address="")
+    assert fault.sentence == (
+        "fe1: port 2633: oned (role frontend) and HAProxy (role balancer) both use it on 192.0.2.11; set one_api_port "
+        "to another port, or give the load balancer a virtual IP with one_floating_address, or run "
+        "the services on different hosts."
+    )
+    assert (flow.variable, gate.variable) == ("port 2474", "port 5030")
+    assert sentences(alone, one_floating_address="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
+
+
+def test_port_conflict_does_not_suggest_a_vip_that_is_already_set() -> None:
+    (fault,) = judged(whole(), one_web_port=80)
+    assert fault.variable == "port 80" and fault.host == "lb1, lb2"
+    assert "one_web_port" in fault.fix and "one_floating_address" not in fault.fix
+
+
+def test_port_above_65535_is_rejected() -> None:
+    (fault,) = judged(whole(), one_web_port=65536)
+    assert fault.variable == "one_web_port"
+
+
+@pytest.mark.parametrize(
+    ("variables", "variable"),
+    [
+        ({"one_datastore_source": "/dev/sdb1"}, "one_datastore_source"),
+        ({"one_datastore_source": "storage:/one /two"}, "one_datastore_source"),
+        ({"one_datastore_source": "storage", "one_datastore_fstype": "glusterfs"}, "one_datastore_source"),
+        ({"one_datastore_source": ["a"]}, "one_datastore_source"),
+        ({"one_datastore_source": "nfs://storage/one"}, "one_datastore_source"),
+        ({"one_datastore_source": "s:/one", "one_datastore_fstype": "gluster"}, "one_datastore_fstype"),
+        ({"one_datastore_source": "s:/one", "one_datastore_fstype": "cephfs"}, "one_datastore_fstype"),
+        ({"one_datastore_source": "s:/one", "one_datastore_fstype": "NFS share"}, "one_datastore_fstype"),
+        ({"one_datastore_source": "s:/one", "one_datastore_options": "vers=4.2, soft"}, "one_datastore_options"),
+        ({"one_datastore_source": "s:/one", "one_datastore_options": "vers=4.2,soft"}, "one_datastore_options"),
+        ({"one_datastore_source": "s:/one", "one_datastore_options": "ro"}, "one_datastore_options"),
+        ({"one_datastore_source": "s:/one", "one_datastore_options": "x-systemd.automount"}, "one_datastore_options"),
+    ],
+)
+def test_invalid_shared_storage_settings_are_rejected(variables: dict[str, Any], variable: str) -> None:
+    assert [fault.variable for fault in judged(whole(), **variables)] == [variable]
+
+
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"one_datastore_source": "192.0.2.50:/export/one", "one_datastore_options": "vers=4.2,timeo=50"},
+        {"one_datastore_source": "s1:/one", "one_datastore_fstype": "glusterfs"},
+        {"one_datastore_source": "s1,s2:/one", "one_datastore_fstype": "glusterfs"},
+        {"one_datastore_source": "[2001:db8::1]:/one"},
+        {"one_datastore_source": "10.0.0.1:6789:/", "one_datastore_fstype": "ceph"},
+        {"one_datastore_source": "/dev/drbd0", "one_datastore_fstype": "gfs2"},
+    ],
+)
+def test_valid_shared_storage_settings_pass(variables: dict[str, Any]) -> None:
+    assert sentences(whole(), **variables) == []
+
+
+CEPH = {
+    "one_ceph_monitors": ["192.0.2.71"],
+    "one_ceph_key": "AQBnDbFkAAAAABAA0000000000000000000000==",
+    "one_datastore_source": "s:/one",
+}
+
+
+def test_valid_external_ceph_settings_pass() -> None:
+    assert sentences(whole(), **CEPH) == []
+
+
+@pytest.mark.parametrize(
+    ("changed", "variable", "words"),
+    [
+        ({"one_ceph_key": ""}, "one_ceph_key", "it is not set; store the output of `ceph auth print-key client.cloud`"),
+        ({"one_ceph_key": "secret"}, "one_ceph_key", "it is not a valid Ceph key"),
+        ({"one_ceph_pool": "one two"}, "one_ceph_pool", "'one two': it is not a valid Ceph name"),
+        ({"one_datastore_source": ""}, "one_datastore_source", "their other files need shared storage"),
+    ],
+)
+def test_invalid_external_ceph_settings_are_rejected(changed: dict[str, Any], variable: str, words: str) -> None:
+    (fault,) = judged(whole(), **{**CEPH, "one_ceph_user": "cloud", **changed})
+    assert (fault.variable, words in fault.sentence, "secret" in fault.sentence) == (variable, True, False)
+
+
+def advice(groups: dict[str, Any], **common: Any) -> list[str]:
+    names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
+    of = hosts(names, **{"one_datastore_source": "s:/one", **common})
+    for values in of.values():
+        values["one_address"] = str(values["one_address"]).replace("192.0.2.", common.get("network", "10.0.0."))
+    found: list[str] = collect_inventory_warnings(groups, of)
+    return found
+
+
+def test_redundant_cloud_gets_no_warning() -> None:
+    assert advice(whole()) == []
+    assert advice(COMPACT) == []
+    assert advice({"frontends": NAMES}, one_datastore_source="") == []
+
+
+@pytest.mark.parametrize(
+    ("changed", "variables", "words"),
+    [
+        ({}, {"one_datastore_source": ""}, "one_datastore_source"),
+        ({"balancers": ("lb1",)}, {}, "while lb1 is down, the web interface"),
+        ({"caches": ("cache1",)}, {}, "while cache1 is down, users cannot stay logged in"),
+        ({"balancers": ()}, {}, "unencrypted"),
+    ],
+)
+def test_weak_layouts_get_a_warning(changed: Any, variables: dict[str, Any], words: str) -> None:
+    (told,) = advice(whole(**changed), **variables)
+    assert words in told
+
+
+def test_inventory_check_does_not_assume_ruby_sunstone() -> None:
+    assert advice(whole(), network="192.0.2.") == []

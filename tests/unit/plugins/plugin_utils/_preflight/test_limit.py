@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: Apache-2.0
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import limit_faults
+
+CLOUD = {
+    "fe1": ["frontends", "sunstones"],
+    "fe2": ["frontends"],
+    "fe3": ["frontends"],
+    "web1": ["sunstones"],
+    "cache1": ["caches"],
+    "lb1": ["balancers"],
+    "n1": ["nodes"],
+}
+FRONTENDS = ["fe1", "fe2", "fe3"]
+
+
+@pytest.mark.parametrize(
+    "run",
+    [list(CLOUD), FRONTENDS, [*FRONTENDS, "n1"], ["web1"], ["cache1", "lb1"], ["lb1"], []],
+    ids=[
+        "all",
+        "front-ends",
+        "front-ends and a node",
+        "the web tier",
+        "a cache and a balancer",
+        "a balancer",
+        "nothing",
+    ],
+)
+def test_valid_limits_pass(run: list[str]) -> None:
+    assert limit_faults(CLOUD, run) == []
+
+
+@pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
+def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
+    (fault,) = limit_faults(CLOUD, run)
+    missing = ", ".join(name for name in FRONTENDS if name not in run)
+    assert fault.sentence == (
+        f"--limit is without {missing}: changes to one front-end depend on the state of all front-ends; "
+        "run without --limit, or exclude all front-ends with --limit '!frontends'."
+    )
+
+
+def test_limit_with_a_node_must_include_the_front_ends() -> None:
+    (fault,) = limit_faults(CLOUD, ["n1", "web1"])
+    assert fault.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
+    assert fault.fix == "add them to the run, as in --limit 'n1,frontends'"
+
+
+def test_limit_check_ignores_an_inventory_without_front_ends() -> None:
+    assert limit_faults({"n1": ["nodes"]}, ["n1"]) == []

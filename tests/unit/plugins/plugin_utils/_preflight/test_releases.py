@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preflight's choice of a release, and its errors when the release is unavailable."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import PackageHost
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases import (
+    Offer,
+    PackageSettings,
+    check_release_settings,
+    plan_queries,
+    select_package_hosts,
+    select_release,
+    warn_about_source,
+)
+
+UPSTREAM = "https://downloads.opennebula.io/repo/6.10/Debian/12"
+COMMUNITY = Offer(UPSTREAM, ["6.10.0.1-1", "7.4.0-1"])
+BARE = PackageHost()
+RUNS = PackageHost({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
+
+
+def sentences(wanted: PackageSettings, **offers: Offer) -> list[str]:
+    """Return the error messages for a new cloud."""
+    return [fault.sentence for fault in select_release(wanted, dict.fromkeys(offers, BARE), offers).faults]
+
+
+def test_new_cloud_gets_the_public_release() -> None:
+    for version, release in (("", "7.4.0"), ("6.10", "6.10.0.1")):
+        choice = select_release(
+            PackageSettings(version, "upstream"),
+            {"fe1": BARE, "node1": BARE},
+            dict.fromkeys(("fe1", "node1"), COMMUNITY),
+        )
+        assert (str(choice.release), choice.faults, choice.advice, choice.outdated) == (release, [], [], {})
+
+
+def test_missing_release_is_reported_once_for_all_hosts() -> None:
+    nothing = Offer(UPSTREAM.replace("6.10", "6.10.5"), [], ["6.10.0.1-1"], problem="404 Not Found")
+    (told,) = sentences(PackageSettings("6.10.5", "upstream"), fe1=nothing, fe2=nothing)
+    assert told == (
+        "fe1, fe2: one_version is '6.10.5': https://downloads.opennebula.io/repo/6.10.5/Debian/12 offers 6.10.0.1, "
+        "but not 6.10.5; set it to one of these, or leave it empty for the newest; other releases require a "
+        "subscription token, stored in the vault as one_enterprise_token."
+    )
+
+
+@pytest.mark.parametrize(
+    ("offer", "token", "variable", "words"),
+    [
+        (
+            Offer(UPSTREAM, problem="Could not resolve 'downloads.opennebula.io'"),
+            False,
+            "one_source",
+            "cannot be reached",
+        ),
+        (Offer(UPSTREAM, problem="401 Unauthorized [IP: 192.0.2.1 443]"), True, "one_enterprise_token", "rejects it"),
+        (Offer(UPSTREAM, problem="401 Unauthorized"), False, "one_enterprise_token", "requires authentication"),
+        (
+            Offer(UPSTREAM, problem="public key is not available: NO_PUBKEY 6AB1C2"),
+            False,
+            "one_source_key",
+            "does not match",
+        ),
+        (
+            Offer(UPSTREAM, problem="Certificate verification failed: insecure signature"),
+            False,
+            "one_source",
+            "is not trusted",
+        ),
+        (Offer(UPSTREAM, key_problem="404 Not Found"), False, "one_source_key", "cannot be fetched (404 Not Found)"),
+        (Offer(UPSTREAM, problem="404 Not Found"), False, "one_source", "no OpenNebula packages"),
+        (Offer(UPSTREAM, ["6.10.5-1+standin1"]), False, "one_source", "test double"),
+    ],
+)
+def test_each_repository_failure_has_its_own_message(offer: Offer, token: bool, variable: str, words: str) -> None:
+    (told,) = sentences(PackageSettings(source="upstream", token=token), fe1=offer)
+    assert told.startswith(f"fe1: {variable}") and words in told
+
+
+def test_running_cloud_keeps_its_release_if_the_patch_check_fails() -> None:
+    silent = Offer(UPSTREAM, problem="Connection timed out")
+    later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
+    follows = PackageSettings("6.10", "upstream")
+    choice = select_release(follows, {"fe1": RUNS, "fe2": RUNS}, {"fe1": silent, "fe2": later})
+    assert (str(choice.release), choice.faults, choice.outdated) == ("6.10.0.1", [], {})
+    assert choice.advice[0].startswith("The cloud keeps OpenNebula 6.10.0.1, because the check for patches failed")
+    choice = select_release(follows, {"fe1": RUNS, "fe2": RUNS}, {"fe1": later, "fe2": later})
+    assert (str(choice.release), choice.outdated) == ("6.10.0.2", {"fe1": ["opennebula"], "fe2": ["opennebula"]})
+
+
+def test_held_package_is_reported_before_the_upgrade() -> None:
+    """With -y, apt would refuse the package only after oned has been stopped for the upgrade."""
+    facts = {"opennebula": {"packages": {"opennebula": "6.10.0.1-1"}, "held": ["opennebula"]}}
+    machines = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
+    later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
+    (fault,) = select_release(PackageSettings("6.10"), machines, {"fe1": later, "fe2": later}).faults
+    assert fault.sentence == (
+        "fe1, fe2: apt: opennebula cannot be changed to 6.10.0.2, because it is on hold; run `sudo apt-mark unhold "
+        "opennebula` on the host (this collection already pins the release), or set one_version to '6.10.0.1'."
+    )
+    assert select_release(PackageSettings("6.10.0.1"), machines, {}).faults == []
+
+
+def test_new_node_requires_the_clouds_release() -> None:
+    machines = {"fe1": RUNS, "node1": BARE}
+    both = {"node1": Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])}
+    assert (
+        str(select_release(PackageSettings(), machines, both).release),
+        select_release(PackageSettings(), machines, both).faults,
+    ) == (
+        "6.10.0.1",
+        [],
+    )
+    (fault,) = select_release(PackageSettings(), machines, {"node1": Offer(UPSTREAM, ["6.10.0.2-1"])}).faults
+    assert "offers 6.10.0.2, but not 6.10.0.1, which the cloud runs; set it to one of these" in fault.sentence
+
+
+def test_downgrade_is_never_advised() -> None:
+    """One front-end was upgraded manually, and a node's mirror lags. Preflight would refuse the older release too."""
+    machines = {"fe1": PackageHost({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": BARE}
+    for version in ("", "6.10"):
+        (fault,) = select_release(PackageSettings(version, "https://mirror/one"), machines, {"node1": COMMUNITY}).faults
+        assert fault.variable == "one_source" and fault.fix == "use a repository that has this release"
+
+
+@pytest.mark.parametrize("version", ["7.4", "7.4.0"])
+def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> None:
+    later = Offer(UPSTREAM, ["7.4.0-1"])
+    choice = select_release(PackageSettings(version), {"fe1": RUNS, "fe2": BARE}, {"fe1": later, "fe2": later})
+    (fault,) = choice.faults
+    assert fault.sentence.startswith(
+        f"one_version is '{version}': the cloud runs 6.10.0.1, and the playbooks cannot change its series"
+    )
+    assert "docs/series.md" in fault.fix and choice.release is None and choice.outdated == {}
+
+
+def test_release_in_another_repository_directory_is_pointed_out() -> None:
+    runs = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": BARE}
+    older = Offer(UPSTREAM, ["6.10.5-1"], ["6.10.4-1"])
+    (fault,) = select_release(PackageSettings(source="upstream"), runs, {"node1": older}).faults
+    assert "which is in a separate directory; set it to '6.10.4'" in fault.sentence
+    own = Offer(UPSTREAM.replace("6.10", "6.10.4"), [], ["6.10.4-1"], problem="404 Not Found")
+    (fault,) = select_release(PackageSettings("6.10.4", "upstream"), runs, {"node1": own}).faults
+    assert fault.fix == f"set it to {UPSTREAM}"
+
+
+def test_repositories_without_a_common_release_are_reported() -> None:
+    told = sentences(
+        PackageSettings(source="/srv/one"),
+        fe1=Offer("file:/srv/one", ["7.4.0-1"]),
+        fe2=Offer("file:/srv/one", ["7.4.1-1"]),
+    )
+    assert len(told) == 2 and "have no release in common" in told[0]
+
+
+def test_only_hosts_that_need_packages_query_the_repository() -> None:
+    facts = {"system": "debian", "release": "12", "opennebula": {"packages": {}}}
+    found = {"fe1": facts, "lb1": facts, "node1": {**facts, "release": "10"}, "web1": facts}
+    parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["sunstones"]}
+    assert plan_queries("", select_package_hosts(found, parts), found) == {"fe1": ["7.4"], "web1": ["7.4"]}
+    outside = select_package_hosts({"web1": facts}, parts, {"fe1": "6.10.4-1", "fe2": ""})
+    assert plan_queries("", outside, {"web1": facts}) == {"web1": ["6.10", "6.10.4"]}
+    assert (
+        str(select_release(PackageSettings(), outside, {"web1": Offer(UPSTREAM, ["6.10.4-1", "6.10.5-1"])}).release)
+        == "6.10.4"
+    )
+
+
+def test_web_host_is_not_upgraded_ahead_of_unreachable_front_ends() -> None:
+    web, offer = {"web1": PackageHost({"opennebula-sunstone": "6.10.4-1"})}, {"web1": Offer(UPSTREAM, ["6.10.5-1"])}
+    for version in ("", "6.10"):
+        choice = select_release(PackageSettings(version), web, offer, ["fe1", "fe2"])
+        assert choice.release is None and not choice.outdated
+        assert "cannot be read from fe1, fe2" in choice.faults[0].sentence
+    assert str(select_release(PackageSettings("6.10.5"), web, offer, ["fe1", "fe2"]).release) == "6.10.5"
+    heard = {**web, "fe3": RUNS}
+    assert select_release(PackageSettings(), heard, {}, ["fe1", "fe2"]).release == RUNS.release
+
+
+@pytest.mark.parametrize("variable", ["one_source", "one_source_key"])
+def test_password_in_a_source_url_gets_a_warning(variable: str) -> None:
+    values = {variable: "https://user:kX3vR8mQ2pLw@enterprise.opennebula.io/repo/6.10/Debian/12"}
+    assert check_release_settings(values) == []
+    (sentence,) = warn_about_source(values)
+    assert "one_enterprise_token" in sentence and "kX3vR8mQ2pLw" not in sentence
+
+
+def test_enterprise_token_is_rejected_over_http() -> None:
+    values = {"one_enterprise_token": "user:kX3vR8mQ2pLw", "one_source": "http://repo.example.com/one"}
+    (fault,) = check_release_settings(values)
+    assert "the token would be sent unencrypted" in fault.sentence and "kX3vR8mQ2pLw" not in fault.sentence

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The timers that each profile gives a server of each rank."""
+
+from __future__ import annotations
+
+import itertools
+
+import pytest
+from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.filter.raft_timers import raft_timers
+from ansible_collections.nebula.ha.plugins.plugin_utils._raft.timing import (
+    OWN,
+    PROFILES,
+    UPSTREAM,
+    is_set,
+    parse_integer,
+    timers,
+)
+
+EMPTY = dict.fromkeys(OWN, "")
+
+
+@pytest.mark.parametrize(
+    ("profile", "elections", "broadcast", "call"),
+    [
+        ("default", [4000, 5000, 6000, 7000, 8000], 500, 500),
+        ("fast", [2000, 3000, 4000, 5000, 6000], 500, 500),
+        ("upstream", [5000] * 5, 500, 1000),
+    ],
+)
+def test_profile_gives_each_rank_its_timers(profile: str, elections: list[int], broadcast: int, call: int) -> None:
+    of = [timers(profile, rank, EMPTY) for rank in range(5)]
+    assert [each["election_timeout_ms"] for each in of] == elections
+    assert {(each["broadcast_timeout_ms"], each["xmlrpc_timeout_ms"]) for each in of} == {(broadcast, call)}
+
+
+@pytest.mark.parametrize("profile", [name for name in PROFILES if name != UPSTREAM])
+def test_election_timeouts_are_staggered(profile: str) -> None:
+    of = [timers(profile, rank) for rank in range(9)]
+    for one, other in itertools.pairwise(of):
+        assert other["election_timeout_ms"] - one["election_timeout_ms"] >= one["xmlrpc_timeout_ms"] + 300
+    assert all(each["election_timeout_ms"] % 1000 == 0 for each in of)
+    assert all(each["election_timeout_ms"] >= 4 * each["broadcast_timeout_ms"] for each in of)
+
+
+def test_fast_profile_detects_a_new_leader_within_3500_ms() -> None:
+    """After the leader of rank 0 dies, its successor waits 3 s. Its agent's next probe then informs the balancers."""
+    fast = timers("fast", 1)
+    assert fast["election_timeout_ms"] + fast["probe_interval_ms"] <= 3500
+    assert all(timers(name)["probe_interval_ms"] >= 200 for name in PROFILES)  # each probe is a call to oned
+
+
+def test_explicit_timers_override_the_profile() -> None:
+    own = {**EMPTY, "election_timeout_ms": "3000", "election_timeout_step_ms": 2000, "xmlrpc_timeout_ms": 700}
+    found = timers("fast", 2, own)
+    assert (found["election_timeout_ms"], found["broadcast_timeout_ms"], found["xmlrpc_timeout_ms"]) == (7000, 500, 700)
+    assert timers("fast", 2, {"broadcast_timeout_ms": None}) == timers("fast", 2)
+
+
+def test_raft_timers_filter_parses_and_validates_input() -> None:
+    assert raft_timers("fast") == timers("fast")
+    assert raft_timers("default", "2", EMPTY)["election_timeout_ms"] == 6000
+    for profile, own, words in (("quick", {}, "no timing profile 'quick'"), ("fast", {OWN[0]: "x"}, "not an integer")):
+        with pytest.raises(AnsibleFilterError, match=words):
+            raft_timers(profile, 0, own)
+    with pytest.raises(AnsibleFilterError):
+        raft_timers("fast", "first")
+
+
+def test_timer_values_are_detected_as_set_and_parsed_as_integers() -> None:
+    assert [is_set(value) for value in (None, "", " ", 0, "0", False)] == [False, False, False, True, True, True]
+    assert [parse_integer(value) for value in (5, "5", " 5 ", -5, "-5", "5.0", 5.0, True, "", None)] == [
+        *(5, 5, 5, -5, -5),
+        *(None, None, None, None, None),
+    ]

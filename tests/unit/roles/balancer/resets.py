@@ -1,0 +1,46 @@
+"""Reset connections that oned has not accepted yet, and print its state.
+
+`python -m tests.unit.roles.balancer.resets PORT`.
+
+The caller provides a network namespace, with or without the front-ends' reset guard rule.
+"""
+
+from __future__ import annotations
+
+import http.client
+import socket
+import sys
+
+from tests.unit.roles.balancer.frontends import RESET, Listener
+
+ADDRESS = "127.0.0.1"
+RESETS = 20
+
+
+class Busy(Listener):
+    """A fake oned at its connection limit, so new connections wait in the listen queue."""
+
+    ROOM = 0
+
+    def make_room(self, connections: int) -> None:
+        """Let the server accept this many connections."""
+        self._room.release(connections)
+
+
+def main(port: int) -> str:
+    """Reset some queued connections, let oned accept them, and then try a call."""
+    oned = Busy(ADDRESS, port, "busy")
+    for _ in range(RESETS):
+        with socket.create_connection((ADDRESS, port), 5) as connection:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
+    oned.make_room(RESETS + 1)
+    caller = http.client.HTTPConnection(ADDRESS, port, timeout=10)
+    try:
+        caller.request("POST", "/RPC2", "call")
+        return "answers" if caller.getresponse().status == 200 else "refuses"
+    except OSError:
+        return "ended" if oned.ended else "hangs"
+
+
+if __name__ == "__main__":
+    print(main(int(sys.argv[1])))
