@@ -32,7 +32,7 @@ from plugins.module_utils._network import ports
 from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
 from plugins.module_utils._opennebula.workarounds import TABLE
 from plugins.plugin_utils._preflight.hosts import DISK_MB, MEMORY_MB
-from plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
+from plugins.plugin_utils._settings.role_specs import load_entry_points
 from tools import role_defaults
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -68,7 +68,9 @@ def sentence(description: str | list[str]) -> str:
 
 
 def default(option: dict[str, Any]) -> str:
-    """Format an option's default exactly as the role has it."""
+    """Format an option's default. An expression is described in words."""
+    if "computed" in option:
+        return sentence(option["computed"])
     if "default" not in option:
         return "required" if option.get("required") else "-"
     value = option["default"]
@@ -90,7 +92,7 @@ def series_packages(option: dict[str, Any], role: str) -> str:
 def table(role: Path) -> str:
     rows = [
         f"| `{name}` | {default(option)} | {sentence(option['description'])}{series_packages(option, role.name)} |"
-        for name, option in load_options(role).items()
+        for name, option in role_defaults.load_variables(role).items()
     ]
     return "\n".join(["| Variable | Default | Meaning |", "|---|---|---|", *rows]) if rows else "None."
 
@@ -254,7 +256,7 @@ def roles() -> list[Path]:
 
 def main() -> int:
     for role in roles():
-        if options := load_options(role):
+        if options := role_defaults.load_variables(role):
             (role / "defaults").mkdir(exist_ok=True)
             (role / "defaults" / "main.yml").write_text(role_defaults.render(options), encoding="utf-8")
         readme = role / "README.md"

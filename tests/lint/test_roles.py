@@ -39,11 +39,24 @@ def test_the_defaults_are_generated_from_the_spec(role: Path) -> None:
     for entry_point in load_entry_points(role).values():
         assert entry_point.get("short_description")
         assert entry_point.get("description")
-    options, path = load_options(role), role / "defaults" / "main.yml"
+    options, path = role_defaults.load_variables(role), role / "defaults" / "main.yml"
     assert not undescribed(options)
     assert load(path) == {name: option["default"] for name, option in options.items() if "default" in option}
     if options:
         assert path.read_text(encoding="utf-8") == role_defaults.render(options), f"{role.name}: run make docs"
+
+
+def test_computed_default_is_kept_and_must_be_described(tmp_path: Path) -> None:
+    for directory in ("meta", "defaults"):
+        (tmp_path / directory).mkdir()
+    (tmp_path / "defaults" / "main.yml").write_text("x_port: '{{ y_port }}'")
+    spec = tmp_path / "meta" / "argument_specs.yml"
+    spec.write_text("argument_specs: {main: {options: {x_port: {description: A port. Defaults to C(y_port).}}}}")
+    assert role_defaults.render(role_defaults.load_variables(tmp_path)).endswith('# A port.\nx_port: "{{ y_port }}"\n')
+    assert role_docs.table(tmp_path).endswith("| `x_port` | `y_port` | A port. |")
+    spec.write_text("argument_specs: {main: {options: {x_port: {description: A port.}}}}")
+    with pytest.raises(ValueError, match="end the description of x_port"):
+        role_defaults.load_variables(tmp_path)
 
 
 @pytest.mark.parametrize(
@@ -65,7 +78,7 @@ def test_a_role_has_a_main_spec_or_is_marked_as_internal(role: Path) -> None:
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_the_validation_cannot_print_secrets(role: Path) -> None:
-    """A failed validation prints the spec, in which Ansible has evaluated every default that is not `!unsafe`."""
+    """A failed validation prints the spec, in which Ansible has evaluated every expression."""
     spec = DataLoader().load_from_file(str(role / "meta" / "argument_specs.yml"), trusted_as_template=True)
     assert Templar().template(spec)["argument_specs"] == load_entry_points(role)
     assert [

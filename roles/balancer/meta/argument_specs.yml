@@ -6,10 +6,9 @@ argument_specs:
       - Installs HAProxy with active health checks. With a virtual IP, also installs keepalived, which assigns it to one load balancer.
     options:
       balancer_hosts:
-        description: The load balancers. The first has the highest VRRP priority.
+        description: The load balancers. The first has the highest VRRP priority. Defaults to the group C(balancers).
         type: list
         elements: str
-        default: !unsafe "{{ 'balancers' | nebula.ha.staying }}"
       balancer_packages:
         description: Packages to install. keepalived is added if there is a virtual IP.
         type: list
@@ -19,76 +18,63 @@ argument_specs:
           - iproute2
           - python3-cryptography
       balancer_address:
-        description: Address at which other hosts reach this host.
+        description: Address at which other hosts reach this host. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       balancer_floating_address:
-        description: The virtual IP. If empty, users connect to a single load balancer's own address.
+        description: The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to C(one_floating_address).
         type: str
-        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       balancer_user_address:
-        description: The address that users connect to.
+        description: The address that users connect to. Defaults to O(balancer_floating_address), or else O(balancer_address).
         type: str
-        default: !unsafe "{{ balancer_floating_address or balancer_address }}"
       balancer_name:
-        description: DNS name that users connect to, for the certificate.
+        description: DNS name that users connect to, for the certificate. Defaults to C(one_service_name).
         type: str
-        default: !unsafe "{{ 'one_service_name' | nebula.ha.setting }}"
       balancer_web_port:
-        description: Port of the web interface, with TLS.
+        description: Port of the web interface, with TLS. Defaults to C(one_web_port).
         type: int
-        default: !unsafe "{{ 'one_web_port' | nebula.ha.setting }}"
       balancer_redirect_port:
         description: HTTP port that redirects to HTTPS.
         type: int
         default: 80
       balancer_api_port:
-        description: TLS port of the API, routed to the leader.
+        description: TLS port of the API, routed to the leader. Defaults to C(one_api_port).
         type: int
-        default: !unsafe "{{ 'one_api_port' | nebula.ha.setting }}"
       balancer_api_read_port:
-        description: TLS port for read-only API calls, routed to any front-end that can serve reads.
+        description: TLS port for read-only API calls, routed to any front-end that can serve reads. Defaults to C(one_api_read_port).
         type: int
-        default: !unsafe "{{ 'one_api_read_port' | nebula.ha.setting }}"
       balancer_flow_port:
-        description: Port of OneFlow, with TLS.
+        description: Port of OneFlow, with TLS. Defaults to C(one_flow_port).
         type: int
-        default: !unsafe "{{ 'one_flow_port' | nebula.ha.setting }}"
       balancer_gate_port:
-        description: Port of OneGate, which VMs call without TLS.
+        description: Port of OneGate, which VMs call without TLS. Defaults to C(one_gate_port).
         type: int
-        default: !unsafe "{{ 'one_gate_port' | nebula.ha.setting }}"
       balancer_stats_port:
         description: Loopback port for HAProxy's statistics and keepalived's health check.
         type: int
         default: 8404
       balancer_web_servers:
-        description: Hosts that run the web interface.
+        description: Hosts that run the web interface. Defaults to the group C(sunstones).
         type: list
         elements: str
-        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"
       balancer_web_server_port:
-        description: Port of the web interface on the web hosts.
+        description: Port of the web interface on the web hosts. Defaults to C(one_sunstone_port).
         type: int
-        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       balancer_console_server_port:
         description: Port of Sunstone's console proxy on the web hosts. FireEdge serves consoles on its main port.
         type: int
         default: 29876
       balancer_api_servers:
-        description: Hosts that run oned.
+        description: Hosts that run oned. Defaults to the group C(frontends).
         type: list
         elements: str
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       balancer_status_servers:
-        description: Hosts that serve the status page at /status/.
+        description: >-
+          Hosts that serve the status page at /status/. Defaults to the front-ends if the hosts run exporters, and otherwise none.
         type: list
         elements: str
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying if __one_exporters else [] }}"
       balancer_api_server_port:
-        description: Port of oned on the front-ends.
+        description: Port of oned on the front-ends. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       balancer_flow_server_port:
         description: Port of OneFlow on the front-ends.
         type: int
@@ -98,9 +84,9 @@ argument_specs:
         type: int
         default: 5030
       balancer_check_port:
-        description: Port of the health agents, which report whether each oned is up and whether it is the leader.
+        description: >-
+          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to C(one_health_port).
         type: int
-        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       balancer_check_interval_ms:
         description: Health check interval in milliseconds. After two failed checks, a front-end gets no more calls.
         type: int
@@ -112,13 +98,12 @@ argument_specs:
       balancer_api_connections:
         description: >-
           Maximum number of concurrent calls from this load balancer to one oned, on each of the two API ports. Further calls are queued. A
-          quarter of oned's limit leaves capacity for calls forwarded by followers and for Raft.
+          quarter of oned's limit leaves capacity for calls forwarded by followers and for Raft. Defaults to a quarter of
+          C(one_rpc_connections).
         type: int
-        default: !unsafe "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
       balancer_patience_s:
-        description: Seconds that a call which has not reached any server waits for a new leader.
+        description: Seconds that a call which has not reached any server waits for a new leader. Defaults to C(one_call_patience_s).
         type: int
-        default: !unsafe "{{ 'one_call_patience_s' | nebula.ha.setting }}"
       balancer_waiting_calls:
         description: Maximum number of calls per port that wait for a leader. Further calls get status 503.
         type: int
@@ -136,13 +121,13 @@ argument_specs:
         type: int
         default: 31536000
       balancer_certificate:
-        description: PEM file on the controller with the certificate and chain. If empty, the cloud's CA issues a certificate.
+        description: >-
+          PEM file on the controller with the certificate and chain. If empty, the cloud's CA issues a certificate. Defaults to
+          C(one_certificate).
         type: str
-        default: !unsafe "{{ 'one_certificate' | nebula.ha.setting }}"
       balancer_certificate_key:
-        description: PEM file on the controller with the certificate's private key.
+        description: PEM file on the controller with the certificate's private key. Defaults to C(one_certificate_key).
         type: str
-        default: !unsafe "{{ 'one_certificate_key' | nebula.ha.setting }}"
       balancer_certificate_names:
         description: Additional DNS names or IP addresses for a generated certificate.
         type: list

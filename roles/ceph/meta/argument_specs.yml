@@ -6,19 +6,16 @@ argument_specs:
       - Configures the Ceph client on front-ends and nodes. The role P(nebula.ha.resources#role) creates the datastore.
     options:
       ceph_monitors:
-        description: Addresses or names of the Ceph monitors. If empty, the role does nothing.
+        description: Addresses or names of the Ceph monitors. If empty, the role does nothing. Defaults to C(one_ceph_monitors).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_ceph_monitors' | nebula.ha.setting }}"
       ceph_user:
-        description: The cloud's Ceph user, without the C(client.) prefix.
+        description: The cloud's Ceph user, without the C(client.) prefix. Defaults to C(one_ceph_user).
         type: str
-        default: !unsafe "{{ 'one_ceph_user' | nebula.ha.setting }}"
       ceph_key:
-        description: The Ceph user's key.
+        description: The Ceph user's key. Defaults to C(one_ceph_key).
         type: str
         no_log: true
-        default: !unsafe "{{ 'one_ceph_key' | nebula.ha.setting }}"
       ceph_packages:
         description: Packages to install on front-ends and nodes.
         type: list
@@ -30,7 +27,6 @@ argument_specs:
         elements: str
         default: [qemu-block-extra]
       ceph_nodes:
-        description: The nodes.
+        description: The nodes. Defaults to the group C(nodes).
         type: list
         elements: str
-        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"

@@ -7,10 +7,9 @@ argument_specs:
       - Run on all of the cluster's hosts and clients in one play. Clients get the package source and C(/etc/ceph/ceph.conf).
     options:
       ceph_cluster_hosts:
-        description: The cluster's hosts. If empty, the role does nothing.
+        description: The cluster's hosts. If empty, the role does nothing. Defaults to the group C(ceph_hosts).
         type: list
         elements: str
-        default: !unsafe "{{ 'ceph_hosts' | nebula.ha.staying }}"
       ceph_cluster_packages:
         description: Packages to install on the cluster's hosts. C(ceph-volume) is added where it is a package of its own.
         type: list

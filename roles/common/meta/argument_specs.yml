@@ -6,15 +6,14 @@ argument_specs:
       - Needs the facts of the subset C(virtual).
     options:
       common_hostname:
-        description: The host name to set. If empty, the current one is kept.
+        description: The host name to set. If empty, the current one is kept. Defaults to the inventory name.
         type: str
-        default: !unsafe "{{ inventory_hostname }}"
       common_hosts:
         description: >-
-          The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file.
+          The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file. Defaults to all
+          hosts.
         type: list
         elements: str
-        default: !unsafe "{{ groups['all'] | sort }}"
       common_packages:
         description: Packages to install on every host.
         type: list
@@ -25,33 +24,27 @@ argument_specs:
           - tzdata
       common_ca_certificate:
         description: >-
-          Certificate of the cloud's CA (PEM) to add to the system's trust store. By default only on front-ends and web hosts. Empty means
-          none.
+          Certificate of the cloud's CA (PEM) to add to the system's trust store. Empty means none. Defaults to C(one_ca_certificate) on
+          front-ends and web hosts, unless C(one_certificate) is set.
         type: str
-        default: !unsafe >-
-          {{ one_ca_certificate | default('') if not 'one_certificate' | nebula.ha.setting
-          and inventory_hostname in 'frontends' | nebula.ha.staying + 'sunstones' | nebula.ha.staying else '' }}
       common_apt_cache_valid_time:
         description: Maximum age of apt's package lists in seconds.
         type: int
         default: 86400
       common_timezone:
-        description: Time zone.
+        description: Time zone. Defaults to C(one_timezone).
         type: str
-        default: !unsafe "{{ 'one_timezone' | nebula.ha.setting }}"
       common_ntp_servers:
-        description: NTP servers. If empty, the distribution's defaults are used.
+        description: NTP servers. If empty, the distribution's defaults are used. Defaults to C(one_ntp_servers).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_ntp_servers' | nebula.ha.setting }}"
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       common_time_sync:
-        description: Whether chrony synchronizes the clock. Off in containers, which share their host's clock and cannot set it.
+        description: >-
+          Whether chrony synchronizes the clock. A container shares its host's clock and cannot set it. Defaults to true, except in
+          containers.
         type: bool
-        default: !unsafe >-
-          {{ not (ansible_facts['virtualization_role'] == 'guest'
-          and ansible_facts['virtualization_type'] in ['container', 'docker', 'lxc', 'openvz', 'podman', 'systemd-nspawn']) }}

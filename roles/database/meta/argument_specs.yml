@@ -6,18 +6,15 @@ argument_specs:
       - MariaDB listens only on its socket and the loopback address, and uses the isolation level that OpenNebula's Raft requires.
     options:
       database_name:
-        description: Name of the database.
+        description: Name of the database. Defaults to C(one_db_name).
         type: str
-        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       database_user:
-        description: User with all privileges on the database, from localhost only.
+        description: User with all privileges on the database, from localhost only. Defaults to C(one_db_user).
         type: str
-        default: !unsafe "{{ 'one_db_user' | nebula.ha.setting }}"
       database_password:
-        description: Password of the database user, from the vault.
+        description: Password of the database user, from the vault. Defaults to C(one_db_password).
         type: str
         no_log: true
-        default: !unsafe "{{ one_db_password }}"
       database_packages:
         description: Packages to install.
         type: list

@@ -11,27 +11,30 @@ argument_specs:
         choices: [machine, zone]
         default: machine
       datastore_source:
-        description: Mount source of the shared storage. If empty, nothing is mounted and the drivers are not changed.
+        description: >-
+          Mount source of the shared storage. If empty, nothing is mounted and the drivers are not changed. Defaults to
+          C(one_datastore_source).
         type: str
-        default: !unsafe "{{ 'one_datastore_source' | nebula.ha.setting }}"
       datastore_fstype:
-        description: File system type of the shared storage.
+        description: File system type of the shared storage. Defaults to C(one_datastore_fstype).
         type: str
-        default: !unsafe "{{ 'one_datastore_fstype' | nebula.ha.setting }}"
       datastore_options:
-        description: Additional mount options. The options that the role requires are appended and take precedence.
+        description: >-
+          Additional mount options. The options that the role requires are appended and take precedence. Defaults to
+          C(one_datastore_options).
         type: str
         no_log: true
-        default: !unsafe "{{ 'one_datastore_options' | nebula.ha.setting }}"
       datastore_packages:
-        description: Client packages for the file system. There are defaults for ceph, glusterfs, nfs and nfs4.
+        description: >-
+          Client packages for the file system. Defaults to the client of O(datastore_fstype) for ceph, fuse.ceph-fuse, glusterfs, nfs and
+          nfs4.
         type: list
         elements: str
-        default: !unsafe "{{ __one_share_packages[datastore_fstype] | default([]) }}"
       datastore_cloud:
-        description: The cloud's identity, stored in a sentinel file on the shared storage. Storage with a different identity is rejected.
+        description: >-
+          The cloud's identity, stored in a sentinel file on the shared storage. Storage with a different identity is rejected. Defaults to
+          C(one_zone_name) and C(one_subnet), as in C(OpenNebula in 192.0.2.0/24).
         type: str
-        default: !unsafe "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
       datastore_timeout_s:
         description: Timeout in seconds for storage operations.
         type: int
@@ -44,12 +47,9 @@ argument_specs:
         description: IDs of the datastores that get the driver. Defaults to the system, default and files datastores, unless in Ceph.
         type: list
         elements: int
-        default: !unsafe "{{ [0, 2] if 'one_ceph_datastore' | nebula.ha.setting == 'default' else [0, 1, 2] }}"
       datastore_address:
-        description: Address of the local oned.
+        description: Address of the local oned. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       datastore_port:
-        description: Port of the local oned.
+        description: Port of the local oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -7,13 +7,11 @@ argument_specs:
       - For the 7.x series, in which FireEdge is the only web interface. Apply the loopback_proxy role first.
     options:
       fireedge_address:
-        description: Address on which FireEdge listens, for the balancers.
+        description: Address on which FireEdge listens, for the balancers. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       fireedge_port:
-        description: Port of FireEdge.
+        description: Port of FireEdge. Defaults to C(one_sunstone_port).
         type: int
-        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       fireedge_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.
         type: str
@@ -33,10 +31,10 @@ argument_specs:
         default: 11211
       fireedge_servers:
         description: >-
-          Names and endpoints of the front-ends. A web host that is not a front-end copies FireEdge's credentials from one of them.
+          Names and endpoints of the front-ends. A web host that is not a front-end copies FireEdge's credentials from one of them. Defaults
+          to the hosts of the group C(frontends) with C(one_rpc_port).
         type: list
         elements: dict
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       fireedge_start_timeout_s:
         description: Seconds to wait for FireEdge to respond after a start.
         type: int
@@ -47,7 +45,6 @@ argument_specs:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       fireedge_packages:
-        description: Packages to install.
+        description: Packages to install. Defaults to those of the cloud's release series.
         type: list
         elements: str
-        default: !unsafe "{{ 'web_packages' | nebula.ha.of_series }}"

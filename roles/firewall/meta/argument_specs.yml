@@ -13,34 +13,22 @@ argument_specs:
         default:
           - nftables
       firewall_trusted_sources:
-        description: Addresses and networks that may access all ports.
+        description: Addresses and networks that may access all ports. Defaults to C(one_trusted_sources).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_trusted_sources' | nebula.ha.setting }}"
       firewall_ssh_ports:
-        description: SSH ports, which are never blocked. Must include the port that Ansible connects to.
+        description: SSH ports, which are never blocked. Must include the port that Ansible connects to. Defaults to 22 and C(ansible_port).
         type: list
         elements: int
-        default: !unsafe "{{ [22, ansible_port | default(22) | int] | unique }}"
       firewall_ports:
-        description: The values of configurable ports, by variable name.
+        description: The values of configurable ports, by variable name. Defaults to the cloud-wide port variables, such as C(one_web_port).
         type: dict
-        default: !unsafe
-          one_rpc_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
-          one_health_port: "{{ 'one_health_port' | nebula.ha.setting }}"
-          one_memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
-          one_sunstone_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
-          one_web_port: "{{ 'one_web_port' | nebula.ha.setting }}"
-          one_api_port: "{{ 'one_api_port' | nebula.ha.setting }}"
-          one_api_read_port: "{{ 'one_api_read_port' | nebula.ha.setting }}"
-          one_flow_port: "{{ 'one_flow_port' | nebula.ha.setting }}"
-          one_gate_port: "{{ 'one_gate_port' | nebula.ha.setting }}"
       firewall_floating_address:
-        description: The virtual IP. Public ports are open only on this address, because internal services use the same port numbers.
+        description: >-
+          The virtual IP. Public ports are open only on this address, because internal services use the same port numbers. Defaults to
+          C(one_floating_address).
         type: str
-        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       firewall_leaving:
-        description: Hosts that are being removed and no longer get access.
+        description: Hosts that are being removed and no longer get access. Defaults to C(one_leaving).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"

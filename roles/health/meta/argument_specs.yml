@@ -21,26 +21,22 @@ argument_specs:
         elements: str
         default: []
       health_servers:
-        description: Name and endpoint of the servers that the zone should have.
+        description: >-
+          Name and endpoint of the servers that the zone should have. Defaults to the hosts of the group C(frontends) with C(one_rpc_port).
         type: list
         elements: dict
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       health_address:
-        description: Address on which this host's services listen.
+        description: Address on which this host's services listen. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       health_port:
-        description: Port of oned.
+        description: Port of oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       health_agent_port:
-        description: Port of the front-ends' health agents. 0 skips the agents.
+        description: Port of the front-ends' health agents. 0 skips the agents. Defaults to C(one_health_port).
         type: int
-        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       health_database:
-        description: The name of OpenNebula's database on the front-ends.
+        description: The name of OpenNebula's database on the front-ends. Defaults to C(one_db_name).
         type: str
-        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       health_wait:
         description: Seconds to wait for the zone to become healthy. 0 checks once.
         type: int
@@ -66,27 +62,14 @@ argument_specs:
         type: str
         default: ''
       health_cloud:
-        description: The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports, shared storage and VM failover mode).
+        description: >-
+          The cloud-wide settings that the checks use (name, virtual IP, DNS name, ports, shared storage and VM failover mode). Defaults to
+          the values of the cloud-wide variables and C(vm_failover_mode).
         type: dict
-        default: !unsafe
-          name: "{{ 'one_zone_name' | nebula.ha.setting }}"
-          floating_address: "{{ 'one_floating_address' | nebula.ha.setting }}"
-          service_name: "{{ 'one_service_name' | nebula.ha.setting }}"
-          web_port: "{{ 'one_web_port' | nebula.ha.setting }}"
-          api_port: "{{ 'one_api_port' | nebula.ha.setting }}"
-          api_read_port: "{{ 'one_api_read_port' | nebula.ha.setting }}"
-          flow_port: "{{ 'one_flow_port' | nebula.ha.setting }}"
-          gate_port: "{{ 'one_gate_port' | nebula.ha.setting }}"
-          rpc_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
-          sunstone_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
-          memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
-          share: "{{ 'one_datastore_source' | nebula.ha.setting }}"
-          vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
       health_leaving:
-        description: Hosts that are being removed and are not evaluated.
+        description: Hosts that are being removed and are not evaluated. Defaults to C(one_leaving).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"
       health_balancer_socket:
         description: Socket of HAProxy's runtime interface on a balancer.
         type: str
@@ -96,17 +79,15 @@ argument_specs:
         type: str
         default: /etc/haproxy/one.pem
       health_memcached_port:
-        description: Port of memcached on a cache.
+        description: Port of memcached on a cache. Defaults to C(one_memcached_port).
         type: int
-        default: !unsafe "{{ 'one_memcached_port' | nebula.ha.setting }}"
       health_console_port:
         description: Port of Sunstone's console proxy on the web hosts. 0 skips the console probe, also for FireEdge.
         type: int
         default: 29876
       health_sunstone_port:
-        description: Port of the web interface on the web hosts.
+        description: Port of the web interface on the web hosts. Defaults to C(one_sunstone_port).
         type: int
-        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       health_loopback_cache_port:
         description: The web hosts' loopback port for memcached.
         type: int
@@ -120,16 +101,16 @@ argument_specs:
         type: str
         default: .nebula-share
       health_share_belongs_to:
-        description: Expected contents of the sentinel file.
+        description: >-
+          Expected contents of the sentinel file. Defaults to C(one_zone_name) and C(one_subnet), as in C(OpenNebula in 192.0.2.0/24).
         type: str
-        default: !unsafe "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
       health_ceph:
-        description: The Ceph cluster that front-ends and nodes use, with C(conf), C(user) and C(pool). Empty means none.
+        description: >-
+          The Ceph cluster that front-ends and nodes use, with C(conf), C(user) and C(pool). Empty means none. Defaults to the cluster of
+          C(one_ceph_monitors) or of the group C(ceph_hosts).
         type: dict
-        default: !unsafe "{{ __one_ceph }}"
       health_ca_certificate:
-        description: Certificate (PEM) that the login check trusts in addition to the system's trust store.
+        description: >-
+          Certificate (PEM) that the login check trusts in addition to the system's trust store. Defaults to the contents of
+          C(one_certificate), or else C(one_ca_certificate).
         type: str
-        default: !unsafe >-
-          {{ lookup('ansible.builtin.file', 'one_certificate' | nebula.ha.setting)
-          if 'one_certificate' | nebula.ha.setting else one_ca_certificate | default('') }}

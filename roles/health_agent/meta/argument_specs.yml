@@ -14,37 +14,30 @@ argument_specs:
           - nftables
           - python3-pymysql
       health_agent_address:
-        description: Address on which the agent and the local oned listen.
+        description: Address on which the agent and the local oned listen. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       health_agent_port:
-        description: Port on which every agent listens.
+        description: Port on which every agent listens. Defaults to C(one_health_port).
         type: int
-        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       health_agent_rpc_port:
-        description: Port of oned.
+        description: Port of oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       health_agent_frontends:
-        description: The servers of the zone, each of which has an agent.
+        description: The servers of the zone, each of which has an agent. Defaults to the group C(frontends).
         type: list
         elements: str
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       health_agent_clients:
-        description: Hosts that may query the agent. All others get status 403.
+        description: Hosts that may query the agent. All others get status 403. Defaults to the front-ends, load balancers and web hosts.
         type: list
         elements: str
-        default: !unsafe >-
-          {{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'sunstones' | nebula.ha.staying) | unique }}
       health_agent_trusted_sources:
-        description: Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system.
+        description: >-
+          Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system. Defaults to C(one_trusted_sources).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_trusted_sources' | nebula.ha.setting }}"
       health_agent_zone_database:
-        description: Name of OpenNebula's database. The agent reads three columns of its Raft log.
+        description: Name of OpenNebula's database. The agent reads three columns of its Raft log. Defaults to C(one_db_name).
         type: str
-        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       health_agent_database:
         description: Name of the database for the agent's test writes.
         type: str
@@ -54,9 +47,10 @@ argument_specs:
         type: str
         default: /run/mysqld/mysqld.sock
       health_agent_probe_interval_ms:
-        description: Polling interval for the local oned in milliseconds. While there is no leader, a quarter of it is used, at most 50.
+        description: >-
+          Polling interval for the local oned in milliseconds. While there is no leader, a quarter of it is used, at most 50. Defaults to
+          the value of the timing profile (C(one_timing)).
         type: int
-        default: !unsafe "{{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers).probe_interval_ms }}"
       health_agent_peer_interval_ms:
         description: Polling interval for the peers' agents in milliseconds.
         type: int
@@ -74,13 +68,9 @@ argument_specs:
       health_agent_outlived_ms:
         description: >-
           Milliseconds without a quorum after which a leader with uncommitted records is stopped. Must be less than the time that the other
-          servers need to elect a new leader. A new leader's first heartbeat would make the old one apply those records.
+          servers need to elect a new leader. A new leader's first heartbeat would make the old one apply those records. Defaults to a value
+          derived from the timing profile (C(one_timing)) and its overrides.
         type: int
-        default: !unsafe >-
-          {{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers(0,
-          {'election_timeout_ms': 'one_election_timeout_ms' | nebula.ha.setting,
-          'broadcast_timeout_ms': 'one_broadcast_timeout_ms' | nebula.ha.setting,
-          'xmlrpc_timeout_ms': 'one_xmlrpc_timeout_ms' | nebula.ha.setting})).outlived_ms }}
       health_agent_disk_paths:
         description: Directories whose disks must have free space for writes to be routed to the leader.
         type: list

@@ -6,8 +6,8 @@ argument_specs:
       - Applies one_http_proxy and one_no_proxy. Without a proxy, removes the role's settings.
     options:
       http_proxy_sources:
-        description: URLs that apt will request before they are in the host's sources. one_no_proxy is applied to them, too.
+        description: >-
+          URLs that apt will request before they are in the host's sources. one_no_proxy is applied to them, too. Defaults to C(one_source)
+          and C(one_ceph_repository).
         type: list
         elements: str
-        default: !unsafe >-
-          {{ ['one_source' | nebula.ha.setting, 'one_ceph_repository' | nebula.ha.setting] | select | list }}

@@ -26,9 +26,8 @@ argument_specs:
         choices: [auto, kvm, qemu]
         default: auto
       kvm_node_name:
-        description: Name of the host in the zone, by which front-ends reach it.
+        description: Name of the host in the zone, by which front-ends reach it. Defaults to the inventory name.
         type: str
-        default: !unsafe "{{ inventory_hostname }}"
       kvm_node_cluster:
         description: Name of the host's cluster. Empty means the default cluster.
         type: str
@@ -41,10 +40,9 @@ argument_specs:
         default: auto
       kvm_node_reserved_memory_mb:
         description: >-
-          Memory in MiB that VMs may not use. With the cloud's own Ceph, it defaults to the needs of the host's services. 0 leaves the
-          host's setting in OpenNebula unchanged.
+          Memory in MiB that VMs may not use. 0 leaves the host's setting in OpenNebula unchanged. Defaults to the needs of the host's
+          services with the cloud's own Ceph, and otherwise 0.
         type: int
-        default: !unsafe "{{ (inventory_hostname | nebula.ha.ceph_layout).reserved_memory_mb | default(0) }}"
       kvm_node_state:
         description: Whether the host accepts new VMs, C(enabled) or C(disabled). C(present) leaves that unchanged.
         type: str
@@ -58,19 +56,15 @@ argument_specs:
       kvm_node_frontend:
         description: The front-end whose oned is called. Defaults to the first in this play, or else the first in the inventory.
         type: str
-        default: !unsafe >-
-          {{ (groups['frontends'] | select('in', ansible_play_hosts) | list + 'frontends' | nebula.ha.staying) | first }}
       kvm_node_port:
-        description: Port of oned on the front-end.
+        description: Port of oned on the front-end. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       kvm_node_packages:
-        description: Packages to install.
+        description: Packages to install. Defaults to those of the cloud's release series, and the operating system's QEMU.
         type: list
         elements: str
-        default: !unsafe "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"

@@ -6,13 +6,11 @@ argument_specs:
       - Must run on all front-ends in one play, after the zone has been formed and the health_agent role has been applied.
     options:
       leader_services_address:
-        description: Listen address of OneFlow and OneGate, to which the load balancers connect on the leader.
+        description: Listen address of OneFlow and OneGate, to which the load balancers connect on the leader. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       leader_services_oned_port:
-        description: Port of the local oned, which is queried for the leader.
+        description: Port of the local oned, which is queried for the leader. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       leader_services_stop_timeout_s:
         description: Seconds after which systemd kills a service that does not stop. Stopping or starting oned may have to wait that long.
         type: int
@@ -32,7 +30,6 @@ argument_specs:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       leader_services_packages:
-        description: Packages to install.
+        description: Packages to install. Defaults to those of the cloud's release series.
         type: list
         elements: str
-        default: !unsafe "{{ 'leader_packages' | nebula.ha.of_series }}"

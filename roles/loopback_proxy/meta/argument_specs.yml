@@ -13,29 +13,25 @@ argument_specs:
         default:
           - haproxy
       loopback_proxy_address:
-        description: Address at which the other web hosts reach this host.
+        description: Address at which the other web hosts reach this host. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       loopback_proxy_web_servers:
-        description: Hosts that run the web interface.
+        description: Hosts that run the web interface. Defaults to the group C(sunstones).
         type: list
         elements: str
-        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"
       loopback_proxy_frontends:
-        description: Hosts that run oned.
+        description: Hosts that run oned. Defaults to the group C(frontends).
         type: list
         elements: str
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       loopback_proxy_balancers:
-        description: The load balancers. On all other hosts, the package's haproxy unit is stopped and disabled.
+        description: >-
+          The load balancers. On all other hosts, the package's haproxy unit is stopped and disabled. Defaults to the group C(balancers).
         type: list
         elements: str
-        default: !unsafe "{{ 'balancers' | nebula.ha.staying }}"
       loopback_proxy_caches:
-        description: Hosts that run memcached, in failover order.
+        description: Hosts that run memcached, in failover order. Defaults to the group C(caches).
         type: list
         elements: str
-        default: !unsafe "{{ 'caches' | nebula.ha.staying }}"
       loopback_proxy_cache_port:
         description: Loopback port that is proxied to a working cache.
         type: int
@@ -49,21 +45,21 @@ argument_specs:
         type: int
         default: 2474
       loopback_proxy_rpc_port:
-        description: Port of oned. On a front-end that is also a load balancer, this loopback port is proxied to the local oned.
+        description: >-
+          Port of oned. On a front-end that is also a load balancer, this loopback port is proxied to the local oned. Defaults to
+          C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       loopback_proxy_flow_server_port:
         description: Port of OneFlow on the front-ends.
         type: int
         default: 2474
       loopback_proxy_health_port:
-        description: Port of the health agents, which report whether each oned is up and whether it is the leader.
+        description: >-
+          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to C(one_health_port).
         type: int
-        default: !unsafe "{{ 'one_health_port' | nebula.ha.setting }}"
       loopback_proxy_memcached_port:
-        description: Port of memcached on the caches.
+        description: Port of memcached on the caches. Defaults to C(one_memcached_port).
         type: int
-        default: !unsafe "{{ 'one_memcached_port' | nebula.ha.setting }}"
       loopback_proxy_peers_port:
         description: Port on which the web hosts' proxies synchronize which cache holds the sessions.
         type: int

@@ -44,17 +44,14 @@ argument_specs:
         type: int
         default: 14400
       maintain_frontends:
-        description: Name and endpoint of the zone's servers.
+        description: Name and endpoint of the zone's servers. Defaults to the hosts of the group C(frontends) with C(one_rpc_port).
         type: list
         elements: dict
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       maintain_balancers:
-        description: Hosts that may hold the virtual IP.
+        description: Hosts that may hold the virtual IP. Defaults to the group C(balancers).
         type: list
         elements: str
-        default: !unsafe "{{ 'balancers' | nebula.ha.staying }}"
       maintain_nodes:
-        description: Hosts that run VMs.
+        description: Hosts that run VMs. Defaults to the group C(nodes).
         type: list
         elements: str
-        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"

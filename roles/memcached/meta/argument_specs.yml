@@ -6,10 +6,10 @@ argument_specs:
       - Listens only on the host's own address, over TCP. The role restarts memcached only when its settings change.
     options:
       memcached_hosts:
-        description: The caches in failover order. A settings change restarts them one at a time, in reverse order.
+        description: >-
+          The caches in failover order. A settings change restarts them one at a time, in reverse order. Defaults to the group C(caches).
         type: list
         elements: str
-        default: !unsafe "{{ 'caches' | nebula.ha.staying }}"
       memcached_packages:
         description: Packages to install.
         type: list
@@ -17,13 +17,11 @@ argument_specs:
         default:
           - memcached
       memcached_address:
-        description: Address on which memcached listens.
+        description: Address on which memcached listens. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       memcached_port:
-        description: Port on which memcached listens.
+        description: Port on which memcached listens. Defaults to C(one_memcached_port).
         type: int
-        default: !unsafe "{{ 'one_memcached_port' | nebula.ha.setting }}"
       memcached_memory_mb:
         description: >-
           Cache size in megabytes. A session uses about 1 KB. When the cache is full, the least recently used sessions are evicted.

@@ -47,9 +47,8 @@ argument_specs:
         type: bool
         default: false
       one_address:
-        description: Address at which other hosts reach this host.
+        description: Address at which other hosts reach this host. Defaults to C(ansible_host), or else the inventory name.
         type: str
-        default: !unsafe "{{ ansible_host | default(inventory_hostname) }}"
       one_subnet:
         description: The network (CIDR) that contains every one_address.
         type: str

@@ -6,33 +6,29 @@ argument_specs:
       - Requires the C(ssh_pub_keys) facts of every host (gather_subset).
     options:
       oneadmin_ssh_hosts:
-        description: Hosts that can all reach each other over SSH as oneadmin.
+        description: Hosts that can all reach each other over SSH as oneadmin. Defaults to the front-ends and nodes.
         type: list
         elements: str
-        default: !unsafe "{{ ('frontends' | nebula.ha.staying + 'nodes' | nebula.ha.staying) | unique }}"
       oneadmin_ssh_web_servers:
         description: >-
           Web hosts, to which front-ends connect to read uploaded images. They get no access to other hosts unless they are also in
-          O(oneadmin_ssh_hosts).
+          O(oneadmin_ssh_hosts). Defaults to the group C(sunstones).
         type: list
         elements: str
-        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"
       oneadmin_ssh_leaving:
-        description: Hosts whose keys are removed from all other hosts.
+        description: Hosts whose keys are removed from all other hosts. Defaults to C(one_leaving).
         type: list
         elements: str
-        default: !unsafe "{{ 'one_leaving' | nebula.ha.setting }}"
       oneadmin_ssh_address:
-        description: Address listed with this host's name in the other hosts' known_hosts.
+        description: Address listed with this host's name in the other hosts' known_hosts. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       oneadmin_ssh_packages:
-        description: Packages to install. The first creates the oneadmin user and its key pair.
+        description: >-
+          Packages to install. The first creates the oneadmin user and its key pair. Defaults to those of the cloud's release series.
         type: list
         elements: str
-        default: !unsafe "{{ 'ssh_packages' | nebula.ha.of_series }}"

@@ -13,32 +13,26 @@ argument_specs:
         choices: [health, both, new]
         default: both
       passwords_address:
-        description: Address of the local oned.
+        description: Address of the local oned. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       passwords_port:
-        description: The port of every oned.
+        description: The port of every oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"
       passwords_oneadmin:
-        description: New password of oneadmin, which nebula.ha.passwords stores in the vault.
+        description: New password of oneadmin, which nebula.ha.passwords stores in the vault. Defaults to C(one_oneadmin_password).
         type: str
         no_log: true
-        default: !unsafe "{{ one_oneadmin_password }}"
       passwords_db:
-        description: New password of the database user, from the vault.
+        description: New password of the database user, from the vault. Defaults to C(one_db_password).
         type: str
         no_log: true
-        default: !unsafe "{{ one_db_password }}"
       passwords_db_before:
-        description: Old database password, which oned uses until it is reconfigured.
+        description: Old database password, which oned uses until it is reconfigured. Defaults to C(one_db_password).
         type: str
         no_log: true
-        default: !unsafe "{{ one_db_password }}"
       passwords_db_user:
-        description: The user of OpenNebula's database.
+        description: The user of OpenNebula's database. Defaults to C(one_db_user).
         type: str
-        default: !unsafe "{{ 'one_db_user' | nebula.ha.setting }}"
       passwords_db_socket:
         description: Unix socket of MariaDB, on which root can log in without a password.
         type: str

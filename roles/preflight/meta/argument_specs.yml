@@ -50,18 +50,16 @@ argument_specs:
       - The role reads these itself, so that an invalid cloud-wide variable is reported together with all other errors.
     options:
       preflight_database:
-        description: Name of OpenNebula's database.
+        description: Name of OpenNebula's database. Defaults to C(one_db_name).
         type: str
-        default: !unsafe "{{ 'one_db_name' | nebula.ha.setting }}"
       preflight_source:
-        description: The package source.
+        description: The package source. Defaults to C(one_source).
         type: str
-        default: !unsafe "{{ 'one_source' | nebula.ha.setting }}"
       preflight_floating_address:
-        description: The virtual IP. Only the load balancers may respond on it.
+        description: The virtual IP. Only the load balancers may respond on it. Defaults to C(one_floating_address).
         type: str
-        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       preflight_share:
-        description: Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage.
+        description: >-
+          Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage. Defaults to
+          C(/var/lib/one/datastores) if the cloud has shared storage.
         type: str
-        default: !unsafe "{{ '/var/lib/one/datastores' if 'one_datastore_source' | nebula.ha.setting | length > 0 else '' }}"

@@ -28,27 +28,22 @@ argument_specs:
         choices: [ask, ceph_check, ceph, drain, zone, address, machine, farewell]
         default: ask
       remove_frontends:
-        description: Hosts that run oned.
+        description: Hosts that run oned. Defaults to the group C(frontends).
         type: list
         elements: str
-        default: !unsafe "{{ groups['frontends'] }}"
       remove_web_servers:
-        description: Hosts that run the web interface.
+        description: Hosts that run the web interface. Defaults to the group C(sunstones).
         type: list
         elements: str
-        default: !unsafe "{{ groups['sunstones'] | default([]) }}"
       remove_caches:
-        description: Hosts that run memcached.
+        description: Hosts that run memcached. Defaults to the group C(caches).
         type: list
         elements: str
-        default: !unsafe "{{ groups['caches'] | default([]) }}"
       remove_balancers:
-        description: Hosts that run HAProxy and keepalived.
+        description: Hosts that run HAProxy and keepalived. Defaults to the group C(balancers).
         type: list
         elements: str
-        default: !unsafe "{{ groups['balancers'] | default([]) }}"
       remove_nodes:
-        description: Hosts that run VMs.
+        description: Hosts that run VMs. Defaults to the group C(nodes).
         type: list
         elements: str
-        default: !unsafe "{{ groups['nodes'] | default([]) }}"

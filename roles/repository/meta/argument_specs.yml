@@ -6,23 +6,21 @@ argument_specs:
       - Needs the facts C(distribution) for upstream's repository.
     options:
       repository_version:
-        description: A release, or C(X.Y) for a series. Unless a release is given, preflight selects one. apt is pinned to it.
+        description: >-
+          A release, or C(X.Y) for a series. Unless a release is given, preflight selects one. apt is pinned to it. Defaults to
+          C(one_version).
         type: str
-        default: !unsafe "{{ 'one_version' | nebula.ha.setting }}"
       repository_source:
-        description: C(upstream), a URL, or an absolute directory on the hosts.
+        description: C(upstream), a URL, or an absolute directory on the hosts. Defaults to C(one_source).
         type: str
-        default: !unsafe "{{ 'one_source' | nebula.ha.setting }}"
       repository_allow_standin:
-        description: Accept the test double of the lab.
+        description: Accept the test double of the lab. Defaults to C(one_allow_standin).
         type: bool
-        default: !unsafe "{{ 'one_allow_standin' | nebula.ha.setting }}"
       repository_sole:
         description: >-
           Whether to remove other apt entries for this repository, which a manually installed cloud has. This is always done on a host
-          without OpenNebula.
+          without OpenNebula. Defaults to C(one_adopt).
         type: bool
-        default: !unsafe "{{ 'one_adopt' | nebula.ha.setting }}"
       repository_installs:
         description: >-
           Whether to install the packages of all of a new host's roles in one apt call, as C(nebula.ha.site) does. This is faster than
@@ -30,10 +28,11 @@ argument_specs:
         type: bool
         default: false
       repository_token:
-        description: Repository credentials as C(user:password). They are stored in a file that only root can read.
+        description: >-
+          Repository credentials as C(user:password). They are stored in a file that only root can read. Defaults to
+          C(one_enterprise_token).
         type: str
         no_log: true
-        default: !unsafe "{{ 'one_enterprise_token' | nebula.ha.setting }}"
       repository_upstream_url:
         description: URL of OpenNebula's community repository.
         type: str
@@ -47,31 +46,23 @@ argument_specs:
         type: str
         default: https://enterprise.opennebula.io/repo
       repository_suite:
-        description: Suite of the apt source. A trailing slash denotes a flat repository.
+        description: >-
+          Suite of the apt source. A trailing slash denotes a flat repository. Defaults to C(./) for a directory, and otherwise C(stable).
         type: str
-        default: !unsafe "{{ './' if repository_source.startswith('/') else 'stable' }}"
       repository_components:
-        description: Components of the apt source. Empty for a flat repository.
+        description: Components of the apt source. Empty for a flat repository. Defaults to C(opennebula), unless the repository is flat.
         type: str
-        default: !unsafe "{{ '' if repository_suite.endswith('/') else 'opennebula' }}"
       repository_key:
-        description: URL, or path on the hosts, of the signing key.
+        description: >-
+          URL, or path on the hosts, of the signing key. Defaults to C(one_source_key), or else upstream's key or C(key.asc) in the
+          repository.
         type: str
-        default: !unsafe >-
-          {{ 'one_source_key' | nebula.ha.setting if 'one_source_key' | nebula.ha.setting | length > 0 else
-          repository_upstream_key if repository_source == 'upstream' else
-          repository_source ~ '/key.asc' }}
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       repository_uri:
-        description: URI of the apt source.
+        description: >-
+          URI of the apt source. Defaults to C(repository_source), or upstream's directory for the release and the operating system.
         type: str
-        default: !unsafe >-
-          {{ [repository_upstream_url if repository_token | length == 0 else repository_enterprise_url,
-          __repository_folder, ansible_facts['distribution'],
-          ansible_facts['distribution_version' if ansible_facts['distribution'] == 'Ubuntu' else 'distribution_major_version']] | join('/')
-          if repository_source == 'upstream' else
-          'file://' ~ repository_source if repository_source.startswith('/') else repository_source }}

@@ -13,6 +13,5 @@ argument_specs:
         default:
           - nftables
       reset_guard_port:
-        description: Port of oned.
+        description: Port of oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -8,26 +8,21 @@ argument_specs:
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
-        default: !unsafe "{{ {__resources_ceph_name: __resources_ceph} if 'one_ceph_monitors' | nebula.ha.setting else {} }}"
       resources_networks:
-        description: Virtual networks by name, with their attributes.
+        description: Virtual networks by name, with their attributes. Defaults to C(one_networks).
         type: dict
         no_log: true
-        default: !unsafe "{{ 'one_networks' | nebula.ha.setting }}"
       resources_images:
-        description: Images by name, with their attributes.
+        description: Images by name, with their attributes. Defaults to C(one_images).
         type: dict
         no_log: true
-        default: !unsafe "{{ 'one_images' | nebula.ha.setting }}"
       resources_vm_groups:
-        description: VM groups by name, with their roles and affinity rules.
+        description: VM groups by name, with their roles and affinity rules. Defaults to C(one_vm_groups).
         type: dict
-        default: !unsafe "{{ 'one_vm_groups' | nebula.ha.setting }}"
       resources_templates:
-        description: Templates of virtual machines by name, with their attributes.
+        description: Templates of virtual machines by name, with their attributes. Defaults to C(one_templates).
         type: dict
         no_log: true
-        default: !unsafe "{{ 'one_templates' | nebula.ha.setting }}"
       resources_image_wait_s:
         description: Seconds to wait for new images to become ready, which may include a download.
         type: int
@@ -37,10 +32,8 @@ argument_specs:
         type: bool
         default: false
       resources_address:
-        description: Address of the oned to call. A follower forwards changes to the leader.
+        description: Address of the oned to call. A follower forwards changes to the leader. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       resources_port:
-        description: XML-RPC port of that oned.
+        description: XML-RPC port of that oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -15,16 +15,12 @@ argument_specs:
       secrets_inventory:
         description: The inventory directory. Defaults to that of the current run.
         type: str
-        default: !unsafe >-
-          {{ ansible_inventory_sources[0] if ansible_inventory_sources[0] is directory else ansible_inventory_sources[0] | dirname }}
       secrets_vault:
-        description: The encrypted file with the secrets.
+        description: The encrypted file with the secrets. Defaults to C(group_vars/all/vault.yml) in O(secrets_inventory).
         type: str
-        default: !unsafe "{{ secrets_inventory }}/group_vars/all/vault.yml"
       secrets_password_file:
-        description: The file with the vault password.
+        description: The file with the vault password. Defaults to C(.vault-password) in O(secrets_inventory).
         type: str
-        default: !unsafe "{{ secrets_inventory }}/.vault-password"
       secrets_names:
         description: The password variables to generate.
         type: list
@@ -37,13 +33,13 @@ argument_specs:
         type: int
         default: 32
       secrets_ca_file:
-        description: Path to which the CA certificate is written for users. The CA's key stays in the vault.
+        description: >-
+          Path to which the CA certificate is written for users. The CA's key stays in the vault. Defaults to C(ca.crt) beside
+          O(secrets_vault).
         type: str
-        default: !unsafe "{{ secrets_vault | dirname }}/ca.crt"
       secrets_ca_name:
-        description: Name of the CA.
+        description: Name of the CA. Defaults to C(one_zone_name), followed by C(CA).
         type: str
-        default: !unsafe "{{ 'one_zone_name' | nebula.ha.setting | default('OpenNebula') }} CA"
       secrets_ca_days:
         description: Validity of the CA certificate in days.
         type: int

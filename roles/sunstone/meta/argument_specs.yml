@@ -7,13 +7,11 @@ argument_specs:
       - For the Ruby Sunstone of the 6.x series. Apply the loopback_proxy role first.
     options:
       sunstone_address:
-        description: Address on which Sunstone listens, for the balancers.
+        description: Address on which Sunstone listens, for the balancers. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       sunstone_port:
-        description: Port of Sunstone.
+        description: Port of Sunstone. Defaults to C(one_sunstone_port).
         type: int
-        default: !unsafe "{{ 'one_sunstone_port' | nebula.ha.setting }}"
       sunstone_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.
         type: str
@@ -35,17 +33,16 @@ argument_specs:
         type: str
         default: opennebula.sunstone
       sunstone_console_port:
-        description:
-          - Port that browsers use for VM consoles. Defaults to the load balancers' web port.
-          - Empty without load balancers, in which case browsers connect to port 29876 of the web hosts, unencrypted.
+        description: >-
+          Port that browsers use for VM consoles. If empty, they connect to port 29876 of the web hosts, unencrypted. Defaults to
+          C(one_web_port) if there are load balancers.
         type: str
-        default: !unsafe "{{ 'one_web_port' | nebula.ha.setting if 'balancers' | nebula.ha.staying else '' }}"
       sunstone_servers:
         description: >-
-          Names and endpoints of the front-ends. A web host that is not a front-end copies Sunstone's credentials from one of them.
+          Names and endpoints of the front-ends. A web host that is not a front-end copies Sunstone's credentials from one of them. Defaults
+          to the hosts of the group C(frontends) with C(one_rpc_port).
         type: list
         elements: dict
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
       sunstone_start_timeout_s:
         description: Seconds to wait for Sunstone to respond after a start.
         type: int
@@ -56,8 +53,8 @@ argument_specs:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
       sunstone_packages:
-        description:
-          - Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached.
+        description: >-
+          Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached. Defaults
+          to those of the cloud's release series.
         type: list
         elements: str
-        default: !unsafe "{{ 'web_packages' | nebula.ha.of_series }}"

@@ -14,7 +14,6 @@ argument_specs:
         default:
           - sshfs
       uploads_web_servers:
-        description: The web hosts whose uploaded files the front-ends read.
+        description: The web hosts whose uploaded files the front-ends read. Defaults to the group C(sunstones).
         type: list
         elements: str
-        default: !unsafe "{{ 'sunstones' | nebula.ha.staying }}"

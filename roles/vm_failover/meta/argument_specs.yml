@@ -41,40 +41,34 @@ argument_specs:
         type: bool
         default: false
       vm_failover_shared_storage:
-        description: Whether the nodes mount shared storage, for which VM restarts then wait.
+        description: >-
+          Whether the nodes mount shared storage, for which VM restarts then wait. Defaults to true if the cloud has shared storage.
         type: bool
-        default: !unsafe "{{ 'one_datastore_source' | nebula.ha.setting | length > 0 }}"
       vm_failover_ceph:
         description: >-
-          The Ceph cluster that blocklists a node without a working BMC: C(conf), C(user) and C(pool). Empty means none.
+          The Ceph cluster that blocklists a node without a working BMC: C(conf), C(user) and C(pool). Empty means none. Defaults to the
+          cluster of C(one_ceph_monitors) or of the group C(ceph_hosts).
         type: dict
-        default: !unsafe "{{ __one_ceph }}"
       vm_failover_packages:
         description: >-
           Packages to install on the front-ends if any node has a BMC. Debian 12's fence-agents does not depend on ipmitool, which the IPMI
-          agents run.
+          agents run. Defaults to the operating system's fence agents and ipmitool.
         type: list
         elements: str
-        default: !unsafe "{{ 'fence_packages' | nebula.ha.of_system + ['ipmitool'] }}"
       vm_failover_nodes:
-        description: The nodes.
+        description: The nodes. Defaults to the group C(nodes).
         type: list
         elements: str
-        default: !unsafe "{{ 'nodes' | nebula.ha.staying }}"
       vm_failover_frontends:
-        description: The front-ends, which confirm a node's failure to each other.
+        description: The front-ends, which confirm a node's failure to each other. Defaults to the group C(frontends).
         type: list
         elements: str
-        default: !unsafe "{{ 'frontends' | nebula.ha.staying }}"
       vm_failover_address:
-        description: Address of this front-end's oned.
+        description: Address of this front-end's oned. Defaults to C(one_address).
         type: str
-        default: !unsafe "{{ 'one_address' | nebula.ha.setting }}"
       vm_failover_virtual_ip:
-        description: The cloud's virtual IP, which is never blocklisted.
+        description: The cloud's virtual IP, which is never blocklisted. Defaults to C(one_floating_address).
         type: str
-        default: !unsafe "{{ 'one_floating_address' | nebula.ha.setting }}"
       vm_failover_port:
-        description: Port of this front-end's oned.
+        description: Port of this front-end's oned. Defaults to C(one_rpc_port).
         type: int
-        default: !unsafe "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -9,7 +9,7 @@ argument_specs:
     options:
       vm_logs_web_servers:
         description: >-
-          The web hosts that receive VM logs. Only FireEdge reads them from the directory that this role uses.
+          The web hosts that receive VM logs. Only FireEdge reads them from the directory that this role uses. Defaults to the web hosts if
+          they run FireEdge, and otherwise none.
         type: list
         elements: str
-        default: !unsafe "{{ 'sunstones' | nebula.ha.staying if 'web' | nebula.ha.of_series == 'fireedge' else [] }}"
