@@ -1,4 +1,4 @@
-"""Build the collection, install the tarball in a temporary directory, and syntax-check its playbooks by name.
+"""Build the collection, install it from the tarball and from a git URL, and syntax-check its playbooks by name.
 
 Dependencies come from .cache/collections, so this works without Galaxy.
 """
@@ -15,14 +15,17 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 DEPENDENCIES = ROOT / ".cache" / "collections"
 PLAYBOOKS = tuple(f"nebula.ha.{path.stem}" for path in sorted((ROOT / "playbooks").glob("*.yml")))
+COLLECTION = Path("ansible_collections/nebula/ha")
 # Paths that must not be in the built collection.
 PRIVATE = ("lab/", "molecule/", "tests/", "tools/", "inventories/lab/", "requirements-dev", "requirements.in", ".")
+# Directories that playbooks read, and that an installation must therefore have in full.
+RUNTIME = ("meta/", "playbooks/", "plugins/", "roles/")
 
 
-def run(command: list[str], folder: Path, environment: dict[str, str] | None = None) -> str:
+def run(command: list[str], directory: Path, environment: dict[str, str] | None = None) -> str:
     done = subprocess.run(
         command,
-        cwd=folder,
+        cwd=directory,
         env={**os.environ, **(environment or {})},
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -34,11 +37,9 @@ def run(command: list[str], folder: Path, environment: dict[str, str] | None = N
     return done.stdout
 
 
-def build(target: Path) -> Path:
-    """Build the tarball from tracked files only, because a checkout may contain anything else."""
-    tracked = run(["git", "ls-files", "-z"], ROOT).split("\0")
-    copy = target / "source"
-    for name in filter(None, tracked):
+def copy_tracked(copy: Path) -> Path:
+    """Copy the tracked files with their uncommitted changes, because a checkout may contain anything else."""
+    for name in filter(None, run(["git", "ls-files", "-z"], ROOT).split("\0")):
         source, destination = ROOT / name, copy / name
         if source.exists() or source.is_symlink():
             destination.parent.mkdir(parents=True, exist_ok=True)
@@ -47,9 +48,42 @@ def build(target: Path) -> Path:
             else:
                 destination.write_bytes(source.read_bytes())
                 destination.chmod(source.stat().st_mode)
-    run(["ansible-galaxy", "collection", "build", "--output-path", str(target)], copy)
+    return copy
+
+
+def build(target: Path) -> Path:
+    """Build the tarball in a directory, from a copy in its subdirectory `source`."""
+    run(["ansible-galaxy", "collection", "build", "--output-path", str(target)], copy_tracked(target / "source"))
     (tarball,) = target.glob("nebula-ha-*.tar.gz")
     return tarball
+
+
+def create_repository(source: Path) -> str:
+    """Commit a directory to a new git repository, and return its URL for ansible-galaxy."""
+    git = ["git", "-c", "user.name=build", "-c", "user.email=build@example.invalid", "-c", "core.compression=0"]
+    # Ignore the developer's hooks and signing key.
+    environment = {"GIT_CONFIG_GLOBAL": os.devnull}
+    for arguments in (["init"], ["add", "--force", "."], ["commit", "--quiet", "--message=Collection"]):
+        run([*git, *arguments], source, environment)
+    return f"git+file://{source}"
+
+
+def install(origin: str, collections: Path) -> Path:
+    """Install a tarball or git URL into a new collections path, with links to the dependencies."""
+    collections.mkdir()
+    command = ["ansible-galaxy", "collection", "install", "--offline", "--no-deps", origin]
+    run(command, collections, {"ANSIBLE_COLLECTIONS_PATH": str(collections)})
+    return link_dependencies(collections)
+
+
+def link_dependencies(collections: Path) -> Path:
+    """Link the collection's dependencies, without the link to this checkout, which would hide an installed copy."""
+    tree = collections / "ansible_collections"
+    tree.mkdir(parents=True, exist_ok=True)
+    for namespace in (DEPENDENCIES / "ansible_collections").iterdir():
+        if namespace.name != "nebula":
+            (tree / namespace.name).symlink_to(namespace)
+    return collections
 
 
 def check_contents(tarball: Path) -> int:
@@ -61,45 +95,39 @@ def check_contents(tarball: Path) -> int:
     return len(names)
 
 
+def read_files(directory: Path, prefixes: tuple[str, ...]) -> dict[str, tuple[bytes, bool]]:
+    """Return the content and the executable bit of each file whose relative path has one of the prefixes."""
+    paths = {str(path.relative_to(directory)): path for path in directory.rglob("*") if path.is_file()}
+    return {
+        name: (path.read_bytes(), os.access(path, os.X_OK))
+        for name, path in paths.items()
+        # FILES.json lists the files in the order of their directories' entries, and MANIFEST.json has its checksum.
+        if name.startswith(prefixes) and name not in {"FILES.json", "MANIFEST.json"}
+    }
+
+
+def check_same_files(expected: Path, found: Path, prefixes: tuple[str, ...] = ("",)) -> None:
+    different = read_files(expected, prefixes).items() ^ read_files(found, prefixes).items()
+    if names := sorted({name for name, _ in different}):
+        sys.exit(f"{found} differs from {expected}; check symbolic links and build_ignore: {', '.join(names)}.")
+
+
 def main() -> int:
-    with tempfile.TemporaryDirectory(prefix="nebula-build-") as folder:
-        scratch = Path(folder)
+    with tempfile.TemporaryDirectory(prefix="nebula-build-") as directory:
+        scratch = Path(directory)
         tarball = build(scratch)
         files = check_contents(tarball)
-        collections = scratch / "collections"
-        # Run from a directory without our ansible.cfg, as a user does.
-        empty = scratch / "empty"
-        empty.mkdir()
-        (empty / "ansible.cfg").touch()
-        environment = {
-            "ANSIBLE_CONFIG": str(empty / "ansible.cfg"),
-            "ANSIBLE_COLLECTIONS_PATH": f"{collections}:{dependencies(scratch)}",
-        }
-        install = [
-            "ansible-galaxy",
-            "collection",
-            "install",
-            "--offline",
-            "--no-deps",
-            "--collections-path",
-            str(collections),
-        ]
-        run([*install, str(tarball)], empty, environment)
-        for playbook in PLAYBOOKS:
-            run(["ansible-playbook", "--inventory", "ob1,", "--syntax-check", playbook], empty, environment)
+        from_tarball = install(str(tarball), scratch / "from-tarball")
+        from_git = install(create_repository(scratch / "source"), scratch / "from-git")
+        check_same_files(scratch / "source", from_tarball / COLLECTION, RUNTIME)
+        check_same_files(from_tarball / COLLECTION, from_git / COLLECTION)
+        # Run without the checkout's ansible.cfg, as a user does.
+        (scratch / "ansible.cfg").touch()
+        environment = {"ANSIBLE_CONFIG": str(scratch / "ansible.cfg"), "ANSIBLE_COLLECTIONS_PATH": str(from_tarball)}
+        run(["ansible-playbook", "--inventory", "ob1,", "--syntax-check", *PLAYBOOKS], scratch, environment)
         (ROOT / tarball.name).write_bytes(tarball.read_bytes())
-        print(f"{tarball.name}: {files} files, installed; {', '.join(PLAYBOOKS)} pass the syntax check")
+        print(f"{tarball.name}: {files} files, the same as from git; {len(PLAYBOOKS)} playbooks pass the syntax check")
     return 0
-
-
-def dependencies(scratch: Path) -> Path:
-    """Link the collection's dependencies, without the link to this checkout, which would hide the built collection."""
-    tree = scratch / "dependencies" / "ansible_collections"
-    tree.mkdir(parents=True)
-    for namespace in (DEPENDENCIES / "ansible_collections").iterdir():
-        if namespace.name != "nebula":
-            (tree / namespace.name).symlink_to(namespace)
-    return tree.parent
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from pathlib import Path
 
 import yaml
 
-from tools.build import ROOT, build, dependencies
+from tools.build import COLLECTION, ROOT, build, link_dependencies
 
 # ansible-test would download pip from a site that not every host can reach.
 ENSUREPIP = "import ensurepip\nensurepip.bootstrap(upgrade=True)\n"
@@ -43,9 +43,9 @@ def main(arguments: list[str]) -> int:
     cache.mkdir(parents=True, exist_ok=True)
     (cache / pip_script()).write_text(ENSUREPIP, encoding="utf-8")
     python = yaml.safe_load((ROOT / "versions.yml").read_text(encoding="utf-8"))["python_controller"]
-    with tempfile.TemporaryDirectory(prefix="nebula-sanity-") as folder:
-        scratch = Path(folder)
-        collection = dependencies(scratch) / "ansible_collections" / "nebula" / "ha"
+    with tempfile.TemporaryDirectory(prefix="nebula-sanity-") as directory:
+        scratch = Path(directory)
+        collection = link_dependencies(scratch / "collections") / COLLECTION
         collection.mkdir(parents=True)
         subprocess.run(["tar", "--extract", f"--file={build(scratch)}", f"--directory={collection}"], check=True)
         ignores = ROOT / "tests" / "sanity"

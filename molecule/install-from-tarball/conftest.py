@@ -1,39 +1,40 @@
-"""The collection, built and installed once for all tests of this scenario."""
+"""The collection as users install it, from its tarball and from a git URL."""
 
 from __future__ import annotations
 
-import subprocess
+import re
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 from tests.support.drift.play import ROOT, Run, run
+from tools import build
 
 
 @pytest.fixture(scope="session")
-def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A collections directory with the built nebula.ha and its locked dependencies, but not this checkout."""
-    folder = tmp_path_factory.mktemp("built")
-    galaxy = ["ansible-galaxy", "collection"]
-    subprocess.run([*galaxy, "build", f"--output-path={folder}"], cwd=ROOT, check=True, capture_output=True)
-    tarball = next(folder.glob("nebula-ha-*.tar.gz"))
-    tree = folder / "collections"
-    # Link the local dependencies instead of fetching them from Galaxy.
-    command = [*galaxy, "install", "--force", "--offline", "--no-deps", f"--collections-path={tree}", str(tarball)]
-    subprocess.run(command, cwd=folder, check=True, capture_output=True)
-    for path in (ROOT / ".cache" / "collections" / "ansible_collections").iterdir():
-        if path.is_dir() and path.name != "nebula":
-            (tree / "ansible_collections" / path.name).symlink_to(path)
-    return tree
+def from_tarball(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A collections path with nebula.ha from its tarball."""
+    scratch = tmp_path_factory.mktemp("tarball")
+    return build.install(str(build.build(scratch)), scratch / "collections")
 
 
 @pytest.fixture(scope="session")
-def site(installed: Path, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
-    """Provide a function that runs the installed collection's site playbook from an empty directory."""
-    empty = tmp_path_factory.mktemp("empty")
+def from_git(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A collections path with nebula.ha from a git URL."""
+    scratch = tmp_path_factory.mktemp("git")
+    return build.install(build.create_repository(build.copy_tracked(scratch / "source")), scratch / "collections")
 
-    def run_site(*options: str) -> Run:
-        return run("nebula.ha.site", inventory, *options, cwd=empty, env={"ANSIBLE_COLLECTIONS_PATH": str(installed)})
+
+@pytest.fixture(scope="session")
+def site(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
+    """Provide a function that runs site from a collections path, with the ansible.cfg that the manual recommends."""
+    directory = tmp_path_factory.mktemp("user")
+    (settings,) = re.findall(r"^```ini\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
+    (directory / "ansible.cfg").write_text(settings)
+
+    def run_site(collections: Path, *options: str) -> Run:
+        environment = {"ANSIBLE_CONFIG": str(directory / "ansible.cfg"), "ANSIBLE_COLLECTIONS_PATH": str(collections)}
+        return run("nebula.ha.site", inventory, *options, cwd=directory, env=environment)
 
     return run_site

@@ -1,5 +1,5 @@
 ---
-# The collection as a user gets it: built, installed from the tarball, and run by its name from an empty directory.
+# The collection as users get it: installed from its tarball and from a git URL, and run by name outside the checkout.
 scenario:
   test_sequence:
     - dependency

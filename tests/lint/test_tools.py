@@ -233,6 +233,15 @@ def test_private_files_in_the_artefact_are_refused(tmp_path: Path) -> None:
                 build.check_contents(tmp_path / "c.tar.gz")
 
 
+@pytest.mark.parametrize("damage", ["rm run", "echo >> run", "chmod -x run", "ln -sf missing run"])
+def test_missing_or_changed_file_in_an_installation_is_reported(tmp_path: Path, damage: str) -> None:
+    subprocess.run(["sh", "-c", "mkdir a; touch a/run; chmod +x a/run; cp -a a b"], cwd=tmp_path, check=True)
+    build.check_same_files(tmp_path / "a", tmp_path / "b")
+    subprocess.run(["sh", "-c", damage], cwd=tmp_path / "b", check=True)
+    with pytest.raises(SystemExit, match="build_ignore: run"):
+        build.check_same_files(tmp_path / "a", tmp_path / "b")
+
+
 @pytest.fixture
 def role(tmp_path: Path) -> Path:
     (tmp_path / "meta").mkdir()

@@ -1,9 +1,10 @@
-"""One setting changed in the inventory changes exactly that."""
+"""Installed from a git URL, `nebula.ha.site` applies one changed setting with a rolling restart, and nothing else."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
+from pathlib import Path
 
 import pytest
 from testinfra.host import Host
@@ -22,9 +23,9 @@ def before(frontends: Mapping[str, Host]) -> dict[str, str]:
 
 
 @pytest.fixture(scope="module")
-def changed(before: object, site: Callable[..., Run]) -> Run:
+def changed(before: object, site: Callable[..., Run], from_git: Path) -> Run:
     """A run with a different log retention."""
-    return site("--diff", "--extra-vars", json.dumps({"one_log_retention": 123456}))
+    return site(from_git, "--diff", "--extra-vars", json.dumps({"one_log_retention": 123456}))
 
 
 def test_only_the_changed_value_differs_in_oned_conf(
