@@ -40,7 +40,7 @@ class Plan:
     def __post_init__(self) -> None:
         """Reject a plan without a server, a time limit or a minimum interval."""
         if not self.server or min(self.interval, self.read_pace) < 0.02 or not 0 < self.seconds <= LONGEST_S:
-            raise ValueError(f"the client wants a server, intervals of 0.02 s or more and an end within {LONGEST_S} s")
+            raise ValueError(f"the client needs a server, intervals of 0.02 s or more and an end within {LONGEST_S} s")
 
     @property
     def read_pace(self) -> float:

@@ -25,7 +25,7 @@ from tests.unit.plugins.daemons.health_agent.harness import ROOT, SESSION, FakeO
 # the same host listens on the same port of the virtual IP.
 CALLS = """
 import socket, subprocess
-from tests.agent.harness import wait_for
+from tests.unit.plugins.daemons.health_agent.harness import wait_for
 OWN, FLOATING = ("192.0.2.1", 2633), ("192.0.2.2", 2633)
 def tried(place):
     try:
