@@ -49,7 +49,7 @@ LAYOUTS = {
 LISTENS = {
     ports.ALL: "all addresses",
     ports.OWN: "`one_address`",
-    ports.FLOATING: "`one_floating_address`, else `one_address`",
+    ports.VIRTUAL_IP: "`one_floating_address`, else `one_address`",
     ports.LOOPBACK: "127.0.0.1",
     ports.YIELDING: "all addresses; `one_address` on a load balancer",
     ports.OUTSIDE: "outside this cloud",

@@ -25,7 +25,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory imp
     check_inventory,
     collect_inventory_warnings,
 )
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import limit_faults
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
     warn_about_groups,
     warn_about_variables,
@@ -74,7 +74,7 @@ class ActionModule(ActionBase):
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
-            faults += limit_faults(map_host_groups(groups), run)
+            faults += check_limit(map_host_groups(groups), run)
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
         faults = [fault.redacted(secrets) for fault in faults]
         unknown_names = [

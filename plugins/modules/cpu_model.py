@@ -97,7 +97,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.clusters import (
     diff_vector,
     get_vector,
@@ -172,7 +172,7 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
     entries = [entry for entry in module.params["nodes"] if not (module.check_mode and entry["error"])]
     errors: Dict[str, str] = {}
     messages, diff = [], []
-    found: Optional[Survey] = first_look(module, lambda: survey(client, entries), wait)
+    found: Optional[Survey] = retry_read(module, lambda: survey(client, entries), wait)
     for resource, cluster, nodes in found or ():
         plan = plan_cluster(cluster, nodes)
         errors.update(plan.errors)

@@ -78,7 +78,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Datastore, template_text
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, retry_read
 
 
 class DatastoreTask:
@@ -93,7 +93,7 @@ class DatastoreTask:
 
     def run(self) -> Dict[str, Any]:
         """Read the datastore, update the attributes that differ, and return the result."""
-        before = first_look(self.module, self.find, self.params["wait"])
+        before = retry_read(self.module, self.find, self.params["wait"])
         if before is None:
             return self.describe({}, None)
         found = {name: before.attributes.get(name, "") for name in self.wanted}

@@ -154,7 +154,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
 )
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host, HostState, host_dict
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
 
 # Minimum time in seconds to wait for a change to become visible. `wait: 0` only skips the wait for monitoring.
 MIN_VISIBLE_TIMEOUT_S = 10.0
@@ -272,7 +272,7 @@ class HostTask:
             document = self.client.info(ElementTree.fromstring, "one.host.info", host.id)
             return document.findtext("TEMPLATE/RESERVED_MEM") or ""
 
-        old = "" if host.id == NO_ID else first_look(self.module, read, self.timeout)
+        old = "" if host.id == NO_ID else retry_read(self.module, read, self.timeout)
         if old != wanted:
             self.apply_change(
                 "reserving memory on",
@@ -392,7 +392,7 @@ def run(module: AnsibleModule, client: Client) -> None:
     timeout = max([MIN_VISIBLE_TIMEOUT_S, *(entry["wait"] for entry in entries)])
 
     def read_pool() -> Dict[str, Host]:
-        return {host.name: host for host in first_look(module, client.hosts, timeout) or ()}
+        return {host.name: host for host in retry_read(module, client.hosts, timeout) or ()}
 
     pool = read_pool()
     tasks = [HostTask(module, client, entry, pool.get(entry["name"])) for entry in entries]

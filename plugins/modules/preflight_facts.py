@@ -238,7 +238,7 @@ ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
 # The template that cloud-init uses on Debian and Ubuntu.
 HOSTS_TEMPLATE = "/etc/cloud/templates/hosts.debian.tmpl"
 ONEADMIN = 9869
-SHARE_SECONDS = 5
+STORAGE_TIMEOUT_S = 5
 ARP_SECONDS = 0.7
 # Time to keep listening after the first reply, in case a second host claims the address.
 ARP_OTHERS_SECONDS = 0.1
@@ -292,7 +292,7 @@ def addresses(link: Dict[str, Any]) -> List[str]:
     return [info["local"] for info in link.get("addr_info", []) if "local" in info]
 
 
-def arp_answers(interface: str, address: str) -> Optional[List[str]]:
+def probe_arp(interface: str, address: str) -> Optional[List[str]]:
     """Return the MAC addresses of other hosts that claim an address. The RFC 5227 probe updates no ARP cache."""
     try:
         target = socket.inet_aton(address)
@@ -336,7 +336,7 @@ def is_mounted(path: str, mountinfo: str) -> bool:
     return any(line.split()[4:5] == [path] for line in mountinfo.splitlines())
 
 
-def share_facts(path: str) -> Optional[Dict[str, Any]]:
+def gather_storage_facts(path: str) -> Optional[Dict[str, Any]]:
     """Check, without writing, whether the shared storage is mounted and writable by oneadmin."""
     if not path:
         return None
@@ -346,7 +346,7 @@ def share_facts(path: str) -> Optional[Dict[str, Any]]:
 
 def writable(path: str) -> Optional[bool]:
     """Return whether oneadmin can write to a directory, or None if the check times out."""
-    return can_write(path, ONEADMIN, SHARE_SECONDS)
+    return can_write(path, ONEADMIN, STORAGE_TIMEOUT_S)
 
 
 def package_rows(module: AnsibleModule) -> List[List[str]]:
@@ -501,8 +501,8 @@ def main() -> None:
             for link in found or []
         },
         "hardware": None if found is None else [link["address"] for link in found if link.get("address")],
-        "floating_answers": arp_answers(interface, virtual_ip) if virtual_ip and interface else None,
-        "share": share_facts(params["share"]),
+        "floating_answers": probe_arp(interface, virtual_ip) if virtual_ip and interface else None,
+        "share": gather_storage_facts(params["share"]),
         "firewalls": firewalls(module) if root == "/" else [],
         "database": database,
         "opennebula": {

@@ -65,7 +65,7 @@ from typing import Dict, Set, Tuple
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.clusters import (
     diff_vector,
     get_vector,
@@ -89,7 +89,7 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
         hosts = () if policy == OFF else client.hosts()
         return read_clusters(client), {host.cluster for host in hosts if host.name in module.params["hosts"]}
 
-    clusters, selected = first_look(module, read, wait) or ({}, set())
+    clusters, selected = retry_read(module, read, wait) or ({}, set())
     updated, diff = [], []
     for name, cluster in clusters.items():
         found, wanted = get_vector(cluster, "ONE_DRS"), build_one_drs(policy) if name in selected else {}

@@ -117,7 +117,7 @@ from xml.etree import ElementTree
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import MERGE, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
 from ansible_collections.nebula.ha.plugins.module_utils._resources.address_ranges import plan_ranges
@@ -196,7 +196,7 @@ class Reconciler:
 
     def run(self, resources: Dict[str, Attributes]) -> None:
         """Create what is missing, then update everything, because oned alters some attributes at creation."""
-        pool = first_look(self.module, self.read_pool, self.timeout) or {}
+        pool = retry_read(self.module, self.read_pool, self.timeout) or {}
         for name, wanted in resources.items():
             with self.isolate(name):
                 self.require_dependencies(name, wanted)
@@ -296,7 +296,7 @@ class Reconciler:
 
     def update(self, resource_id: int, wanted: Attributes) -> None:
         """Apply all differences. Permissions come last, so that users get access to a finished resource."""
-        found = first_look(self.module, lambda: self.read(resource_id), self.timeout)
+        found = retry_read(self.module, lambda: self.read(resource_id), self.timeout)
         if found is None:
             return
         is_network = self.kind is KINDS["networks"]
@@ -400,7 +400,7 @@ class Reconciler:
         timeout = self.module.params["image_wait"] if kind.copied else self.timeout
         command = f"one{kind.tag.lower()}"
         while True:
-            pool = first_look(self.module, self.read_pool, self.timeout) or {}
+            pool = retry_read(self.module, self.read_pool, self.timeout) or {}
             pending = [name for name in names if name not in pool or pool[name].state in kind.pending]
             elapsed = time.monotonic() - started
             if not pending or elapsed > timeout:
@@ -430,7 +430,7 @@ class GroupReconciler(Reconciler):
 
     def run(self, resources: Dict[str, Attributes]) -> None:
         """Resolve host names, then reconcile. In check mode, new nodes have not been registered."""
-        hosts = {host.name: host.id for host in first_look(self.module, self.client.hosts, self.timeout) or ()}
+        hosts = {host.name: host.id for host in retry_read(self.module, self.client.hosts, self.timeout) or ()}
         resolved = {}
         for name, group in resources.items():
             try:

@@ -253,8 +253,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CredentialsError,
     Poll,
-    look,
     poll_again,
+    poll_zone,
     read_session,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
@@ -264,11 +264,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
     first_endpoint,
     validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import Answer
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerResponse
 from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import open_log
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS
 from ansible_collections.nebula.ha.plugins.module_utils._health.problems import LASTING
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import Verdict, judge
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record
 
 try:
@@ -284,13 +284,13 @@ PERSIST_SECONDS = 30.0
 
 
 def watch(
-    look: Callable[[], Verdict],
-    enough: Callable[[Verdict], bool],
+    look: Callable[[], ZoneHealth],
+    enough: Callable[[ZoneHealth], bool],
     seconds: float,
-    hopeless: Callable[[Verdict], bool],
+    hopeless: Callable[[ZoneHealth], bool],
     clock: Callable[[], float] = time.monotonic,
     pause: Callable[[float], None] = time.sleep,
-) -> Tuple[Verdict, float, List[str]]:
+) -> Tuple[ZoneHealth, float, List[str]]:
     """Poll until `enough` holds, the timeout expires, or `hopeless` has held for PERSIST_SECONDS seconds.
 
     Return the last result, the elapsed time and the history of status changes.
@@ -324,12 +324,12 @@ def first_unapplied(socket: str, database: str) -> Optional[Record]:
         return None
 
 
-def clean(verdict: Verdict) -> bool:
+def clean(verdict: ZoneHealth) -> bool:
     """Return whether a second poll is unnecessary because the zone is healthy and no server lags."""
     return verdict.healthy and not any(server.lag for server in verdict.servers)
 
 
-def explain(verdict: Verdict) -> str:
+def explain(verdict: ZoneHealth) -> str:
     """Format all problems with their codes and next steps."""
     return " ".join(f"[{item.code}] {item.sentence} {item.next_step.rstrip('.')}." for item in verdict.problems)
 
@@ -366,19 +366,19 @@ def main() -> None:
             module.fail_json(msg=f"{error}.")
         # Before the first deployment there is nothing to query, and check mode reports that.
         module.warn(f"{error}.")
-        module.exit_json(changed=False, waited=0.0, history=[], **judge([], servers).as_dict())
+        module.exit_json(changed=False, waited=0.0, history=[], **evaluate_zone([], servers).as_dict())
 
     polls: List[Poll] = []
-    poll_all = partial(look, endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
+    poll_all = partial(poll_zone, endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
 
-    def evaluate(found: Poll, earlier: Sequence[Answer]) -> Verdict:
-        verdict = judge(found.answers, servers, params["max_lag"], earlier, found.machines)
+    def evaluate(found: Poll, earlier: Sequence[ServerResponse]) -> ZoneHealth:
+        verdict = evaluate_zone(found.answers, servers, params["max_lag"], earlier, found.machines)
         if "record_refused" not in verdict.codes():
             return verdict
         record = first_unapplied(params["socket"], params["database"])
-        return judge(found.answers, servers, params["max_lag"], earlier, found.machines, record)
+        return evaluate_zone(found.answers, servers, params["max_lag"], earlier, found.machines, record)
 
-    def poll_zone() -> Verdict:
+    def poll_health() -> ZoneHealth:
         found = poll_all()
         verdict = evaluate(found, polls[-1].answers if polls else ())
         polls[:] = [found]
@@ -390,18 +390,18 @@ def main() -> None:
         found = poll_again(found, session, params["timeout"], params["zone_id"])
         return evaluate(found, found.earlier)
 
-    def enough(verdict: Verdict) -> bool:
+    def enough(verdict: ZoneHealth) -> bool:
         if params["stopping"] and not verdict.serves_without(params["stopping"]):
             return False
         if params["until"] == "leader":
             return verdict.serving
         return verdict.healthy_without(params["missing"])
 
-    def hopeless(verdict: Verdict) -> bool:
+    def hopeless(verdict: ZoneHealth) -> bool:
         left = verdict.problems_without(params["missing"])
         return params["until"] == "healthy" and any(item.code in LASTING for item in left)
 
-    verdict, waited, history = watch(poll_zone, enough, wait, hopeless)
+    verdict, waited, history = watch(poll_health, enough, wait, hopeless)
     result = dict(verdict.as_dict(), changed=False, waited=round(waited, 1), history=history)
     if wait > 0 and not enough(verdict):
         wanted = "is not healthy" if params["until"] == "healthy" else "has no leader"

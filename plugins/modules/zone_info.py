@@ -96,7 +96,7 @@ answers:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import CredentialsError, read_session, survey
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CredentialsError, poll_servers, read_session
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
     connection_spec,
     expected_from,
@@ -104,7 +104,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
     first_endpoint,
     validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import answer_dict, zone_dict
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import response_dict, zone_dict
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import authority
 
 
@@ -119,12 +119,12 @@ def main() -> None:
     except CredentialsError as error:
         module.fail_json(msg=f"{error}.")
     endpoints = [first_endpoint(module.params)] + [item.endpoint for item in expected_from(module.params)]
-    responses = survey(endpoints, session, module.params["timeout"], module.params["zone_id"])
+    responses = poll_servers(endpoints, session, module.params["timeout"], module.params["zone_id"])
     best = authority(responses)
     module.exit_json(
         changed=False,
         zone=zone_dict(best.zone) if best is not None and best.zone is not None else None,
-        answers=[answer_dict(response) for response in responses],
+        answers=[response_dict(response) for response in responses],
     )
 
 

@@ -170,7 +170,7 @@ from typing import Any, Callable, Dict, Optional, Sequence
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CredentialsError,
-    ask,
+    poll_server,
     read_session,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
@@ -178,7 +178,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
     first_endpoint,
     validate_connection,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, answer_dict, parse_zone
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone, response_dict
 from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import pools, used_query
 from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import ABOVE
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, text, validate_name
@@ -331,7 +331,7 @@ def main() -> None:
     if unit.get("ActiveState") in ("active", "activating", "reloading", "deactivating"):
         try:
             session = read_session(module.params["auth_file"])
-            response = answer_dict(ask(first_endpoint(module.params), session, module.params["timeout"]))
+            response = response_dict(poll_server(first_endpoint(module.params), session, module.params["timeout"]))
             running = response["raft"]
             failure = response["failure"]["detail"] if response["failure"] else ""
         except CredentialsError as error:

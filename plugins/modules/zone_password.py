@@ -67,7 +67,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, retry_read
 
 ONEADMIN = 0
 
@@ -87,7 +87,7 @@ def run(module: AnsibleModule, client: Client) -> None:
     """Check every server, and make the change once if any of them lacks it."""
     params = module.params
     user, password = client.session.partition(":")[0], params["password"]
-    zone = first_look(module, lambda: client.zone(params["zone_id"]), params["wait"])
+    zone = retry_read(module, lambda: client.zone(params["zone_id"]), params["wait"])
     if zone is None:
         module.exit_json(changed=True, servers=[], diff={"before": "", "after": f"a password for {user}\n"})
         return

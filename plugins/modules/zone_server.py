@@ -108,17 +108,17 @@ zone_id:
 from typing import Any, Callable, Dict, List, NoReturn, Optional, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, survey
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, poll_servers
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
-    Answer,
+    ServerResponse,
     ServerState,
     Zone,
     ZoneServer,
     endpoint_key,
     zone_dict,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, first_look
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import change, retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import authority
 
 
@@ -147,7 +147,7 @@ class ServerTask:
 
     def run(self) -> None:
         """Apply the `state` option and exit the module."""
-        local = first_look(self.module, lambda: self.client.zone(self.params["zone_id"]), self.params["wait"])
+        local = retry_read(self.module, lambda: self.client.zone(self.params["zone_id"]), self.params["wait"])
         if local is None:
             self.predict_without_zone()
         state = self.params["state"]
@@ -171,9 +171,11 @@ class ServerTask:
         )
         raise AssertionError("exit_json does not return")
 
-    def poll_zone(self, local: Zone) -> Tuple[Zone, List[Answer]]:
+    def poll_zone(self, local: Zone) -> Tuple[Zone, List[ServerResponse]]:
         """Poll all servers. Return the authoritative zone document and all responses."""
-        responses = survey([self.client.endpoint], self.client.session, self.client.timeout, self.params["zone_id"])
+        responses = poll_servers(
+            [self.client.endpoint], self.client.session, self.client.timeout, self.params["zone_id"]
+        )
         best = authority(responses)
         return (best.zone if best is not None and best.zone is not None else local), responses
 

@@ -23,7 +23,7 @@ POLL_S = 2.0
 SOCKET_TIMEOUT_S = 2.0
 
 
-def ask(path: str, command: str) -> Any:
+def query_socket(path: str, command: str) -> Any:
     """Send a command to a Ceph admin socket. Return an empty dict if there is no usable response."""
     with suppress(OSError, ValueError, struct.error), socket.socket(socket.AF_UNIX) as connection:
         connection.settimeout(SOCKET_TIMEOUT_S)
@@ -37,8 +37,8 @@ def ask(path: str, command: str) -> Any:
 
 def is_evicted(path: str) -> bool:
     """Return whether the client was blocklisted, or its metadata server has rejected it."""
-    sessions = ask(path, "mds_sessions").get("sessions", ())
-    return bool(ask(path, "status").get("blocklisted")) or any(one["state"] == "rejected" for one in sessions)
+    sessions = query_socket(path, "mds_sessions").get("sessions", ())
+    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] == "rejected" for one in sessions)
 
 
 def main(arguments: list[str]) -> int:

@@ -150,7 +150,7 @@ class LogScanner:
         rows = self._query(f"SELECT term FROM {{log}} WHERE log_index <= {index} ORDER BY log_index DESC LIMIT 1")
         return int(rows[0][0]) if rows else 0
 
-    def look(self, term: int | None, commit: int = 0) -> None:
+    def refresh(self, term: int | None, commit: int = 0) -> None:
         """Reread the log's bounds and rescan its tail. `commit` is the commit index that oned reports."""
         self._read_oldest()
         self.read_bounds()
@@ -288,7 +288,7 @@ class DatabaseProbe:
         try:
             if polled >= self._log_due:
                 self._log_due = polled + self._agent.config.intervals.log
-                self._log.look(*((None,) if raft is None else (raft.term, raft.commit)))
+                self._log.refresh(*((None,) if raft is None else (raft.term, raft.commit)))
             else:
                 self._log.read_bounds()
                 self._log.step()

@@ -10,9 +10,9 @@ import time
 from collections.abc import Mapping
 from typing import Any, Callable
 
-from ...module_utils._api.model import AgentStatus, Answer, ExpectedServer, MachineFacts, ServerState, status_dict
+from ...module_utils._api.model import AgentStatus, ExpectedServer, HostFacts, ServerResponse, ServerState, status_dict
 from ...module_utils._health.problems import CODES
-from ...module_utils._health.zone_evaluation import Verdict, judge
+from ...module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 from ...module_utils._raft.leadership import NEVER, Leadership, catching_up, leadership, read_refusal, write_refusal
 from .state import AgentState
 
@@ -42,9 +42,9 @@ class Endpoints:
         self._expected = [
             ExpectedServer(item.name, item.endpoint) for item in sorted([agent.own, *agent.views], key=lambda o: o.name)
         ]
-        self._cached: tuple[float, Verdict] | None = None
+        self._cached: tuple[float, ZoneHealth] | None = None
         # The last two samples as (time, responses), newest first.
-        self._samples: list[tuple[float, list[Answer]]] = []
+        self._samples: list[tuple[float, list[ServerResponse]]] = []
         self._routes: dict[str, Callable[[float], Response]] = {
             "/leader": self._leader,
             "/server": self._server,
@@ -99,18 +99,18 @@ class Endpoints:
         refusal = read_refusal(agent.own, agent.reads.seen, agent.views, agent.members(), now, agent.limits)
         return self._check_response(refusal, now)
 
-    def own_response(self) -> Answer:
+    def own_response(self) -> ServerResponse:
         """Return the local oned's latest response. If the latest poll failed, no earlier state is reported."""
         own, reads = self._agent.own, self._agent.reads
         if own.failure is not None or own.raft is None:
-            return Answer(own.endpoint, failure=own.failure)
-        return Answer(own.endpoint, own.raft, reads.zone, reads.version)
+            return ServerResponse(own.endpoint, failure=own.failure)
+        return ServerResponse(own.endpoint, own.raft, reads.zone, reads.version)
 
-    def machine(self) -> MachineFacts:
+    def host_facts(self) -> HostFacts:
         """Return the local host's facts."""
         agent = self._agent
         database, disk = agent.database, agent.disk
-        return MachineFacts(
+        return HostFacts(
             database.state,
             database.detail,
             disk.free,
@@ -127,20 +127,20 @@ class Endpoints:
         if not self._samples or now - self._samples[0][0] >= SAMPLE_AGE:
             self._samples = [(now, self._responses()), *self._samples[:1]]
 
-    def _responses(self) -> list[Answer]:
+    def _responses(self) -> list[ServerResponse]:
         return [self.own_response(), *(peer.answer for peer in self._agent.peers)]
 
     def _status(self, now: float) -> Response:
         age = max(now - self._agent.own_polled, 0.0)
-        return _json(200, status_dict(AgentStatus(self._agent.own.name, age, self.own_response(), self.machine())))
+        return _json(200, status_dict(AgentStatus(self._agent.own.name, age, self.own_response(), self.host_facts())))
 
-    def evaluate(self, now: float) -> tuple[float, Verdict]:
+    def evaluate(self, now: float) -> tuple[float, ZoneHealth]:
         """Return the time and result of the zone evaluation, which uses the reports of all agents."""
         if self._cached is None or now - self._cached[0] > EVALUATION_AGE:
             machines = {peer.view.endpoint: peer.machine for peer in self._agent.peers if peer.machine is not None}
-            machines[self._agent.own.endpoint] = self.machine()
+            machines[self._agent.own.endpoint] = self.host_facts()
             earlier = self._samples[-1][1] if len(self._samples) > 1 else []
-            self._cached = now, judge(self._responses(), self._expected, earlier=earlier, machines=machines)
+            self._cached = now, evaluate_zone(self._responses(), self._expected, earlier=earlier, machines=machines)
         return self._cached
 
     def _health(self, now: float) -> Response:

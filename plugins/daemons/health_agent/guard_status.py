@@ -9,25 +9,25 @@ import json
 import os
 import time
 
-from ...module_utils._api.model import Awaited, Held
+from ...module_utils._api.model import Awaited, StartDelay
 from . import files
 
 # A file older than this was left by a guard that was killed.
 SECONDS = 10.0
 
 
-def write(path: str, held: Held) -> None:
+def write(path: str, held: StartDelay) -> None:
     """Record why the start guard is waiting."""
     files.write(path, json.dumps({"awaited": held.awaited.value, "sentence": held.sentence}))
 
 
-def read(path: str) -> Held | None:
+def read(path: str) -> StartDelay | None:
     """Return why the start guard is waiting, or None if it is not."""
     try:
         if time.time() - os.stat(path).st_mtime > SECONDS:
             return None
         value = json.loads(files.read(path) or "")
-        return Held(Awaited(value["awaited"]), str(value["sentence"]))
+        return StartDelay(Awaited(value["awaited"]), str(value["sentence"]))
     except (OSError, ValueError, KeyError, TypeError):
         # The guard has just started or exited.
         return None

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Callable
 
 from ...module_utils._api.http_response import read_response, receive_chunk
-from ...module_utils._api.model import AgentStatus, Answer, Failure, FailureKind, StatusReader, parse_status
+from ...module_utils._api.model import AgentStatus, Failure, FailureKind, ServerResponse, StatusReader, parse_status
 from ...module_utils._fencing.raft_peers import responsive_since
 from ...module_utils._raft.leadership import Observation
 from .config import Peer
@@ -155,7 +155,7 @@ class PeerProbe:
             self._agent.peers[self._index] = replace(
                 before,
                 view=replace(before.view, failure=failure),
-                answer=Answer(self._peer.endpoint, failure=failure),
+                answer=ServerResponse(self._peer.endpoint, failure=failure),
                 machine=None,
                 refused=isinstance(error, NoAgentError),
             )

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...module_utils._api.model import Answer, DatabaseState, Held, LogFacts, MachineFacts, Zone
+from ...module_utils._api.model import DatabaseState, HostFacts, LogFacts, ServerResponse, StartDelay, Zone
 from ...module_utils._raft.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
 from . import files
 from .config import Config
@@ -58,8 +58,8 @@ class PeerStatus:
     """The latest report from a peer's agent: the state of its oned (`view`, `answer`) and its host facts."""
 
     view: Observation
-    answer: Answer
-    machine: MachineFacts | None = None
+    answer: ServerResponse
+    machine: HostFacts | None = None
     # The send time of the latest request that the agent answered, and since when it has been continuously responsive.
     heard: float = NEVER
     since: float = NEVER
@@ -87,12 +87,14 @@ class AgentState:
         self.log_read = NEVER
         self.swept: int | None = None
         self.disk = DiskStatus()
-        self.held: Held | None = None
+        self.held: StartDelay | None = None
         # Whether oned, and whether this agent, is shutting down gracefully.
         self.oned_draining = self.draining = False
         # The start IDs of deposed leaders whose oned must stop.
         self.overtaken: tuple[str, ...] = ()
-        self.peers = [PeerStatus(Observation(peer.name, peer.endpoint), Answer(peer.endpoint)) for peer in config.peers]
+        self.peers = [
+            PeerStatus(Observation(peer.name, peer.endpoint), ServerResponse(peer.endpoint)) for peer in config.peers
+        ]
         self.requests = 0
         self._members: tuple[Zone | None, Membership] | None = None
         self._leader_seen = now

@@ -18,14 +18,14 @@ from ...module_utils._api.client import (
     Client,
     CredentialsError,
     endpoint_url,
-    look,
     poll_again,
+    poll_zone,
     read_session,
 )
 from ...module_utils._api.model import ExpectedServer
 from ...module_utils._health import checks
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
-from ...module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, judge
+from ...module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, evaluate_zone
 from ...module_utils._monitoring.smtp import is_login_rejected
 from ..json_file import write_json
 from .config import Config
@@ -53,14 +53,16 @@ def probe_zone(config: Config) -> ProbeValues:
     """Evaluate the zone as the module zone_health does."""
     servers = [ExpectedServer(one["name"], one["endpoint"]) for one in config.servers]
     session = _read_session(config)
-    poll_zone = partial(look, [one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port)
-    poll = poll_zone()
-    verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
+    poll_all = partial(
+        poll_zone, [one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port
+    )
+    poll = poll_all()
+    verdict = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
     if not verdict.healthy or any(server.lag for server in verdict.servers):
         if poll.timed_out and not verdict.serving:
-            poll = poll_zone()
+            poll = poll_all()
         poll = poll_again(poll, session, ZONE_TIMEOUT_S)
-        verdict = judge(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
+        verdict = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
     return verdict.as_dict()
 
 

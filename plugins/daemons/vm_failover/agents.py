@@ -34,7 +34,7 @@ class Reply(Enum):
     UNREACHABLE = auto()
 
 
-def knock(address: str, port: int) -> Reply:
+def probe_port(address: str, port: int) -> Reply:
     """Connect to sshd or an agent, and wait for its greeting."""
     try:
         connection = socket.create_connection((address, port), CONNECT_TIMEOUT_S)

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from .agent.protocol import Order, ProtocolError, Report
-from .agents import KEY_RETRY_S, SSH_PORT, Agents, Reply, knock
+from .agents import KEY_RETRY_S, SSH_PORT, Agents, Reply, probe_port
 from .config import Config
 from .ping import find_reachable
 
@@ -159,22 +159,22 @@ class Monitor:
             link.silent, link.absent = None, link.absent or time.monotonic()
             # A refusal may come from a firewall, so only sshd can show that a node with filtered pings is alive.
             if name in self._unpinged and time.monotonic() - link.greeted > GREETING_S / 2:
-                self._knock_at_sshd(name, link)
+                self._probe_sshd(name, link)
         except socket.timeout:
             if accepted or link.silent:
                 self._check_sshd(name, link)
         except OSError:
             link.silent = None
 
-    def _knock_at_sshd(self, name: str, link: Link) -> Reply:
-        reply = knock(self._config.addresses[name], SSH_PORT)
+    def _probe_sshd(self, name: str, link: Link) -> Reply:
+        reply = probe_port(self._config.addresses[name], SSH_PORT)
         if reply is Reply.GREETS:
             link.greeted = time.monotonic()
         return reply
 
     def _check_sshd(self, name: str, link: Link) -> None:
         """Tell a hung node from a hung agent. A hung node stops accepting connections once its backlog is full."""
-        began, reply = time.monotonic(), self._knock_at_sshd(name, link)
+        began, reply = time.monotonic(), self._probe_sshd(name, link)
         if reply is Reply.SILENT or (reply is Reply.UNREACHABLE and link.silent):
             link.silent = link.silent or began
         else:
@@ -184,7 +184,7 @@ class Monitor:
 def responds(address: str, agent_port: int, hung: bool) -> bool:
     """Check a node for another front-end. The kernel's answers do not count if the node is said to be hung."""
     with ThreadPoolExecutor(2) as pool:
-        replies = pool.map(lambda port: knock(address, port), (agent_port, SSH_PORT))
+        replies = pool.map(lambda port: probe_port(address, port), (agent_port, SSH_PORT))
         pinged = bool(find_reachable({address: address}))
     alive = (Reply.GREETS, Reply.REFUSED) if hung else (Reply.GREETS, Reply.SILENT)
     return any(reply in alive for reply in replies) or (pinged and not hung)

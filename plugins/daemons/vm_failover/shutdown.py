@@ -15,7 +15,7 @@ from ...module_utils._placement.scheduler import Guest
 from . import leader, locks, pause, ssh, vms
 from .account import Account
 from .agent.protocol import Report
-from .agents import SSH_PORT, Agents, Reply, knock
+from .agents import SSH_PORT, Agents, Reply, probe_port
 from .config import Config
 from .hosts import HostPool
 from .shutdown_plan import is_stopping, may_run, select_graceful, select_hard
@@ -53,7 +53,7 @@ class Shutdown:
         self._gone: dict[int, float] = {}
         self._dead: dict[str, float] = {}
         self._pressed: set[int] = set()
-        self._said: set[str] = set()
+        self._reported: set[str] = set()
 
     def run(self) -> list[Guest]:
         """Pause HA and power the VMs off. Return those that may still run on a working node."""
@@ -89,7 +89,7 @@ class Shutdown:
         for guest in guests:
             name = self._names[guest.node]
             if name not in reports:
-                self._say(f"Skipping {guest}: {name} is fenced or does not respond.")
+                self._report_once(f"Skipping {guest}: {name} is fenced or does not respond.")
             elif not self._has_ended(guest, reports[name]):
                 left.append(guest)
         self._priorities |= {guest.priority for guest in left}
@@ -107,7 +107,7 @@ class Shutdown:
         def query(node: str) -> Report | None:
             if report := self._agents.query(node):
                 return report
-            if knock(self._config.addresses.get(node, node), SSH_PORT) is Reply.GREETS:
+            if probe_port(self._config.addresses.get(node, node), SSH_PORT) is Reply.GREETS:
                 return Report(settled=False)
             self._dead[node] = time.monotonic()
             return None
@@ -144,11 +144,11 @@ class Shutdown:
                 self._account.forget_session()
             elif not error.refused:
                 raise
-            self._say(f"Retrying {guest}: {error.failure.detail}")
+            self._report_once(f"Retrying {guest}: {error.failure.detail}")
             return
         if hard:
             self._forced.add(guest.id)
-        self._say(f"Powering off {guest}{' hard, because the time is up' if hard else ''}.")
+        self._report_once(f"Powering off {guest}{' hard, because the time is up' if hard else ''}.")
 
     def _press_buttons(self, left: Sequence[Guest]) -> None:
         now = time.monotonic()
@@ -164,7 +164,7 @@ class Shutdown:
         with ThreadPoolExecutor(32) as pool:
             list(pool.map(lambda node: ssh.run(node, "; ".join(commands[node])), commands))
 
-    def _say(self, message: str) -> None:
-        if message not in self._said:
-            self._said.add(message)
+    def _report_once(self, message: str) -> None:
+        if message not in self._reported:
+            self._reported.add(message)
             print(message, flush=True)

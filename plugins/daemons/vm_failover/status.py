@@ -15,7 +15,7 @@ from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, summ
 from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
-from .agents import SSH_PORT, Agents, Reply, knock
+from .agents import SSH_PORT, Agents, Reply, probe_port
 from .config import Config
 from .desired import is_up
 from .monitor import Observation
@@ -58,7 +58,7 @@ def observe(config: Config, agents: Agents) -> Observation:
         answers = zip(config.addresses, pool.map(agents.query, config.addresses))
         reports: Mapping[str, Report] = {name: report for name, report in answers if report}
         knocks = {
-            name: [pool.submit(knock, address, port) for port in (config.agent_port, SSH_PORT)]
+            name: [pool.submit(probe_port, address, port) for port in (config.agent_port, SSH_PORT)]
             for name, address in config.addresses.items()
             if name not in reports
         }

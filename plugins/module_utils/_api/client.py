@@ -28,14 +28,14 @@ from .call_errors import Cause, cause_of
 from .http_response import read_response, receive_chunk
 from .model import (
     AgentStatus,
-    Answer,
     Datastore,
     DocumentError,
     Failure,
     FailureKind,
     Host,
-    MachineFacts,
+    HostFacts,
     RaftStatus,
+    ServerResponse,
     Zone,
     endpoint_key,
     parse_clusters,
@@ -356,7 +356,7 @@ class Client:
 class _Query:
     """A pending query to one endpoint. Only its worker thread replaces `answer`; other threads just read it."""
 
-    answer: Answer
+    answer: ServerResponse
     agent: AgentStatus | None = None
 
 
@@ -367,9 +367,9 @@ class Poll:
     `earlier` holds the first responses of the servers that were polled twice.
     """
 
-    answers: tuple[Answer, ...]
-    machines: Mapping[str, MachineFacts] = field(default_factory=dict)
-    earlier: tuple[Answer, ...] = ()
+    answers: tuple[ServerResponse, ...]
+    machines: Mapping[str, HostFacts] = field(default_factory=dict)
+    earlier: tuple[ServerResponse, ...] = ()
     started: float = 0.0
 
     @property
@@ -378,9 +378,9 @@ class Poll:
         return any(answer.failure and answer.failure.kind is FailureKind.TIMEOUT for answer in self.answers)
 
 
-def ask(endpoint: str, session: str, timeout: float, zone_id: int = 0) -> Answer:
+def poll_server(endpoint: str, session: str, timeout: float, zone_id: int = 0) -> ServerResponse:
     """Query one endpoint for its Raft status, zone document and version."""
-    query = _Query(Answer(endpoint))
+    query = _Query(ServerResponse(endpoint))
     _query_server(query, session, time.monotonic() + timeout, timeout, zone_id)
     return query.answer
 
@@ -433,7 +433,7 @@ class _Poller:
             key = endpoint_key(endpoint)
             if key in self.queries:
                 continue
-            query = self.queries[key] = _Query(Answer(endpoint))
+            query = self.queries[key] = _Query(ServerResponse(endpoint))
             self._run(query, self._query_oned)
             if self.agent_port:
                 self._run(query, self._query_agent)
@@ -453,7 +453,7 @@ class _Poller:
 
     def _query_agent(self, query: _Query) -> None:
         host = endpoint_key(query.answer.endpoint)[1]
-        query.agent = ask_agent(host, self.agent_port, self.deadline - time.monotonic())
+        query.agent = poll_agent(host, self.agent_port, self.deadline - time.monotonic())
 
     def wait(self, follow: bool) -> None:
         """Wait for all responses or the deadline. With `follow`, also query the servers listed in zone documents."""
@@ -490,7 +490,7 @@ class _Poller:
         return Poll(tuple(answers), machines, (), self.start)
 
 
-def ask_agent(host: str, port: int, timeout: float) -> AgentStatus | None:
+def poll_agent(host: str, port: int, timeout: float) -> AgentStatus | None:
     """Fetch the status of a host's health agent. Return None if it is unavailable or stale."""
     if not host:
         return None
@@ -507,12 +507,12 @@ def ask_agent(host: str, port: int, timeout: float) -> AgentStatus | None:
     return None if status is None or status.age > AGENT_MAX_AGE else status
 
 
-def survey(endpoints: Iterable[str], session: str, timeout: float, zone_id: int = 0) -> list[Answer]:
-    """Return the responses of the endpoints and of the servers listed in their zone documents. See `look`."""
-    return list(look(endpoints, session, timeout, zone_id).answers)
+def poll_servers(endpoints: Iterable[str], session: str, timeout: float, zone_id: int = 0) -> list[ServerResponse]:
+    """Return the responses of the endpoints and of the servers listed in their zone documents. See `poll_zone`."""
+    return list(poll_zone(endpoints, session, timeout, zone_id).answers)
 
 
-def look(
+def poll_zone(
     endpoints: Iterable[str],
     session: str,
     timeout: float,
@@ -550,7 +550,7 @@ def poll_again(first: Poll, session: str, timeout: float, zone_id: int = 0) -> P
         return first
     time.sleep(max(ready - time.monotonic(), 0.0))
     names = [answer.endpoint for answer in responded.values()]
-    found = look(names, session, min(timeout, deadline - time.monotonic()), zone_id, follow=False)
+    found = poll_zone(names, session, min(timeout, deadline - time.monotonic()), zone_id, follow=False)
     repeated = {
         endpoint_key(answer.endpoint): answer
         for answer in found.answers
@@ -568,3 +568,7 @@ def poll_again(first: Poll, session: str, timeout: float, zone_id: int = 0) -> P
 EVERYBODY = ALL_OWNERS
 Look = Poll
 look_again = poll_again
+ask = poll_server
+ask_agent = poll_agent
+look = poll_zone
+survey = poll_servers

@@ -148,7 +148,7 @@ class RaftStatus:
 
 
 @dataclass(frozen=True)
-class Answer:
+class ServerResponse:
     """The response of one endpoint, or the failure to get one."""
 
     endpoint: str
@@ -195,7 +195,7 @@ class Awaited(str, enum.Enum):
 
 
 @dataclass(frozen=True)
-class Held:
+class StartDelay:
     """The reason why the start guard is delaying the start of oned."""
 
     awaited: Awaited
@@ -203,7 +203,7 @@ class Held:
 
 
 @dataclass(frozen=True)
-class MachineFacts:
+class HostFacts:
     """Facts about a front-end that can only be collected on the host itself."""
 
     database: DatabaseState = DatabaseState.OK
@@ -212,7 +212,7 @@ class MachineFacts:
     disk_total: int | None = None
     log: LogFacts | None = None
     credentials: str | None = None  # a digest
-    held: Held | None = None
+    held: StartDelay | None = None
     start: str = ""  # start ID, which changes whenever oned restarts
     overtaken: tuple[str, ...] = ()  # start IDs of deposed leaders whose oned must stop
 
@@ -238,8 +238,8 @@ class AgentStatus:
 
     name: str
     age: float
-    answer: Answer
-    machine: MachineFacts
+    answer: ServerResponse
+    machine: HostFacts
 
 
 @dataclass(frozen=True)
@@ -428,7 +428,7 @@ def zone_dict(zone: Zone) -> dict[str, Any]:
     }
 
 
-def answer_dict(answer: Answer) -> dict[str, Any]:
+def response_dict(answer: ServerResponse) -> dict[str, Any]:
     """Convert a server's response to a JSON-serializable dict."""
     raft = answer.raft
     failure = answer.failure
@@ -487,20 +487,20 @@ def _status_from(fields: _Fields) -> AgentStatus:
     return AgentStatus(
         name=fields.text("name"),
         age=fields.number("age"),
-        answer=Answer(
+        answer=ServerResponse(
             endpoint=fields.text("endpoint"),
             raft=None if raft is None else _raft_from(raft),
             zone=None if zone is None else _zone_from(zone),
             version=fields.optional("version", str),
             failure=None if failure is None else _failure_from(failure),
         ),
-        machine=parse_machine(fields.value("machine")),
+        machine=parse_host_facts(fields.value("machine")),
     )
 
 
 def status_dict(status: AgentStatus) -> dict[str, Any]:
     """Build a health agent's /status response as a JSON-serializable dict."""
-    answer = answer_dict(status.answer)
+    answer = response_dict(status.answer)
     return {
         "name": status.name,
         "endpoint": answer["endpoint"],
@@ -509,17 +509,17 @@ def status_dict(status: AgentStatus) -> dict[str, Any]:
         "zone": answer["zone"],
         "version": answer["version"],
         "failure": answer["failure"],
-        "machine": machine_dict(status.machine),
+        "machine": host_facts_dict(status.machine),
     }
 
 
-def parse_machine(value: Any) -> MachineFacts:
+def parse_host_facts(value: Any) -> HostFacts:
     """Parse host facts from decoded JSON."""
     fields = _Fields(value, "machine")
     log = fields.part("log")
     # Older agents do not report `held`, the log's terms or start IDs.
     held = fields.part("held") if fields.has("held") else None
-    return MachineFacts(
+    return HostFacts(
         database=fields.one_of("database", DatabaseState),
         database_detail=fields.text("database_detail"),
         disk_free=fields.optional("disk_free", int),
@@ -535,13 +535,13 @@ def parse_machine(value: Any) -> MachineFacts:
             terms=log.pairs("terms") if log.has("terms") else (),
         ),
         credentials=fields.optional("credentials", str),
-        held=None if held is None else Held(held.one_of("awaited", Awaited), held.text("sentence")),
+        held=None if held is None else StartDelay(held.one_of("awaited", Awaited), held.text("sentence")),
         start=fields.text("start") if fields.has("start") else "",
         overtaken=fields.texts("overtaken") if fields.has("overtaken") else (),
     )
 
 
-def machine_dict(machine: MachineFacts) -> dict[str, Any]:
+def host_facts_dict(machine: HostFacts) -> dict[str, Any]:
     """Convert host facts to a JSON-serializable dict."""
     log = machine.log
     return {
@@ -702,3 +702,9 @@ def _number(value: str, tag: str, parent: str) -> int:
 # Former names, kept for code outside this collection.
 DISK_ROOM = DISK_MIN_FREE
 DISK_PART = DISK_MIN_FREE_DIVISOR
+Answer = ServerResponse
+Held = StartDelay
+MachineFacts = HostFacts
+answer_dict = response_dict
+parse_machine = parse_host_facts
+machine_dict = host_facts_dict

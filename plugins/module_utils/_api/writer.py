@@ -35,7 +35,7 @@ class Module(Protocol):
     def fail_json(self, msg: str) -> Any: ...
 
 
-def first_look(module: Module, read: Callable[[], Seen], wait: float) -> Seen | None:
+def retry_read(module: Module, read: Callable[[], Seen], wait: float) -> Seen | None:
     """Retry `read` until oned responds. Raise CallError after `wait` seconds.
 
     Check mode does not wait. It returns None if oned does not respond, which is normal before the first deployment.
@@ -87,3 +87,7 @@ def _call_once(what: str, call: Callable[[], None], deadline: float) -> str:
             if not cause_of(error.failure).passing or time.monotonic() >= deadline:
                 raise ChangeError(f"The zone refused {what}: {error.failure.detail}.") from None
         time.sleep(PAUSE)
+
+
+# Former names, kept for code outside this collection.
+first_look = retry_read

@@ -21,7 +21,7 @@ from .cloud_view import Problem, View, url
 from .model import Cloud, Host
 from .problems import ADVICE, Health, Severity, counted, summarize
 
-DOES = {group: does for checks in CHECKS for group, does in checks.does.items()}
+STATE_SUMMARIES = {group: does for checks in CHECKS for group, does in checks.does.items()}
 
 
 @dataclass(frozen=True)
@@ -164,7 +164,7 @@ def evaluate_cloud(
         at=now,
         asked=sum(host.asked for host in machines),
         answered=sum(host.answered for host in machines),
-        machines=tuple(_machine(view, host, problems) for host in machines),
+        machines=tuple(_evaluate_host(view, host, problems) for host in machines),
         zone=zone,
         problems=problems,
         protection=protection(view),
@@ -195,7 +195,7 @@ def _summary(view: View, state: Health, problems: Sequence[Problem]) -> str:
     return text
 
 
-def _machine(view: View, host: Host, problems: Sequence[Problem]) -> HostHealth:
+def _evaluate_host(view: View, host: Host, problems: Sequence[Problem]) -> HostHealth:
     serious = [item for item in problems if item.machine == host.name and item.kind.severity is not ADVICE]
     parts = tuple(_part(view, host, part, serious) for part in host.parts)
     does = dict.fromkeys(problem.kind.meaning for problem in serious) or dict.fromkeys(part.does for part in parts)
@@ -213,7 +213,7 @@ def _part(view: View, host: Host, part: str, serious: Sequence[Problem]) -> Part
     if own:
         down = not host.reached or any(problem.kind.down for problem in own)
         return Part(part, "down" if down else "degraded", own[0].kind.meaning, marked)
-    return Part(part, "healthy", DOES[part](view, host), marked)
+    return Part(part, "healthy", STATE_SUMMARIES[part](view, host), marked)
 
 
 def _worst(states: Sequence[str]) -> str:
@@ -252,3 +252,4 @@ from .checks.web import CODES as LOGIN_CODES  # noqa: F401
 Verdict = CloudHealth
 judge = evaluate_cloud
 MachineHealth = HostHealth
+DOES = STATE_SUMMARIES

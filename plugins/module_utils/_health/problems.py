@@ -332,7 +332,7 @@ def problem(code: str, server: str | None, sentence: str, step: int = 0, **value
     return Problem(code, server, sentence, KINDS[code].steps[step].format(**{"name": server, **values}))
 
 
-def in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
+def sort_problems(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     """Sort problems into report order."""
     order = {code: position for position, code in enumerate(CODES)}
     return tuple(sorted(problems, key=lambda item: order[item.code]))
@@ -362,3 +362,4 @@ def plural(names: Sequence[object], one: str, several: str) -> str:
 # Former names, kept for code outside this collection.
 gravest = summarize
 F, W, A = FATAL, WARNING, ADVICE
+in_order = sort_problems

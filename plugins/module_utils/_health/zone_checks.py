@@ -12,15 +12,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from .._api.model import (
-    Answer,
     Awaited,
     DatabaseState,
     FailureKind,
-    Held,
+    HostFacts,
     LogFacts,
-    MachineFacts,
     RaftStatus,
+    ServerResponse,
     ServerState,
+    StartDelay,
     ZoneServer,
     endpoint_key,
 )
@@ -222,7 +222,7 @@ def servers(view: View) -> Iterator[Problem]:
         if member.raft is not None:
             yield from _state(view, member, member.raft)
         elif member.machine is not None and member.machine.held is not None:
-            yield held_back(member.name, member.machine.held)
+            yield describe_start_delay(member.name, member.machine.held)
         else:
             yield _unresponsive(view, member.name, member.answer)
 
@@ -260,7 +260,7 @@ def _state(view: View, member: Member, raft: RaftStatus) -> Iterator[Problem]:
         yield view.problem("candidate", name, f"{name} is a candidate in term {raft.term} and follows no leader.")
 
 
-def _unresponsive(view: View, name: str, answer: Answer) -> Problem:
+def _unresponsive(view: View, name: str, answer: ServerResponse) -> Problem:
     failure = answer.failure
     if failure is not None and failure.kind is FailureKind.CREDENTIALS:
         message = f"{name} ({answer.endpoint}) rejects the credentials that the other servers accept."
@@ -383,13 +383,13 @@ def versions(view: View) -> Iterator[Problem]:
 # Checks of the facts reported by the health agents
 
 
-def machines(view: View) -> Iterator[Problem]:
+def check_hosts(view: View) -> Iterator[Problem]:
     """Check that each front-end has free disk space, a writable database and no skipped log records."""
     if view.solo is not None and view.only is None and (machine := view.machines.get(endpoint_key(view.solo.endpoint))):
-        yield from machine_problems(view.only_name, machine)
+        yield from find_host_problems(view.only_name, machine)
     for member in view.distinct:
         if member.machine is not None:
-            yield from machine_problems(member.name, member.machine)
+            yield from find_host_problems(member.name, member.machine)
             yield from _skipped(view, member, member.machine.log)
         # If no agent responded at all, the agents are not installed yet or were not queried.
         elif view.machines and member.raft is not None:
@@ -437,7 +437,7 @@ def credentials(view: View) -> Iterator[Problem]:
             )
 
 
-def machine_problems(name: str, machine: MachineFacts) -> list[Problem]:
+def find_host_problems(name: str, machine: HostFacts) -> list[Problem]:
     """Return a host's database and disk problems, which do not depend on the state of the zone."""
     found = []
     if not machine.writable:
@@ -448,12 +448,12 @@ def machine_problems(name: str, machine: MachineFacts) -> list[Problem]:
     return found
 
 
-def held_back(name: str, held: Held) -> Problem:
+def describe_start_delay(name: str, held: StartDelay) -> Problem:
     message = f"The start guard on {name} is delaying oned. {held.sentence}"
     return problem("held_back", name, message, 0 if held.awaited is Awaited.MAJORITY else 1)
 
 
-def _database(machine: MachineFacts) -> str:
+def _database(machine: HostFacts) -> str:
     what = "does not respond" if machine.database is DatabaseState.DEAD else "does not accept writes"
     return f"{what} ({machine.database_detail})" if machine.database_detail else what
 
@@ -470,7 +470,7 @@ CHECKS = (
     servers,
     replication_lag,
     versions,
-    machines,
+    check_hosts,
     credentials,
 )
 
@@ -478,3 +478,6 @@ CHECKS = (
 # Former names, kept for code outside this collection.
 NAMED_RECORDS = MAX_LISTED_RECORDS
 pace = replication_lag
+machines = check_hosts
+machine_problems = find_host_problems
+held_back = describe_start_delay

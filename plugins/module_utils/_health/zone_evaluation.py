@@ -12,13 +12,23 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .._api.model import Answer, ExpectedServer, FailureKind, MachineFacts, ServerState, endpoint_key
+from .._api.model import ExpectedServer, FailureKind, HostFacts, ServerResponse, ServerState, endpoint_key
 from .._raft.rejected_records import Record
-from .problems import CODES, Health, Problem, Severity, in_order, problem, summarize
-from .zone_checks import CHECKS, held_back, machine_problems
+from .problems import CODES, Health, Problem, Severity, problem, sort_problems, summarize
+from .zone_checks import CHECKS, describe_start_delay, find_host_problems
 from .zone_view import Key, View
 
-__all__ = ("CODES", "DEFAULT_MAX_LAG", "Health", "Problem", "ServerHealth", "Severity", "Verdict", "authority", "judge")
+__all__ = (
+    "CODES",
+    "DEFAULT_MAX_LAG",
+    "Health",
+    "Problem",
+    "ServerHealth",
+    "Severity",
+    "ZoneHealth",
+    "authority",
+    "evaluate_zone",
+)
 
 # Number of records that a follower may be behind in one poll, to allow for records in flight.
 DEFAULT_MAX_LAG = 100
@@ -61,7 +71,7 @@ class ServerHealth:
 
 
 @dataclass(frozen=True)
-class Verdict:
+class ZoneHealth:
     """The health of a zone, as far as its servers' responses show it."""
 
     state: Health
@@ -145,7 +155,7 @@ class Verdict:
         }
 
 
-def authority(answers: Sequence[Answer]) -> Answer | None:
+def authority(answers: Sequence[ServerResponse]) -> ServerResponse | None:
     """Select the response with the authoritative zone document.
 
     Prefer the newest leader, then the longest log, then the first response. A freshly installed host has a zone without
@@ -161,14 +171,14 @@ def authority(answers: Sequence[Answer]) -> Answer | None:
     return max(ranked, key=lambda item: item[0])[1] if ranked else None
 
 
-def judge(
-    answers: Sequence[Answer],
+def evaluate_zone(
+    answers: Sequence[ServerResponse],
     expected: Sequence[ExpectedServer] = (),
     max_lag: int = DEFAULT_MAX_LAG,
-    earlier: Sequence[Answer] = (),
-    machines: Mapping[str, MachineFacts] | None = None,
+    earlier: Sequence[ServerResponse] = (),
+    machines: Mapping[str, HostFacts] | None = None,
     record: Record | None = None,
-) -> Verdict:
+) -> ZoneHealth:
     """Evaluate zone health from each endpoint's response.
 
     - `expected`: the servers in the inventory, if known.
@@ -185,8 +195,8 @@ def judge(
     return _evaluate(View(source, source.zone, answers, expected, max_lag, earlier, facts, record))
 
 
-def _evaluate(view: View) -> Verdict:
-    problems = in_order([problem for check in CHECKS for problem in check(view)])
+def _evaluate(view: View) -> ZoneHealth:
+    problems = sort_problems([problem for check in CHECKS for problem in check(view)])
     # A problem is fatal if and only if it prevents the zone from serving writes.
     state = Health.of(item.severity for item in problems)
     leader, solo = view.leader, view.solo
@@ -201,7 +211,7 @@ def _evaluate(view: View) -> Verdict:
         endpoint = leader.server.endpoint
         following = f"{view.following} of {len(view.zone.servers)} servers"
         who = f"{name} leads {following} in term {raft.term} at index {raft.log_index}"
-    return Verdict(
+    return ZoneHealth(
         state=state,
         sentence=_summary(f"Zone {view.zone.name} {state.words}", who, problems),
         serving=state is not Health.NO_SERVICE,
@@ -236,7 +246,9 @@ def _rows(view: View) -> tuple[ServerHealth, ...]:
     return tuple(rows or [_row(view.only_name, None, view.source.endpoint, view.source, view)])
 
 
-def _row(name: str, number: int | None, endpoint: str, answer: Answer, view: View | None = None) -> ServerHealth:
+def _row(
+    name: str, number: int | None, endpoint: str, answer: ServerResponse, view: View | None = None
+) -> ServerHealth:
     raft = answer.raft
     leader = None if view is None or view.leader is None else view.leader.raft
     lag = None
@@ -258,8 +270,8 @@ def _row(name: str, number: int | None, endpoint: str, answer: Answer, view: Vie
 
 
 def _no_zone(
-    answers: Sequence[Answer], expected: Sequence[ExpectedServer], machines: Mapping[Key, MachineFacts]
-) -> Verdict:
+    answers: Sequence[ServerResponse], expected: Sequence[ExpectedServer], machines: Mapping[Key, HostFacts]
+) -> ZoneHealth:
     """Build the result when no server returned a zone document, from the call failures and host facts alone."""
     names = {endpoint_key(item.endpoint): item.name for item in expected}
     problems = []
@@ -270,12 +282,12 @@ def _no_zone(
         failure = answer.failure
         rows.append(_row(name, None, answer.endpoint, answer))
         if key in machines:
-            problems += machine_problems(name, machines[key])
+            problems += find_host_problems(name, machines[key])
         if answer.raft is not None:
             continue
         held = machines[key].held if key in machines else None
         if held is not None:
-            problems.append(held_back(name, held))
+            problems.append(describe_start_delay(name, held))
         elif failure is not None and failure.kind is FailureKind.CREDENTIALS:
             sentence = f"{name} ({answer.endpoint}) rejects this host's credentials."
             problems.append(problem("credentials_refused", name, sentence, 1))
@@ -288,8 +300,8 @@ def _no_zone(
         if answers
         else "No server was queried: neither an endpoint nor an expected server was given."
     )
-    ordered = in_order([*problems, problem("no_zone", None, asked)])
-    return Verdict(
+    ordered = sort_problems([*problems, problem("no_zone", None, asked)])
+    return ZoneHealth(
         state=Health.NO_SERVICE,
         sentence="The zone is out of service: {}".format(" ".join(item.sentence for item in ordered[:3])),
         serving=False,
@@ -313,3 +325,5 @@ def _no_zone(
 from .zone_checks import MAX_LISTED_RECORDS as NAMED_RECORDS  # noqa: F401
 
 NOBODYS = UNATTRIBUTED
+Verdict = ZoneHealth
+judge = evaluate_zone

@@ -14,12 +14,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from .._api.model import (
-    Answer,
     ExpectedServer,
     Failure,
     FailureKind,
-    MachineFacts,
+    HostFacts,
     RaftStatus,
+    ServerResponse,
     ServerState,
     Zone,
     ZoneServer,
@@ -36,9 +36,9 @@ class Member:
     """A server entry of the zone together with the response from its endpoint."""
 
     server: ZoneServer
-    answer: Answer
+    answer: ServerResponse
     before: RaftStatus | None
-    machine: MachineFacts | None
+    machine: HostFacts | None
 
     @property
     def name(self) -> str:
@@ -113,13 +113,13 @@ class View:
 
     def __init__(
         self,
-        source: Answer,
+        source: ServerResponse,
         zone: Zone,
-        answers: Sequence[Answer],
+        answers: Sequence[ServerResponse],
         expected: Sequence[ExpectedServer],
         max_lag: int,
-        earlier: Sequence[Answer],
-        machines: Mapping[Key, MachineFacts],
+        earlier: Sequence[ServerResponse],
+        machines: Mapping[Key, HostFacts],
         record: Record | None,
     ) -> None:
         self.source = source
@@ -160,14 +160,14 @@ class View:
         self.only_name = self.name_of(source) if self.only is None else self.only.name
         self.solo = self._solo()
 
-    def answer(self, endpoint: str) -> Answer:
+    def answer(self, endpoint: str) -> ServerResponse:
         """Return the response of an endpoint, or a failure if it was not polled."""
         known = self.by_endpoint.get(endpoint_key(endpoint))
         if known is not None:
             return known
-        return Answer(endpoint, failure=Failure(FailureKind.UNREACHABLE, "not queried"))
+        return ServerResponse(endpoint, failure=Failure(FailureKind.UNREACHABLE, "not queried"))
 
-    def name_of(self, answer: Answer) -> str:
+    def name_of(self, answer: ServerResponse) -> str:
         """Return the inventory name of the server that sent a response, or else the host part of its endpoint."""
         key = endpoint_key(answer.endpoint)
         return next((item.name for item in self.expected if endpoint_key(item.endpoint) == key), key[1])
@@ -181,7 +181,7 @@ class View:
         states = [member.state for member in self.distinct if member.term == term]
         return states.count(ServerState.FOLLOWER) + (ServerState.LEADER in states)
 
-    def _solo(self) -> Answer | None:
+    def _solo(self) -> ServerResponse | None:
         """Return the response of a single-server zone's server if it runs in solo mode, otherwise None."""
         if len(self.distinct) > 1:
             return None

@@ -17,7 +17,7 @@ from .._monitoring import settings as monitoring
 # Listen addresses.
 ALL = "all"
 OWN = "own"
-FLOATING = "floating"
+VIRTUAL_IP = "floating"
 LOOPBACK = "loopback"
 # All addresses, but only the host's own on a load balancer, where the virtual IP uses the same port.
 YIELDING = "yielding"
@@ -164,27 +164,27 @@ PORTS: Tuple[Port, ...] = (
         "HAProxy",
         443,
         _TCP,
-        FLOATING,
+        VIRTUAL_IP,
         (USERS,),
         "web interface and consoles, TLS",
         ("balancers",),
         "one_web_port",
     ),
-    Port("balancer", "HAProxy", 80, _TCP, FLOATING, (USERS,), "redirect to HTTPS", ("balancers",)),
-    Port("balancer", "HAProxy", 2633, _TCP, FLOATING, (USERS,), "API, TLS", ("balancers",), "one_api_port"),
+    Port("balancer", "HAProxy", 80, _TCP, VIRTUAL_IP, (USERS,), "redirect to HTTPS", ("balancers",)),
+    Port("balancer", "HAProxy", 2633, _TCP, VIRTUAL_IP, (USERS,), "API, TLS", ("balancers",), "one_api_port"),
     Port(
         "balancer",
         "HAProxy",
         2643,
         _TCP,
-        FLOATING,
+        VIRTUAL_IP,
         (USERS,),
         "read-only API, TLS",
         ("balancers",),
         "one_api_read_port",
     ),
-    Port("balancer", "HAProxy", 2474, _TCP, FLOATING, (USERS,), "OneFlow, TLS", ("balancers",), "one_flow_port"),
-    Port("balancer", "HAProxy", 5030, _TCP, FLOATING, (USERS,), "OneGate for VMs", ("balancers",), "one_gate_port"),
+    Port("balancer", "HAProxy", 2474, _TCP, VIRTUAL_IP, (USERS,), "OneFlow, TLS", ("balancers",), "one_flow_port"),
+    Port("balancer", "HAProxy", 5030, _TCP, VIRTUAL_IP, (USERS,), "OneGate for VMs", ("balancers",), "one_gate_port"),
     Port("balancer", "HAProxy", 8404, _TCP, LOOPBACK, (ITSELF,), "statistics, through an SSH tunnel", ("balancers",)),
     Port("balancer", "keepalived", None, ("vrrp",), OWN, ("balancers",), "virtual IP failover", ("balancers",)),
     Port(
@@ -308,7 +308,7 @@ def claims(
     places: Dict[str, Optional[str]] = {
         ALL: None,
         OWN: address,
-        FLOATING: floating or address,
+        VIRTUAL_IP: floating or address,
         LOOPBACK: "127.0.0.1",
         YIELDING: address if "balancers" in groups else None,
     }
@@ -341,3 +341,4 @@ def collisions(all_claims: List[Claim]) -> List[Tuple[Claim, Claim]]:
 
 # Former names, kept for code outside this collection.
 machines = map_host_groups
+FLOATING = VIRTUAL_IP

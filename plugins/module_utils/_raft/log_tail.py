@@ -19,7 +19,7 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from .._api.model import Awaited, Held, LogFacts, RaftStatus, ServerState
+from .._api.model import Awaited, LogFacts, RaftStatus, ServerState, StartDelay
 from .leadership import Observation
 
 # Seconds to wait for the peers to elect a leader or report their logs. Running peers that cannot do so must not block
@@ -74,9 +74,9 @@ class Decision:
     awaited: Awaited = Awaited.MAJORITY
 
     @property
-    def held(self) -> Held:
+    def held(self) -> StartDelay:
         """The status that the health agent reports while the start guard waits."""
-        return Held(self.awaited, self.sentence)
+        return StartDelay(self.awaited, self.sentence)
 
 
 def decide(own: LogFacts, peers: Sequence[Peer], waited: float) -> Decision:

@@ -93,7 +93,7 @@ def find_url_credentials(*values: object) -> Set[str]:
 def query_versions(source: Source, package: str, proxy: Proxy = NO_PROXY) -> QueryResult:
     """Return the versions of a package that a repository offers."""
     with _open_query(proxy, [*source.addresses, source.key]) as query:
-        return query.ask(source, package)
+        return query.list_versions(source, package)
 
 
 def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> Tuple[str, str]:
@@ -189,7 +189,7 @@ class _Query:
         if token:
             self._set("Dir::Etc::netrc", self._write("auth.conf", format_auth_line(token, address), 0o600))
 
-    def ask(self, source: Source, package: str) -> QueryResult:
+    def list_versions(self, source: Source, package: str) -> QueryResult:
         """Download the repository's index and list the versions of a package."""
         self.log_in(source.token, source.token_for)
         key, problem = self.fetch_key(source.key)

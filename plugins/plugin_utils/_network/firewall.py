@@ -14,11 +14,11 @@ from dataclasses import asdict, dataclass
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
-    FLOATING,
     GROUPS,
     SCRAPERS,
     SYSTEM,
     USERS,
+    VIRTUAL_IP,
     Port,
     listening,
     map_host_groups,
@@ -97,7 +97,7 @@ def rules(
             continue
         numbers = _format_ports(port, values)
         if USERS in port.sources:
-            destination = (floating or addresses[name]) if port.listens == FLOATING else ""
+            destination = (floating or addresses[name]) if port.listens == VIRTUAL_IP else ""
             opened += [_build_open_rule(port, protocol, numbers, destination) for protocol in port.protocols]
         elif set(port.sources) & set(GROUPS):
             for protocol in port.protocols:

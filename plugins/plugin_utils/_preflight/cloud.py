@@ -12,8 +12,8 @@ from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tu
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     CEPH_HOSTS,
-    FLOATING,
     GROUPS,
+    VIRTUAL_IP,
     Claim,
     claims,
     collisions,
@@ -168,7 +168,7 @@ def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cl
     # Do not suggest changing one_rpc_port, which preflight would reject.
     variables = [claim.port.variable for claim in (one, other) if claim.port.variable not in ("", "one_rpc_port")]
     fixes = [f"set {' or '.join(dict.fromkeys(variables))} to another port"] if variables else []
-    if FLOATING in (one.port.listens, other.port.listens) and not cloud.text("one_floating_address"):
+    if VIRTUAL_IP in (one.port.listens, other.port.listens) and not cloud.text("one_floating_address"):
         fixes.append("give the load balancer a virtual IP with one_floating_address")
     fixes.append("run the services on different hosts")
     problem = f"{wanted} both use it{where}"

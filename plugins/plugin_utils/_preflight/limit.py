@@ -10,7 +10,7 @@ from typing import Collection, List, Mapping, Sequence
 from .findings import Finding
 
 
-def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Finding]:
+def check_limit(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Finding]:
     """Report required hosts that --limit excludes.
 
     `parts` maps every inventory host to its groups, and `run` lists the hosts of this run. Caches, load balancers and
@@ -28,3 +28,7 @@ def limit_faults(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> Li
         fix = f"add them to the run, as in --limit '{','.join([*nodes, 'frontends'])}'"
         return [Finding("--limit", f"{', '.join(nodes)} without the front-ends", None, problem, fix)]
     return []
+
+
+# Former names, kept for code outside this collection.
+limit_faults = check_limit

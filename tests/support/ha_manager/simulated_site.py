@@ -334,7 +334,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
             return frozenset(name for name, address in addresses.items() if address not in lost)
 
         monkeypatch.setattr(monitor, "find_reachable", ping)
-        monkeypatch.setattr(monitor, "knock", lambda _address, _port: Reply.UNREACHABLE)
+        monkeypatch.setattr(monitor, "probe_port", lambda _address, _port: Reply.UNREACHABLE)
         monkeypatch.setattr(Agents, "query", lambda _self, name: found.report(name))
         monkeypatch.setattr(time, "monotonic", lambda: found.now)
         monkeypatch.setattr(time, "time", lambda: 1e9 + found.now)

@@ -6,15 +6,15 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
-    Answer,
     Awaited,
     ExpectedServer,
     Failure,
     FailureKind,
-    Held,
+    HostFacts,
     LogFacts,
-    MachineFacts,
     RaftStatus,
+    ServerResponse,
+    StartDelay,
     Zone,
     ZoneServer,
 )
@@ -28,10 +28,10 @@ NAMED = 20
 class Asked:
     """The arguments of the health evaluation."""
 
-    answers: list[Answer]
+    answers: list[ServerResponse]
     expected: list[ExpectedServer]
-    earlier: list[Answer]
-    machines: dict[str, MachineFacts]
+    earlier: list[ServerResponse]
+    machines: dict[str, HostFacts]
 
 
 def ask(world: World) -> Asked:
@@ -55,11 +55,11 @@ def ask(world: World) -> Asked:
     )
 
 
-def answer(world: World, server: Server, later: bool) -> Answer:
+def answer(world: World, server: Server, later: bool) -> ServerResponse:
     """Return the response of one server's oned to the first or the second poll."""
     failure = _failure(world, server)
     if failure is not None:
-        return Answer(server.endpoint, failure=failure)
+        return ServerResponse(server.endpoint, failure=failure)
     raft = RaftStatus(
         server_id=server.server_id,
         state=server.state if later or server.lasting else FOLLOWER,
@@ -71,8 +71,8 @@ def answer(world: World, server: Server, later: bool) -> Answer:
         fedlog_index=-1,
     )
     if server.database is DEAD:
-        return Answer(server.endpoint, raft, seconds=0.01)
-    return Answer(server.endpoint, raft, document(world, server), _version(world, server), seconds=0.01)
+        return ServerResponse(server.endpoint, raft, seconds=0.01)
+    return ServerResponse(server.endpoint, raft, document(world, server), _version(world, server), seconds=0.01)
 
 
 def _failure(world: World, server: Server) -> Failure | None:
@@ -130,12 +130,12 @@ def _version(world: World, server: Server) -> str | None:
     return server.version
 
 
-def facts(server: Server) -> MachineFacts:
+def facts(server: Server) -> HostFacts:
     """Return the host facts that a server's agent reports. With a dead database it reports no log."""
     log = server.log
     if server.stands:
         log = replace(log, applied=log.newest - 1, skipped=[log.newest])
-    return MachineFacts(
+    return HostFacts(
         database=server.database,
         database_detail="" if server.database.value == "ok" else "the server said no",
         disk_free=server.disk_free,
@@ -144,5 +144,5 @@ def facts(server: Server) -> MachineFacts:
         if server.database is DEAD
         else LogFacts(log.oldest, log.newest, log.applied, tuple(log.skipped[:NAMED]), len(log.skipped)),
         credentials=server.credentials,
-        held=Held(Awaited(server.held), "It waits.") if server.held and server.oned == "stopped" else None,
+        held=StartDelay(Awaited(server.held), "It waits.") if server.held and server.oned == "stopped" else None,
     )

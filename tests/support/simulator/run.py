@@ -10,13 +10,13 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import Verdict, judge
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 
 from .oracle import ZONE_WIDE, Truth, consult
 from .responses import Asked, ask
 from .world import World, make
 
-Judge = Callable[..., Verdict]
+Judge = Callable[..., ZoneHealth]
 
 
 @dataclass(frozen=True)
@@ -52,16 +52,16 @@ def case(seed: int) -> Case:
     return Case(world, ask(world), consult(world))
 
 
-def verdict_on(item: Case, by: Judge) -> Verdict:
+def verdict_on(item: Case, by: Judge) -> ZoneHealth:
     asked = item.asked
     return by(asked.answers, asked.expected, earlier=asked.earlier, machines=asked.machines)
 
 
-def reported(verdict: Verdict) -> set[tuple[str, str]]:
+def reported(verdict: ZoneHealth) -> set[tuple[str, str]]:
     return {(problem.code, "" if problem.code in ZONE_WIDE else str(problem.server)) for problem in verdict.problems}
 
 
-def faults(item: Case, verdict: Verdict) -> list[str]:
+def faults(item: Case, verdict: ZoneHealth) -> list[str]:
     """Return the errors in the overall health status, apart from missing or false problems."""
     truth, state = item.truth, verdict.state.value
     found = []
@@ -84,7 +84,7 @@ def faults(item: Case, verdict: Verdict) -> list[str]:
 FATAL = {"no_zone", "zone_disabled", "no_quorum", "no_leader", "leader_unable"}
 
 
-def differences(item: Case, verdict: Verdict) -> tuple[set[tuple[str, str]], set[tuple[str, str]]]:
+def differences(item: Case, verdict: ZoneHealth) -> tuple[set[tuple[str, str]], set[tuple[str, str]]]:
     """Return the problems that the report misses, and those that it should not contain."""
     if not item.truth.decidable:
         return set(), set()
@@ -92,7 +92,7 @@ def differences(item: Case, verdict: Verdict) -> tuple[set[tuple[str, str]], set
     return item.truth.must - told, told - item.truth.must - item.truth.may
 
 
-def run(cases: Iterable[Case], by: Judge = judge) -> Score:
+def run(cases: Iterable[Case], by: Judge = evaluate_zone) -> Score:
     score = Score()
     for item in cases:
         verdict = verdict_on(item, by)

@@ -34,7 +34,7 @@ def _write(path: Path) -> None:
         os.close(descriptor)
 
 
-def share_works(share: Path, node: str) -> bool:
+def shared_storage_works(share: Path, node: str) -> bool:
     """Return whether the shared storage is mounted and accepts a write."""
     if f" {os.path.realpath(share)} " not in MOUNTS.read_text(errors="replace"):
         return False

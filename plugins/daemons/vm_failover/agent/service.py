@@ -78,7 +78,9 @@ class Agent:
         self._disk = checks.DiskCheck(directory / "alive")
         self._storage = {}
         if config.share:
-            self._storage[SHARE] = checks.StorageCheck(partial(checks.share_works, Path(config.share), config.name))
+            self._storage[SHARE] = checks.StorageCheck(
+                partial(checks.shared_storage_works, Path(config.share), config.name)
+            )
         if config.ceph:
             self._storage[CEPH] = checks.StorageCheck(partial(checks.ceph_works, config.ceph))
         lease = StorageLease(Path(config.share), config.name, "")

@@ -226,7 +226,7 @@ def leaders(view: View) -> Iterator[Problem]:
             yield view.problem(code, host, "balancers", f"{host.name} {message}.", agents=agents)
 
 
-def does(view: View, machine: Host) -> str:
+def summarize_state(view: View, machine: Host) -> str:
     """Summarize whether a load balancer is active or standby, and how many of its expected servers are up."""
     servers = _servers(machine)
     place = "active" if machine in view.holders else "standby"
@@ -268,7 +268,7 @@ CHECKS = Checks(
         probes.Probe("haproxy", probe_haproxy, of="balancer", confirm=True),
         probes.Probe("units", probe_units, of="balancer"),
     ),
-    does={"balancers": does},
+    does={"balancers": summarize_state},
 )
 
 
@@ -277,3 +277,4 @@ LEADERS = LEADER_BACKENDS
 INSIDE = INTERNAL_BACKENDS
 ask_haproxy = probe_haproxy
 ask_units = probe_units
+does = summarize_state

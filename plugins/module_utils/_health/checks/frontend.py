@@ -94,7 +94,7 @@ def services(view: View) -> Iterator[Problem]:
             )
 
 
-def does(view: View, machine: Host) -> str:
+def summarize_state(view: View, machine: Host) -> str:
     """Summarize a front-end's Raft role."""
     servers = [] if view.zone is None else view.zone["servers"]
     state = str(next((server["state"] for server in servers if server["name"] == machine.name), ""))
@@ -108,10 +108,11 @@ CHECKS = Checks(
         probes.Probe("package", probe_package, of="frontend"),
         probes.Probe("services", probe_services, of="frontend"),
     ),
-    does={"frontends": does},
+    does={"frontends": summarize_state},
 )
 
 
 # Former names, kept for code outside this collection.
 ask_package = probe_package
 ask_services = probe_services
+does = summarize_state

@@ -157,7 +157,7 @@ def names(view: View) -> Iterator[Problem]:
             )
 
 
-def does(view: View, machine: Host) -> str:
+def summarize_state(view: View, machine: Host) -> str:
     """Summarize a node's state in OpenNebula and its number of VMs."""
     host = _host_of(machine, _hosts(view) or ())
     return "runs libvirt" if host is None else f"{host['state']}, {counted(len(host['vms']), 'VM')}"
@@ -185,7 +185,7 @@ CHECKS = Checks(
         probes.Probe("failover", probe_failover, of="frontend"),
         probes.Probe("names", probe_names),
     ),
-    does={"nodes": does},
+    does={"nodes": summarize_state},
 )
 
 
@@ -195,3 +195,4 @@ ask_libvirt = probe_libvirt
 ask_hosts = probe_hosts
 ask_names = probe_names
 strange_hosts = unknown_hosts
+does = summarize_state

@@ -74,7 +74,7 @@ KINDS = {
 # Probes
 
 
-def probe_share(options: probes.Options) -> probes.ProbeValues:
+def probe_storage(options: probes.Options) -> probes.ProbeValues:
     """Probe the shared storage as its owner, since the server may deny root all access (root_squash).
 
     A small file is written and removed, because permissions alone do not reveal storage that has lost its quorum.
@@ -120,7 +120,7 @@ def mounted_at(text: str, path: str) -> tuple[str, str] | None:
 # Checks
 
 
-def shares(view: View) -> Iterator[Problem]:
+def check_mounts(view: View) -> Iterator[Problem]:
     """Check that each host has the correct shared storage mounted and can use it."""
     for host in view.machines:
         result = host.get_result("share")
@@ -190,8 +190,10 @@ def _bytes(number: int) -> str:
     return f"{value:.3g} TiB"
 
 
-CHECKS = Checks(KINDS, problems=(shares, images), probes=(probes.Probe("share", probe_share, of="share"),))
+CHECKS = Checks(KINDS, problems=(check_mounts, images), probes=(probes.Probe("share", probe_storage, of="share"),))
 
 
 # Former names, kept for code outside this collection.
-ask_share = probe_share
+ask_share = probe_storage
+probe_share = probe_storage
+shares = check_mounts

@@ -177,7 +177,7 @@ def probe_login(options: probes.Options) -> probes.ProbeValues | None:
 
 
 # Sends one request to the web interface: (login stage, method, path, headers, body) -> (status, headers, body).
-Ask = Callable[..., "tuple[int, http.client.HTTPMessage, str]"]
+Requester = Callable[..., "tuple[int, http.client.HTTPMessage, str]"]
 
 
 def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout: float) -> probes.ProbeValues:
@@ -230,7 +230,7 @@ def _infer_interface() -> str:
     return series.web if series else FIREEDGE
 
 
-def _visit_sunstone(ask: Ask, session: str) -> None:
+def _visit_sunstone(ask: Requester, session: str) -> None:
     given = base64.b64encode(session.encode()).decode()
     status, headers, _body = ask("login", "POST", "/login", {"Authorization": f"Basic {given}"})
     _accept("login", "POST /login", status)
@@ -244,7 +244,7 @@ def _visit_sunstone(ask: Ask, session: str) -> None:
     _accept("logout", "POST /logout", status)
 
 
-def _visit_fireedge(ask: Ask, session: str) -> None:
+def _visit_fireedge(ask: Requester, session: str) -> None:
     """Log in to FireEdge and make an authenticated call.
 
     Do not log out: a user's sessions share one token, so that would end the sessions of people and of other front-ends.
@@ -339,3 +339,4 @@ ask_cache = probe_cache
 ask_zone = probe_zone
 ask_login = probe_login
 web_machines = web_hosts
+Ask = Requester

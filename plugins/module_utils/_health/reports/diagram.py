@@ -46,7 +46,7 @@ COLOURS: dict[str, tuple[str, str, str]] = {
     "unknown": ("fill", "#97a4b1", "#71808f"),
 }
 STATES = {"healthy": "healthy", "degraded": "degraded", "down": "down", "unknown": "not checked"}
-VERDICTS = {"healthy": "healthy", "degraded": "degraded", "no_service": "down"}
+HEALTH_LABELS = {"healthy": "healthy", "degraded": "degraded", "no_service": "down"}
 TIERS = {
     "balancers": ("Load balancers", "HAProxy, keepalived"),
     "sunstones": ("Web", "Sunstone"),
@@ -113,7 +113,7 @@ class _Drawing:
 
     def _users(self) -> float:
         """Draw the title, users, virtual IP and load balancers. Return the y coordinate below them."""
-        state = "unknown" if self.no_data else VERDICTS[self.verdict["state"]]
+        state = "unknown" if self.no_data else HEALTH_LABELS[self.verdict["state"]]
         words = "not checked" if self.no_data else str(self.verdict["state"]).replace("_", " ")
         self._text(MARGIN, 50, str(self.verdict["name"]), "ink", 22, weight=700)
         self._dot(MARGIN + 6, 72, state)
@@ -368,3 +368,4 @@ def _cut(text: str, capacity: int) -> str:
 
 # Former names, kept for code outside this collection.
 cloud_picture = render_diagram
+VERDICTS = HEALTH_LABELS

@@ -75,7 +75,7 @@ def cloud_page(verdict: Mapping[str, Any], sections: Sequence[str] = (), footer:
         _problems(verdict["problems"]),
         *sections,
         f"<h2>Topology</h2><figure>{render_diagram(verdict)}</figure>",
-        "<h2>Hosts</h2>" + render_table(_machine_rows(verdict["machines"])),
+        "<h2>Hosts</h2>" + render_table(_host_rows(verdict["machines"])),
         _zone(verdict["zone"]),
     ]
     return (
@@ -131,7 +131,7 @@ def _problems(problems: Sequence[Mapping[str, Any]]) -> str:
     return f"<h2>Problems</h2><ul>{items}</ul>"
 
 
-def _machine_rows(hosts: Sequence[Mapping[str, Any]]) -> list[dict[str, str]]:
+def _host_rows(hosts: Sequence[Mapping[str, Any]]) -> list[dict[str, str]]:
     return [
         {
             "Host": f"<strong>{escape(str(host['name']))}</strong>",

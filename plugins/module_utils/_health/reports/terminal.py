@@ -26,7 +26,7 @@ def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
     """Format a cloud's health: summary, host and server tables, problems with next steps, and service URLs."""
     lines = [str(verdict["sentence"])]
     lines += protection_lines(verdict)
-    lines += _table([_machine_row(host) for host in verdict["machines"]])
+    lines += _table([_host_row(host) for host in verdict["machines"]])
     zone = verdict["zone"] or {}
     lines += _table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
     lines += _problem_lines(group_problems(verdict["problems"]))
@@ -46,7 +46,7 @@ def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
     ]
 
 
-def _machine_row(host: Mapping[str, Any]) -> dict[str, str]:
+def _host_row(host: Mapping[str, Any]) -> dict[str, str]:
     return {
         "HOST": str(host["name"]),
         "ROLES": ", ".join(PARTS[part["part"]] for part in host["parts"]),

@@ -201,7 +201,7 @@ def test_interfaces_are_listed_and_the_vip_is_probed_on_the_hosts_own(
     run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PATH", f"{programs(tmp_path, ip=json.dumps(LINKS))}:/usr/bin:/bin")
-    monkeypatch.setattr(preflight_facts, "arp_answers", lambda interface, address: [interface, address])
+    monkeypatch.setattr(preflight_facts, "probe_arp", lambda interface, address: [interface, address])
 
     def look(**given: str) -> dict[str, Any]:
         facts: dict[str, Any] = run("preflight_facts", root=str(root), **given)["facts"]
@@ -272,7 +272,7 @@ def test_arp_probe_returns_the_macs_that_claim_an_address(
     wire = Wire(*frames)
     monkeypatch.setattr(preflight_facts.socket, "socket", lambda *_kind: wire)
     monkeypatch.setattr(preflight_facts.select, "select", lambda *_wait: (wire.frames, [], []))
-    assert preflight_facts.arp_answers("eth1", "192.0.2.100") == answers
+    assert preflight_facts.probe_arp("eth1", "192.0.2.100") == answers
     (question,) = wire.sent
     assert question[:6] == b"\xff" * 6 and question[6:12] == OWN
     assert question[28:32] == bytes(4), "a sender address would change other hosts' ARP caches"
@@ -280,8 +280,8 @@ def test_arp_probe_returns_the_macs_that_claim_an_address(
 
 
 def test_arp_probe_returns_none_for_ipv6_or_an_unknown_interface() -> None:
-    assert preflight_facts.arp_answers("lo", "2001:db8::1") is None
-    assert preflight_facts.arp_answers("no-such-if", "192.0.2.100") is None
+    assert preflight_facts.probe_arp("lo", "2001:db8::1") is None
+    assert preflight_facts.probe_arp("no-such-if", "192.0.2.100") is None
 
 
 MOUNTS = "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n30 22 0:40 / {} rw shared:1 - nfs4 storage:/one rw,hard\n"
@@ -325,7 +325,7 @@ def test_a_check_that_cannot_be_killed_is_abandoned(tmp_path, monkeypatch, check
     (tmp_path / "test").write_text("#!/bin/sh\nexec sleep 30\n")
     (tmp_path / "test").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    monkeypatch.setattr(preflight_facts, "SHARE_SECONDS", 0.1)
+    monkeypatch.setattr(preflight_facts, "STORAGE_TIMEOUT_S", 0.1)
     monkeypatch.setattr(REAL_POPEN, "kill", lambda _process: None)
     assert preflight_facts.writable("/var/lib/one/datastores") is None
     process = checks[0][1]

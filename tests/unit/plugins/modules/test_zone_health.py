@@ -11,8 +11,8 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
 from ansible_collections.nebula.ha.plugins.module_utils._api import client
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import LogFacts, MachineFacts, ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import Verdict, judge
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import HostFacts, LogFacts, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 from ansible_collections.nebula.ha.plugins.modules import zone_health
 from ansible_collections.nebula.ha.plugins.modules.zone_health import PERSIST_SECONDS, watch
 
@@ -63,7 +63,7 @@ class Three:
 @contextlib.contextmanager
 def between_polls(*changes: Callable[[], None]) -> Iterator[None]:
     """Apply one change after each poll of the zone."""
-    remaining, look = list(changes), client.look
+    remaining, look = list(changes), client.poll_zone
 
     def poll_and_change(*arguments: Any, **options: Any) -> client.Poll:
         poll = look(*arguments, **options)
@@ -73,7 +73,7 @@ def between_polls(*changes: Callable[[], None]) -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         for module in (client, zone_health):
-            patch.setattr(module, "look", poll_and_change)
+            patch.setattr(module, "poll_zone", poll_and_change)
         yield
     assert not remaining
 
@@ -249,7 +249,7 @@ def test_wait_compares_each_poll_with_the_previous_one(run: Run, auth: str) -> N
 
 def test_agent_status_reveals_skipped_records(run: Run, auth: str) -> None:
     port = free_port()
-    lost = MachineFacts(log=LogFacts(1, 50, 50, (44,), 1))
+    lost = HostFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with Three() as three:
         # A missing agent is not a problem.
         assert go(run, auth, three.servers[0].port, agent_port=port)["healthy"]
@@ -282,17 +282,17 @@ def test_invalid_agent_port_is_rejected(run: Run, auth: str, port: int) -> None:
     assert f"agent_port is {port}" in go(run, auth, 1, agent_port=port)["msg"]
 
 
-def verdicts() -> tuple[Verdict, Verdict]:
+def verdicts() -> tuple[ZoneHealth, ZoneHealth]:
     of = zone(3)
-    good = judge([up(0, ServerState.LEADER, of), *(up(n, ServerState.FOLLOWER, of) for n in (1, 2))])
-    return good, judge([down(0)])
+    good = evaluate_zone([up(0, ServerState.LEADER, of), *(up(n, ServerState.FOLLOWER, of) for n in (1, 2))])
+    return good, evaluate_zone([down(0)])
 
 
-def healthy(verdict: Verdict) -> bool:
+def healthy(verdict: ZoneHealth) -> bool:
     return bool(verdict.healthy)
 
 
-def hopeful(_verdict: Verdict) -> bool:
+def hopeful(_verdict: ZoneHealth) -> bool:
     return False
 
 
@@ -319,7 +319,7 @@ def test_watch_polls_periodically_and_never_sleeps_past_the_deadline() -> None:
 def test_wait_ends_early_on_a_problem_that_needs_repair(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_health, "PERSIST_SECONDS", 0.5)
     port = free_port()
-    lost = MachineFacts(log=LogFacts(1, 50, 50, (44,), 1))
+    lost = HostFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with Three() as three, agent("127.0.0.1", port, status(lost)):
         result = go(run, auth, three.servers[0].port, agent_port=port, wait=TIMEOUT_S)
         assert result["failed"]

@@ -22,7 +22,7 @@ def test_the_admin_socket_is_queried(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(supervisor, "SOCKET_TIMEOUT_S", 60)
-    assert supervisor.ask("asok", "status") == {}
+    assert supervisor.query_socket("asok", "status") == {}
     requests = []
     with socket.socket(socket.AF_UNIX) as server:
         server.bind("asok")
@@ -34,7 +34,7 @@ def test_the_admin_socket_is_queried(
                 connection.sendall(response)
 
         threading.Thread(target=respond, daemon=True).start()
-        assert supervisor.ask("asok", "status") == parsed
+        assert supervisor.query_socket("asok", "status") == parsed
     assert requests == [json.dumps({"prefix": "status"}).encode() + b"\0"]
 
 
@@ -52,7 +52,7 @@ def test_only_an_evicted_client_is_killed(
     monkeypatch: pytest.MonkeyPatch, status: Any, session: str, evicted: bool
 ) -> None:
     responses = {"status": status, "mds_sessions": {"sessions": [{"state": session}]} if session else {}}
-    monkeypatch.setattr(supervisor, "ask", lambda _path, command: responses[command])
+    monkeypatch.setattr(supervisor, "query_socket", lambda _path, command: responses[command])
     monkeypatch.setattr(supervisor, "POLL_S", 0.01)
     monkeypatch.setattr(signal, "signal", lambda *_arguments: None)
     script = "exec sleep 60" if evicted else '[ "$0" = --admin-socket=asok ] && sleep 0.05; exit $((3 + $?))'

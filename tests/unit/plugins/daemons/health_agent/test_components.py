@@ -40,11 +40,11 @@ from ansible_collections.nebula.ha.plugins.daemons.health_agent.peers import (
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import AgentState, DatabaseStatus, PeerStatus
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.vote import Vote, VoteReader
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
-    Answer,
     DatabaseState,
     FailureKind,
     LogFacts,
     RaftStatus,
+    ServerResponse,
     ServerState,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import (
@@ -417,7 +417,7 @@ STATUS: dict[str, Any] = {
 PEER = Peer("one2", "http://10.0.0.2:2633/RPC2", "10.0.0.2", 2640)
 
 
-UNKNOWN = PeerStatus(Observation("one2", PEER.endpoint), Answer(PEER.endpoint))
+UNKNOWN = PeerStatus(Observation("one2", PEER.endpoint), ServerResponse(PEER.endpoint))
 
 
 def told(before: PeerStatus = UNKNOWN, asked: float = 100.0, **changes: Any) -> PeerStatus:
@@ -428,7 +428,7 @@ def told(before: PeerStatus = UNKNOWN, asked: float = 100.0, **changes: Any) -> 
 def test_peer_status_is_dated_by_request_time_minus_reported_age() -> None:
     found = told()
     assert (found.view.seen, found.asked, found.heard) == (99.75, 99.75, 100.0)
-    assert found.answer == Answer(PEER.endpoint, found.view.raft)
+    assert found.answer == ServerResponse(PEER.endpoint, found.view.raft)
     assert found.view.raft is not None
     assert found.view.raft.state is ServerState.FOLLOWER
     # A negative age cannot make the status newer than the request.
@@ -735,7 +735,7 @@ def test_vote_is_read_without_a_full_log_scan(databases: list[Database], log: Lo
 
 
 def swept(sweep: LogScanner, term: int = 5) -> LogFacts | None:
-    sweep.look(term)
+    sweep.refresh(term)
     for _ in range(500):
         if sweep.position >= sweep.applied - 1:
             break
@@ -759,7 +759,7 @@ def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> N
     waiting = ", ".join(str(index) for index in [5, *range(20_000, 20_050), 39_999])
     log.records(1, 40_000, waiting)
     sweep = LogScanner(log.query)
-    sweep.look(5)
+    sweep.refresh(5)
     facts = sweep.facts()
     assert facts is not None
     assert facts.skipped == (39_999,), "the tail is scanned first"
@@ -777,7 +777,7 @@ def test_record_replaced_after_the_scan_is_found(log: Log) -> None:
     sweep = LogScanner(log.query)
     assert swept(sweep) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
     log.sql("UPDATE logdb SET applied = 0 WHERE log_index IN (100, 19000)")
-    sweep.look(5)
+    sweep.refresh(5)
     facts = sweep.facts()
     assert facts is not None
     assert facts.skipped == (19_000,)
@@ -790,17 +790,17 @@ def test_record_replaced_after_the_scan_is_found(log: Log) -> None:
 def test_committed_but_unapplied_tail_counts_as_skipped(log: Log) -> None:
     log.records(1, 60, "59, 60")
     sweep = LogScanner(log.query)
-    sweep.look(5, 60)
+    sweep.refresh(5, 60)
     assert skipped(sweep) == (), "the record may be about to be applied"
-    sweep.look(5, 60)
+    sweep.refresh(5, 60)
     assert skipped(sweep) == (59, 60)
     # Records that await their commit are not skipped, nor are those that were applied late.
-    sweep.look(5, 58)
-    sweep.look(5, 58)
+    sweep.refresh(5, 58)
+    sweep.refresh(5, 58)
     assert skipped(sweep) == ()
     log.sql("UPDATE logdb SET applied = 1")
-    sweep.look(5, 60)
-    sweep.look(5, 60)
+    sweep.refresh(5, 60)
+    sweep.refresh(5, 60)
     assert skipped(sweep) == ()
 
 
@@ -815,7 +815,7 @@ def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
         "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
     )
     sweep = LogScanner(log.query)
-    sweep.look(5)
+    sweep.refresh(5)
     facts = sweep.facts()
     assert facts is not None
     assert facts.terms == ((0, 1), (11, 2), (12, 4), (901, 5))
@@ -841,7 +841,7 @@ def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
     log.sql("UPDATE logdb SET applied = 1")
     # On a busy host a chunk may time out. The next pass retries with a smaller one.
     for _ in range(20):
-        sweep.look(5)
+        sweep.refresh(5)
         if sweep.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
             break
     assert sweep.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),))
@@ -877,7 +877,7 @@ def test_chunk_that_times_out_is_retried_smaller(log: Log) -> None:
         return log.query(text)
 
     sweep = LogScanner(query)
-    sweep.look(5)
+    sweep.refresh(5)
     assert sweep.position == 0, "the first chunk was too large"
     for _ in range(10):
         facts = swept(sweep)
@@ -895,7 +895,7 @@ def test_chunk_that_times_out_is_retried_smaller(log: Log) -> None:
         return log.query(text)
 
     sweep._query = later
-    sweep.look(5)
+    sweep.refresh(5)
     facts = sweep.facts()
     assert facts is not None
     assert (facts.newest, facts.applied) == (30_010, 30_000)
@@ -926,7 +926,7 @@ def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
         return log.query(text)
 
     with pytest.raises(QueryTimeout):
-        LogScanner(query).look(5)
+        LogScanner(query).refresh(5)
 
 
 def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, folder: Path) -> None:

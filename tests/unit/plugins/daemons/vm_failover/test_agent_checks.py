@@ -39,15 +39,15 @@ def share(tmp_path, monkeypatch):
 def test_storage_check_passes_only_while_mounted(share):
     mounts = checks.MOUNTS.read_text()
     checks.MOUNTS.write_text(mounts.replace("/share ", "/share2 "))
-    assert (checks.share_works(share, "node0"), list(share.iterdir())) == (False, [])
+    assert (checks.shared_storage_works(share, "node0"), list(share.iterdir())) == (False, [])
     checks.MOUNTS.write_text(mounts)
-    assert checks.share_works(share, "node0")
+    assert checks.shared_storage_works(share, "node0")
 
 
 @pytest.mark.parametrize(("error", "works"), [("ENOSPC", True), ("EACCES", True), ("EIO", False), ("ESTALE", False)])
 def test_full_storage_does_not_count_as_lost(share, monkeypatch, error, works):
     monkeypatch.setattr(checks, "_write", raising(getattr(errno, error)))
-    assert checks.share_works(share, "node0") is works
+    assert checks.shared_storage_works(share, "node0") is works
 
 
 def test_ceph_is_reached_by_tcp_if_the_agent_may_not_ping(tmp_path, monkeypatch):

@@ -45,7 +45,7 @@ class Rig:
         monkeypatch.setattr(monitor, "SSH_PORT", self.sshd_socket.getsockname()[1])
         monkeypatch.setattr(monitor, "find_reachable", lambda names: frozenset(names if self.pings else ()))
         monkeypatch.setattr(monitor, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self._end_exchange))
-        monkeypatch.setattr(monitor, "knock", self._knock)
+        monkeypatch.setattr(monitor, "probe_port", self._knock)
         monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f"echo Welcome; cat {directory}/key"))
         monkeypatch.setattr(ssh, "run", partial(ssh.run, timeout=TIMEOUT_S))
         monkeypatch.setattr(agents, "KEY_RETRY_S", 0.0)
@@ -90,7 +90,7 @@ class Rig:
 
     def _knock(self, address, port):
         self._set_timeout(port)
-        return agents.knock(address, port)
+        return agents.probe_port(address, port)
 
     def _end_exchange(self, _seconds):
         self.monitor._active.clear()

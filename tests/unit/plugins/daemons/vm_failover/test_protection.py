@@ -163,6 +163,6 @@ def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypat
 )
 def test_node_without_a_report_is_classified_by_ping_and_ports(monkeypatch, agent, sshd, pinged, unresponsive):
     monkeypatch.setattr(status, "find_reachable", lambda addresses: frozenset(addresses if pinged else ()))
-    monkeypatch.setattr(status, "knock", lambda _address, port: sshd if port == status.SSH_PORT else agent)
+    monkeypatch.setattr(status, "probe_port", lambda _address, port: sshd if port == status.SSH_PORT else agent)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda name: Report() if name == "node1" else None))
     assert list(seen.unresponsive) == ["node0"] * unresponsive

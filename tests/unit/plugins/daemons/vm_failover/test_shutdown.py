@@ -101,7 +101,7 @@ def zone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Zone:
     monkeypatch.setattr(vms, "read_all", lambda _oned: list(zone.guests.values()))
     monkeypatch.setattr(vms, "read", lambda _oned, number: zone.guests[number])
     monkeypatch.setattr(shutdown, "Account", lambda _oned: account)
-    monkeypatch.setattr(shutdown, "knock", lambda *_: Reply.UNREACHABLE)
+    monkeypatch.setattr(shutdown, "probe_port", lambda *_: Reply.UNREACHABLE)
     monkeypatch.setattr(Agents, "query", lambda _self, node: zone.report(node))
     monkeypatch.setattr(ssh, "run", lambda _host, command: zone.over_ssh.append(command))
     monkeypatch.setattr(commands, "ENABLED_UNIT", tmp_path / "unit")

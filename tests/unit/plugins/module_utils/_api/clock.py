@@ -74,14 +74,14 @@ class Clock:
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clock]:
     """Run the zone client on a simulated clock, with socket timeouts that only a broken test reaches."""
-    simulated, call, ask_agent = Clock(), client.Client.call, client.ask_agent
+    simulated, call, ask_agent = Clock(), client.Client.call, client.poll_agent
 
     def call_with_long_timeout(self: client.Client, *arguments: object) -> object:
         self.timeout = self.connect = TIMEOUT_S
         return call(self, *arguments)
 
     monkeypatch.setattr(client.Client, "call", call_with_long_timeout)
-    monkeypatch.setattr(client, "ask_agent", lambda host, port, _timeout: ask_agent(host, port, TIMEOUT_S))
+    monkeypatch.setattr(client, "poll_agent", lambda host, port, _timeout: ask_agent(host, port, TIMEOUT_S))
     monkeypatch.setattr(client, "time", simulated)
     monkeypatch.setattr(client, "threading", SimpleNamespace(Thread=simulated.create_thread))
     monkeypatch.setattr(client, "queue", SimpleNamespace(Queue=simulated.create_queue, Empty=queue.Empty))

@@ -15,13 +15,13 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     CallError,
     Client,
     CredentialsError,
-    ask,
     endpoint_url,
+    poll_server,
+    poll_servers,
     read_session,
-    survey,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import judge
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
 from tests.support.doubles.servers import Fake, black_hole, deaf, failure, resets, self_signed, success
 from tests.support.pace import TIMEOUT_S
@@ -224,7 +224,7 @@ def test_session_file_is_read_and_validated(tmp_path: Path) -> None:
 
 def test_poll_returns_raft_status_zone_and_version() -> None:
     with oned(0, 3, []) as server:
-        answer = ask(server.url, SESSION, TIMEOUT_S)
+        answer = poll_server(server.url, SESSION, TIMEOUT_S)
     assert answer.raft is not None and answer.zone is not None
     assert (answer.raft.state, answer.version, answer.failure) == (ServerState.LEADER, "6.10.5", None)
 
@@ -238,7 +238,7 @@ def test_version_is_unknown_without_a_leader() -> None:
         return 200, failure("oned cluster in election mode", 8192)
 
     with Fake(handler) as server:
-        answer = ask(server.url, SESSION, TIMEOUT_S)
+        answer = poll_server(server.url, SESSION, TIMEOUT_S)
     assert (answer.version, answer.failure) == (None, None)
 
 
@@ -246,9 +246,9 @@ def test_survey_discovers_all_servers_from_one_endpoint() -> None:
     urls: list[str] = []
     with oned(0, 3, urls) as one, oned(1, 2, urls) as two, oned(2, 2, urls) as three:
         urls += [one.url, two.url, three.url]
-        answers = survey([one.url], SESSION, TIMEOUT_S)
+        answers = poll_servers([one.url], SESSION, TIMEOUT_S)
         assert {answer.endpoint for answer in answers} == set(urls)
-        assert judge(answers).healthy
+        assert evaluate_zone(answers).healthy
         assert [len(server.bodies) for server in (one, two, three)] == [3, 3, 3]
 
 
@@ -262,9 +262,9 @@ def test_two_unresponsive_servers_cost_one_timeout(clock: Clock) -> None:
         Fake(clock.hang) as five,
     ):
         urls += [one.url, two.url, three.url, four.url, five.url]
-        answers = survey([one.url], SESSION, 5.0)
+        answers = poll_servers([one.url], SESSION, 5.0)
     assert clock.now == 5.0
-    verdict = judge(answers)
+    verdict = evaluate_zone(answers)
     assert (verdict.leader, verdict.answering) == ("fe1", 3)
     silent = [problem.server for problem in verdict.problems if problem.code == "server_unreachable"]
     assert silent == ["fe4", "fe5"]
@@ -281,7 +281,7 @@ def test_slow_first_server_leaves_time_to_poll_the_others(clock: Clock) -> None:
         oned(2, 2, urls) as three,
     ):
         urls += [one.url, two.url, three.url]
-        answers = survey([one.url], SESSION, 1.0)
+        answers = poll_servers([one.url], SESSION, 1.0)
     assert [answer.raft is not None for answer in answers] == [True] * 3
     assert clock.now == pytest.approx(1.2)
 
@@ -291,7 +291,7 @@ def test_zone_package_runs_without_ansible(tmp_path: Path) -> None:
     shutil.copytree(Path(client_module.__file__).parents[1], tmp_path / "copied", symlinks=True)
     code = (
         "import copied._api.client, copied._health.zone_evaluation as zone, sys; "
-        "print(zone.judge([]).state.value, 'ansible' in sys.modules)"
+        "print(zone.evaluate_zone([]).state.value, 'ansible' in sys.modules)"
     )
     done = subprocess.run(
         [sys.executable, "-I", "-c", f"import sys; sys.path.insert(0, {str(tmp_path)!r}); {code}"],

@@ -142,30 +142,30 @@ def test_invalid_host_pool_is_rejected(text: str, words: str) -> None:
         model.parse_hosts(text)
 
 
-MACHINE = model.MachineFacts(
+MACHINE = model.HostFacts(
     model.DatabaseState.REFUSES_WRITES,
     "disk full",
     5,
     100,
     model.LogFacts(3, 900, 890, (17, 18), 40, ((3, 4), (880, 6))),
     "ab12",
-    model.Held(model.Awaited.LEADER, "It waits."),
+    model.StartDelay(model.Awaited.LEADER, "It waits."),
     "f00",
     ("baa", "bee"),
 )
 
 
-@pytest.mark.parametrize("machine", [MACHINE, model.MachineFacts()])
+@pytest.mark.parametrize("machine", [MACHINE, model.HostFacts()])
 @pytest.mark.parametrize(
     "answer",
     [up(0, model.ServerState.LEADER, zone(3)), up(1, model.ServerState.SOLO, zone(1), version=None), down(2)],
 )
-def test_agent_status_round_trip(machine: model.MachineFacts, answer: model.Answer) -> None:
+def test_agent_status_round_trip(machine: model.HostFacts, answer: model.ServerResponse) -> None:
     status = model.AgentStatus("fe1", 0.125, answer, machine)
     read = model.parse_status(json.dumps(model.status_dict(status)))
     assert (read.name, read.age, read.machine) == ("fe1", 0.125, machine)
     # The duration of the agent's own poll is not transmitted.
-    assert model.answer_dict(read.answer) == {**model.answer_dict(answer), "seconds": None}
+    assert model.response_dict(read.answer) == {**model.response_dict(answer), "seconds": None}
 
 
 def changed(path: str, value: Any) -> str:
@@ -268,4 +268,4 @@ def test_status_that_is_not_a_json_object_is_rejected(text: str) -> None:
     ],
 )
 def test_disk_counts_as_full_below_the_threshold(free: int | None, total: int | None, full: bool) -> None:
-    assert model.MachineFacts(disk_free=free, disk_total=total).disk_full is full
+    assert model.HostFacts(disk_free=free, disk_total=total).disk_full is full

@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api import client
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import ask_agent, look, poll_again
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import poll_again, poll_agent, poll_zone
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     AgentStatus,
     DatabaseState,
     FailureKind,
-    MachineFacts,
+    HostFacts,
     status_dict,
 )
 
@@ -30,8 +30,8 @@ from .zones import down
 __all__ = ["clock"]
 
 
-def status(machine: MachineFacts | None = None, age: float = 0.1) -> str:
-    return json.dumps(status_dict(AgentStatus("fe1", age, down(0), machine or MachineFacts())))
+def status(machine: HostFacts | None = None, age: float = 0.1) -> str:
+    return json.dumps(status_dict(AgentStatus("fe1", age, down(0), machine or HostFacts())))
 
 
 def agent(host: str, port: int, text: str, code: int = 200) -> Fake:
@@ -40,7 +40,7 @@ def agent(host: str, port: int, text: str, code: int = 200) -> Fake:
 
 def test_agents_are_polled_together_with_oned() -> None:
     port = free_port()
-    dead = MachineFacts(database=DatabaseState.DEAD)
+    dead = HostFacts(database=DatabaseState.DEAD)
     urls: list[str] = []
     with (
         oned(0, 3, urls) as one,
@@ -49,9 +49,9 @@ def test_agents_are_polled_together_with_oned() -> None:
     ):
         urls += [one.url, two.url, three.url]
         with agent("127.0.0.1", port, status()), agent("127.0.0.2", port, status(dead)):
-            found = look([one.url], SESSION, TIMEOUT_S, agent_port=port)
-            unasked = look([one.url], SESSION, TIMEOUT_S)
-    assert found.machines == {one.url: MachineFacts(), two.url: dead}
+            found = poll_zone([one.url], SESSION, TIMEOUT_S, agent_port=port)
+            unasked = poll_zone([one.url], SESSION, TIMEOUT_S)
+    assert found.machines == {one.url: HostFacts(), two.url: dead}
     assert [answer.failure for answer in found.answers] == [None] * 3
     assert unasked.machines == {}
 
@@ -69,18 +69,18 @@ def test_agents_are_polled_together_with_oned() -> None:
 )
 def test_invalid_or_stale_agent_status_is_ignored(text: str, code: int) -> None:
     with agent("127.0.0.1", 0, text, code) as server:
-        assert ask_agent("127.0.0.1", server.port, TIMEOUT_S) is None
+        assert poll_agent("127.0.0.1", server.port, TIMEOUT_S) is None
     with agent("127.0.0.1", 0, status(age=client.AGENT_MAX_AGE - 1)) as server:
-        assert ask_agent("127.0.0.1", server.port, TIMEOUT_S) is not None
+        assert poll_agent("127.0.0.1", server.port, TIMEOUT_S) is not None
 
 
 def test_unreachable_agent_returns_no_status() -> None:
-    assert ask_agent("127.0.0.1", free_port(), TIMEOUT_S) is None
-    assert ask_agent("", free_port(), TIMEOUT_S) is None
-    assert ask_agent("no-such-host.invalid", 1, TIMEOUT_S) is None
+    assert poll_agent("127.0.0.1", free_port(), TIMEOUT_S) is None
+    assert poll_agent("", free_port(), TIMEOUT_S) is None
+    assert poll_agent("no-such-host.invalid", 1, TIMEOUT_S) is None
     with black_hole() as url:
         start = time.monotonic()
-        assert ask_agent("127.0.0.1", int(url.split(":")[2].split("/")[0]), 0.3) is None
+        assert poll_agent("127.0.0.1", int(url.split(":")[2].split("/")[0]), 0.3) is None
         assert 0.2 < time.monotonic() - start < TIMEOUT_S / 2
 
 
@@ -99,7 +99,7 @@ def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clo
         agent("127.0.0.1", port, status()),
     ):
         urls += [one.url, two.url, three.url, four.url, five.url]
-        first = look([four.url, one.url], SESSION, 5.0, agent_port=port if agents else 0)
+        first = poll_zone([four.url, one.url], SESSION, 5.0, agent_port=port if agents else 0)
         again = poll_again(first, SESSION, 5.0)
         assert clock.now == 5.0
         # Three requests per sample to each responsive server, and one in total to each unresponsive one.
@@ -109,7 +109,7 @@ def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clo
     assert {answer.endpoint for answer in again.earlier} == {one.url, two.url, three.url}
     silent = {answer.endpoint for answer in again.answers if answer.failure}
     assert silent == {four.url, five.url}
-    assert again.machines == first.machines == ({one.url: MachineFacts()} if agents else {})
+    assert again.machines == first.machines == ({one.url: HostFacts()} if agents else {})
 
 
 def test_second_sample_waits_for_the_sample_gap(clock: Clock) -> None:
@@ -122,7 +122,7 @@ def test_second_sample_waits_for_the_sample_gap(clock: Clock) -> None:
     urls: list[str] = []
     with oned(0, 3, urls, before=raft) as one:
         urls += [one.url]
-        poll_again(look([one.url], SESSION, TIMEOUT_S), SESSION, TIMEOUT_S)
+        poll_again(poll_zone([one.url], SESSION, TIMEOUT_S), SESSION, TIMEOUT_S)
     assert times == [0.0, client.SAMPLE_GAP]
 
 
@@ -131,7 +131,7 @@ def test_first_response_is_kept_if_second_sample_times_out(clock: Clock) -> None
     delay = [0.0]
     with oned(0, 3, urls) as one, oned(1, 2, urls, before=lambda _body: clock.delay(delay[0])) as two:
         urls += [one.url, two.url]
-        first = look(urls, SESSION, 2.0)
+        first = poll_zone(urls, SESSION, 2.0)
         delay[0] = 9.0
         again = poll_again(first, SESSION, 2.0)
         assert clock.now == pytest.approx(client.SAMPLE_GAP + 2.0)
@@ -148,14 +148,14 @@ def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.
     with oned(0, 3, urls) as one:
         with oned(1, 2, urls) as two:
             urls += [one.url, two.url]
-            first = look(urls, SESSION, TIMEOUT_S)
+            first = poll_zone(urls, SESSION, TIMEOUT_S)
         again = poll_again(first, SESSION, TIMEOUT_S)
     failure = again.answers[1].failure
     assert failure is not None and failure.kind is FailureKind.REFUSED
 
 
 def test_second_sample_is_skipped_if_no_server_responded(clock: Clock) -> None:
-    first = look([f"http://127.0.0.1:{free_port()}/RPC2"], SESSION, 1.0)
+    first = poll_zone([f"http://127.0.0.1:{free_port()}/RPC2"], SESSION, 1.0)
     assert poll_again(first, SESSION, 1.0) is first
     assert clock.now == 0.0
 
@@ -168,6 +168,6 @@ def test_agent_poll_is_a_single_get_request() -> None:
         return 200, status()
 
     with Fake(handler) as server:
-        found = ask_agent("127.0.0.1", server.port, TIMEOUT_S)
+        found = poll_agent("127.0.0.1", server.port, TIMEOUT_S)
     assert found is not None and found.name == "fe1"
     assert seen == ["GET /status"]

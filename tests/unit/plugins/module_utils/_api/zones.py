@@ -4,11 +4,11 @@
 from __future__ import annotations
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
-    Answer,
     ExpectedServer,
     Failure,
     FailureKind,
     RaftStatus,
+    ServerResponse,
     ServerState,
     Zone,
     ZoneServer,
@@ -41,8 +41,8 @@ def up(
     index: int = 100,
     server_id: int | None = None,
     version: str | None = "6.10.5",
-) -> Answer:
-    return Answer(
+) -> ServerResponse:
+    return ServerResponse(
         endpoint(number),
         raft(number if server_id is None else server_id, state, term, index),
         of,
@@ -52,5 +52,5 @@ def up(
     )
 
 
-def down(number: int, kind: FailureKind = FailureKind.REFUSED) -> Answer:
-    return Answer(endpoint(number), failure=Failure(kind, "connection refused"))
+def down(number: int, kind: FailureKind = FailureKind.REFUSED) -> ServerResponse:
+    return ServerResponse(endpoint(number), failure=Failure(kind, "connection refused"))

@@ -153,7 +153,7 @@ class Scene:
         return [build_host(name, self.address[name], parts, self.results[name]) for name, parts in self.groups.items()]
 
     def zone(self) -> dict[str, Any] | None:
-        return zone_judge.judge(self.answers, expected(3)).as_dict() if self.zone_known else None
+        return zone_judge.evaluate_zone(self.answers, expected(3)).as_dict() if self.zone_known else None
 
     def verdict(self) -> CloudHealth:
         return evaluate_cloud(self.cloud, self.machines(), self.zone(), NOW)

@@ -12,17 +12,17 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
-    Answer,
     Awaited,
     DatabaseState,
     ExpectedServer,
     Failure,
     FailureKind,
-    Held,
+    HostFacts,
     LogFacts,
-    MachineFacts,
     RaftStatus,
+    ServerResponse,
     ServerState,
+    StartDelay,
     Zone,
     ZoneServer,
     parse_raft,
@@ -34,9 +34,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import (
     CODES,
     Health,
-    Verdict,
+    ZoneHealth,
     authority,
-    judge,
+    evaluate_zone,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record
 
@@ -49,7 +49,7 @@ LOCAL = "http://localhost:2633/RPC2"
 DOUBLE = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endpoint(2))))
 
 # name: (answers, expected servers, state, leader, codes)
-SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | None, list[str]]] = {
+SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, str | None, list[str]]] = {
     "three healthy servers": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(3),
@@ -117,7 +117,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         [
             up(0, LEADER, Z3),
             up(1, FOLLOWER, Z3),
-            Answer(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "refused", 256)),
+            ServerResponse(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "refused", 256)),
         ],
         [],
         Health.DEGRADED,
@@ -128,7 +128,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         [
             up(0, LEADER, Z3),
             up(1, FOLLOWER, Z3),
-            Answer(endpoint(2), failure=Failure(FailureKind.HTTP, "HTTP status 404 Not Found")),
+            ServerResponse(endpoint(2), failure=Failure(FailureKind.HTTP, "HTTP status 404 Not Found")),
         ],
         [],
         Health.DEGRADED,
@@ -248,14 +248,14 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_quorum", "duplicate_entry", "server_unreachable", "even_servers"],
     ),
     "solo as installed": (
-        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
         ["single"],
     ),
     "solo with three hosts in the inventory": (
-        [Answer(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
+        [ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
         expected(3),
         Health.DEGRADED,
         "fe1",
@@ -271,7 +271,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_leader", "single"],
     ),
     "no server responds": (
-        [down(0), down(1), Answer(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "no", 256))],
+        [down(0), down(1), ServerResponse(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "no", 256))],
         expected(3),
         Health.NO_SERVICE,
         None,
@@ -317,7 +317,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_leader", "two_leaders", "candidate"],
     ),
     "unexpected hosts and no zone document": (
-        [down(0, FailureKind.UNREACHABLE), Answer(endpoint(1), raft(1, FOLLOWER))],
+        [down(0, FailureKind.UNREACHABLE), ServerResponse(endpoint(1), raft(1, FOLLOWER))],
         [ExpectedServer("fe1", endpoint(0))],
         Health.NO_SERVICE,
         None,
@@ -336,7 +336,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
             up(1, FOLLOWER, Z5, index=700, server_id=7),
             up(2, FOLLOWER, Z5, index=900, version="6.10.4"),
             up(3, SOLO, Z5, server_id=-1),
-            Answer(endpoint(4), failure=Failure(FailureKind.CREDENTIALS, "no", 256)),
+            ServerResponse(endpoint(4), failure=Failure(FailureKind.CREDENTIALS, "no", 256)),
         ],
         expected(4),
         Health.DEGRADED,
@@ -393,7 +393,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
     "a new host and the seed of a bootstrap": (
         [
             up(0, SOLO, Z2, server_id=-1, term=0, index=-1),
-            Answer(endpoint(1), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"),
+            ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"),
         ],
         [],
         Health.NO_SERVICE,
@@ -485,21 +485,21 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_quorum", "database_dead"],
     ),
     "a newly installed server with a dead database": (
-        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.NO_SERVICE,
         "localhost",
         ["leader_unable", "database_dead", "single"],
     ),
     "all databases are dead": (
-        [Answer(endpoint(0), raft(0, LEADER)), Answer(endpoint(1), raft(1, FOLLOWER))],
+        [ServerResponse(endpoint(0), raft(0, LEADER)), ServerResponse(endpoint(1), raft(1, FOLLOWER))],
         expected(2),
         Health.NO_SERVICE,
         None,
         ["no_zone", "database_dead", "disk_full"],
     ),
     "a leader that cannot read the zone": (
-        [Answer(endpoint(0), raft(0, LEADER)), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [ServerResponse(endpoint(0), raft(0, LEADER)), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
@@ -581,7 +581,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["two_leaders"],
     ),
     "a single server is down, and another host has the zone document": (
-        [down(0), Answer(endpoint(1), raft(-1, SOLO, 0, -1), Z1)],
+        [down(0), ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), Z1)],
         [],
         Health.NO_SERVICE,
         None,
@@ -602,7 +602,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["leader_unable", "database_dead", "single"],
     ),
     "a single server on a healthy host": (
-        [Answer(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
@@ -616,7 +616,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_quorum", "database_dead", "even_servers"],
     ),
     "a server without any response": (
-        [Answer(endpoint(0)), down(1)],
+        [ServerResponse(endpoint(0)), down(1)],
         expected(3),
         Health.NO_SERVICE,
         None,
@@ -665,7 +665,7 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
         ["no_quorum", "no_leader", "solo_with_others", "database_dead", "server_unreachable", "even_servers"],
     ),
     "solo, and a peer without any response": (
-        [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), Answer(endpoint(1))],
+        [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), ServerResponse(endpoint(1))],
         [],
         Health.NO_SERVICE,
         None,
@@ -715,19 +715,21 @@ SITUATIONS: dict[str, tuple[list[Answer], list[ExpectedServer], Health, str | No
     ),
 }
 
-FINE = MachineFacts(disk_free=5 * 2**30, disk_total=10 * 2**30, log=LogFacts(1, 100, 100), credentials="a")
+FINE = HostFacts(disk_free=5 * 2**30, disk_total=10 * 2**30, log=LogFacts(1, 100, 100), credentials="a")
 DEAD = replace(FINE, database=DatabaseState.DEAD, database_detail="Connection refused")
 REFUSES = replace(FINE, database=DatabaseState.REFUSES_WRITES)
 FULL = replace(FINE, disk_free=3 * 2**20)
 OTHER = replace(FINE, credentials="b")
 SKIPPED = replace(FINE, log=LogFacts(1, 100, 100, (54,), 1))
-ELECTION = Held(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
-LONELY = Held(Awaited.MAJORITY, "Waiting for a quorum to verify unapplied record 101: fe2 and fe3 do not respond.")
+ELECTION = StartDelay(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
+LONELY = StartDelay(
+    Awaited.MAJORITY, "Waiting for a quorum to verify unapplied record 101: fe2 and fe3 do not respond."
+)
 GAPS = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 70)), 31))
 STANDS = replace(FINE, log=LogFacts(1, 100, 95, tuple(range(96, 101)), 5))
 
 
-def machines(*found: MachineFacts | None) -> dict[str, MachineFacts]:
+def machines(*found: HostFacts | None) -> dict[str, HostFacts]:
     return {endpoint(number): facts for number, facts in enumerate(found) if facts is not None}
 
 
@@ -801,9 +803,9 @@ BESIDE: dict[str, dict[str, Any]] = {
 }
 
 
-def judged(name: str, answers: list[Answer] | None = None) -> Verdict:
+def judged(name: str, answers: list[ServerResponse] | None = None) -> ZoneHealth:
     """Evaluate a named situation, optionally with its responses in another order."""
-    return judge(answers or SITUATIONS[name][0], SITUATIONS[name][1], **BESIDE.get(name, {}))
+    return evaluate_zone(answers or SITUATIONS[name][0], SITUATIONS[name][1], **BESIDE.get(name, {}))
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
@@ -865,7 +867,7 @@ def test_problem_codes_in_source_match_declared_codes() -> None:
     assert used == set(CODES)
 
 
-def _readable(verdict: Verdict) -> None:
+def _readable(verdict: ZoneHealth) -> None:
     assert verdict.sentence[0].isupper() and verdict.sentence.endswith((".", ")"))
     for problem in verdict.problems:
         assert problem.sentence.endswith(".") and "  " not in problem.sentence and "None" not in problem.sentence
@@ -875,18 +877,18 @@ def _readable(verdict: Verdict) -> None:
 
 def test_two_leaders_problem_names_the_stale_leader() -> None:
     answers = SITUATIONS["an old leader and a new one"][0]
-    (problem,) = judge(answers).problems
+    (problem,) = evaluate_zone(answers).problems
     assert problem.server == "fe1"
     assert "fe1 is a stale leader from term 5: fe2 is the leader in term 6." in problem.sentence
 
 
 def test_healthy_zone_has_the_expected_summary() -> None:
-    verdict = judge(SITUATIONS["three healthy servers"][0])
+    verdict = evaluate_zone(SITUATIONS["three healthy servers"][0])
     assert verdict.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
 
 
 def test_report_includes_quorum_term_index_and_lag() -> None:
-    verdict = judge([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
+    verdict = evaluate_zone([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
     assert (verdict.quorum, verdict.answering, verdict.following) == (2, 2, 2)
     assert (verdict.term, verdict.index, verdict.leader_id, verdict.leader_endpoint) == (5, 120, 0, endpoint(0))
     assert verdict.as_dict()["leader"] == {"name": "fe1", "id": 0, "endpoint": endpoint(0)}
@@ -899,12 +901,12 @@ def test_report_includes_quorum_term_index_and_lag() -> None:
 
 def test_lag_limit_is_configurable() -> None:
     answers = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
-    assert judge(answers, max_lag=10).healthy
-    assert judge(answers, max_lag=9).codes() == ("lagging",)
+    assert evaluate_zone(answers, max_lag=10).healthy
+    assert evaluate_zone(answers, max_lag=9).codes() == ("lagging",)
 
 
 def test_running_non_member_gets_advice_to_stop_oned() -> None:
-    verdict = judge([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
+    verdict = evaluate_zone([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
     problem = next(item for item in verdict.problems if item.code == "server_missing")
     assert "although it runs as leader in term 4" in problem.sentence
     assert problem.next_step.startswith("Stop oned on fe3")
@@ -916,11 +918,11 @@ def test_removed_server_that_still_leads_is_reported(fixtures: Path) -> None:
 
     left = zone(3, ids=(0, 2))
     answers = [
-        Answer(endpoint(0), status("ob1"), left, "6.10.5"),
-        Answer(endpoint(1), status("ob2"), left, "6.10.5"),
-        Answer(endpoint(2), status("ob3"), left, "6.10.5"),
+        ServerResponse(endpoint(0), status("ob1"), left, "6.10.5"),
+        ServerResponse(endpoint(1), status("ob2"), left, "6.10.5"),
+        ServerResponse(endpoint(2), status("ob3"), left, "6.10.5"),
     ]
-    verdict = judge(answers, expected(3))
+    verdict = evaluate_zone(answers, expected(3))
     assert verdict.state == Health.NO_SERVICE
     (problem,) = [item for item in verdict.problems if item.code == "no_leader"]
     assert problem is verdict.problems[0]
@@ -929,15 +931,15 @@ def test_removed_server_that_still_leads_is_reported(fixtures: Path) -> None:
 
 
 def test_removed_follower_is_not_reported_as_leader() -> None:
-    verdict = judge([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
+    verdict = evaluate_zone([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
     assert verdict.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
 
 
 def test_first_polled_server_wins_among_equal_zone_documents() -> None:
     """Three freshly installed hosts are three single-server zones. The report is about the first one polled."""
-    fresh = [Answer(endpoint(number), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5") for number in range(3)]
-    assert judge(fresh, expected(3)).leader == "fe1"
-    assert judge(fresh[::-1], expected(3)).leader == "fe3"
+    fresh = [ServerResponse(endpoint(number), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5") for number in range(3)]
+    assert evaluate_zone(fresh, expected(3)).leader == "fe1"
+    assert evaluate_zone(fresh[::-1], expected(3)).leader == "fe3"
 
 
 def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) -> None:
@@ -948,17 +950,19 @@ def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) ->
     stale = parse_zone(read("ha3-cut.zone.info.cut.ex-leader.payload.xml"))
     ends = [server.endpoint for server in document.servers]
     during = [
-        Answer(ends[0], parse_raft(read("ha3-cut.raftstatus.cut.ex-leader.payload.xml")), stale, "6.10.5"),
-        Answer(ends[1], parse_raft(read("ha3-cut.raftstatus.cut.new-leader.payload.xml")), document, "6.10.5"),
-        Answer(ends[2], parse_raft(read("ha3-cut.raftstatus.returned.fe3.payload.xml")), document, "6.10.5"),
+        ServerResponse(ends[0], parse_raft(read("ha3-cut.raftstatus.cut.ex-leader.payload.xml")), stale, "6.10.5"),
+        ServerResponse(ends[1], parse_raft(read("ha3-cut.raftstatus.cut.new-leader.payload.xml")), document, "6.10.5"),
+        ServerResponse(ends[2], parse_raft(read("ha3-cut.raftstatus.returned.fe3.payload.xml")), document, "6.10.5"),
     ]
-    verdict = judge(during)
+    verdict = evaluate_zone(during)
     assert (verdict.state, verdict.leader, verdict.codes()) == (Health.DEGRADED, "fe2", ("two_leaders",))
     after = [
-        Answer(end, parse_raft(read(f"ha3-cut.raftstatus.returned.fe{number}.payload.xml")), document, "6.10.5")
+        ServerResponse(end, parse_raft(read(f"ha3-cut.raftstatus.returned.fe{number}.payload.xml")), document, "6.10.5")
         for number, end in enumerate(ends, 1)
     ]
-    assert judge(after).sentence == "Zone OpenNebula is healthy: fe2 leads 3 of 3 servers in term 17 at index 761."
+    assert (
+        evaluate_zone(after).sentence == "Zone OpenNebula is healthy: fe2 leads 3 of 3 servers in term 17 at index 761."
+    )
 
 
 @pytest.mark.parametrize(
@@ -971,59 +975,61 @@ def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) ->
 )
 def test_recorded_server_id_mismatches_are_reported(fixtures: Path, recording: str, code: str) -> None:
     status = parse_raft((fixtures / "zone" / f"{recording}.raftstatus.payload.xml").read_text())
-    verdict = judge(
+    verdict = evaluate_zone(
         [
             up(0, LEADER, Z3, term=39, index=387),
             up(1, FOLLOWER, Z3, term=39, index=387),
-            Answer(endpoint(2), status, Z3, "6.10.5"),
+            ServerResponse(endpoint(2), status, Z3, "6.10.5"),
         ]
     )
     assert code in verdict.codes()
     assert verdict.state == Health.DEGRADED
 
 
-def recorded_zone(fixtures: Path, *names: str) -> list[Answer]:
+def recorded_zone(fixtures: Path, *names: str) -> list[ServerResponse]:
     """Load recorded Raft statuses as the responses of a three-server zone."""
     return [
-        Answer(endpoint(number), parse_raft((fixtures / "zone" / f"{name}.payload.xml").read_text()), Z3, "6.10.5")
+        ServerResponse(
+            endpoint(number), parse_raft((fixtures / "zone" / f"{name}.payload.xml").read_text()), Z3, "6.10.5"
+        )
         for number, name in enumerate(names)
     ]
 
 
 def test_recorded_partitioned_follower_is_reported_as_a_candidate(fixtures: Path) -> None:
     end = [f"ha3-lag.raftstatus.end.fe{n}" for n in (1, 2, 3)]
-    assert judge(recorded_zone(fixtures, *end)).healthy
+    assert evaluate_zone(recorded_zone(fixtures, *end)).healthy
     answers = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
-    verdict = judge(answers, max_lag=20, earlier=answers)
+    verdict = evaluate_zone(answers, max_lag=20, earlier=answers)
     assert [(item.code, item.server) for item in verdict.problems] == [("candidate", "fe3")]
     # The follower's log ends at 791, and the leader's may begin after that.
     facts = {endpoint(0): replace(FINE, log=LogFacts(792, 812, 812))}
-    assert "out_of_window" in judge(answers, earlier=answers, machines=facts).codes()
+    assert "out_of_window" in evaluate_zone(answers, earlier=answers, machines=facts).codes()
 
 
 def test_recorded_follower_outside_the_log_window_is_reported(fixtures: Path) -> None:
     (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
     lost = replace(follower, endpoint=endpoint(2))
 
-    def zone_at(index: int) -> list[Answer]:
+    def zone_at(index: int) -> list[ServerResponse]:
         return [up(0, LEADER, Z3, term=41, index=index), up(1, FOLLOWER, Z3, term=41, index=index), lost]
 
-    assert judge(zone_at(730), earlier=zone_at(730)).codes() == ("lagging",)
-    assert judge(zone_at(731), earlier=zone_at(730)).codes() == ("out_of_window",)
-    assert judge(zone_at(731)).codes() == ("lagging",)
+    assert evaluate_zone(zone_at(730), earlier=zone_at(730)).codes() == ("lagging",)
+    assert evaluate_zone(zone_at(731), earlier=zone_at(730)).codes() == ("out_of_window",)
+    assert evaluate_zone(zone_at(731)).codes() == ("lagging",)
 
 
 def test_recorded_candidate_with_zero_commit_index_causes_no_extra_problem(fixtures: Path) -> None:
     """The candidate has a long log but reports COMMIT 0, which must not cause a problem of its own."""
     (candidate,) = recorded_zone(fixtures, "ha3-noleader.zone.raftstatus")
     assert candidate.raft is not None and candidate.raft.commit == 0
-    verdict = judge([candidate, down(1), down(2)])
+    verdict = evaluate_zone([candidate, down(1), down(2)])
     assert verdict.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
 
 
 def test_recorded_leader_without_quorum_is_reported(fixtures: Path) -> None:
     (leader,) = recorded_zone(fixtures, "ha3-down2.zone.raftstatus.leader-alone")
-    verdict = judge([leader, down(1), down(2)])
+    verdict = evaluate_zone([leader, down(1), down(2)])
     assert (verdict.state, verdict.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
 
 
@@ -1031,7 +1037,7 @@ def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None
     """Term and commit index are 0 in solo mode, both as installed and after servers were added."""
     for name in ("solo", "solo1"):
         (solo,) = recorded_zone(fixtures, f"{name}.zone.raftstatus")
-        assert "unfinished_bootstrap" in judge([solo, down(1), down(2)]).codes()
+        assert "unfinished_bootstrap" in evaluate_zone([solo, down(1), down(2)]).codes()
 
 
 def test_recorded_follower_with_different_credentials_is_reported(fixtures: Path) -> None:
@@ -1042,8 +1048,8 @@ def test_recorded_follower_with_different_credentials_is_reported(fixtures: Path
         up(1, FOLLOWER, Z3, term=41, index=730),
         replace(follower, endpoint=endpoint(2)),
     ]
-    assert judge(answers).healthy
-    assert judge(answers, machines=machines(FINE, FINE, OTHER)).codes() == ("credentials_differ",)
+    assert evaluate_zone(answers).healthy
+    assert evaluate_zone(answers, machines=machines(FINE, FINE, OTHER)).codes() == ("credentials_differ",)
 
 
 EMPTY_LOG = replace(FINE, log=LogFacts(0, 0, 0))
@@ -1076,20 +1082,20 @@ EMPTY_LOG = replace(FINE, log=LogFacts(0, 0, 0))
     ],
 )
 def test_bootstrap_is_resumable_only_while_all_logs_are_empty(
-    own: RaftStatus, other: RaftStatus | None, facts: dict[str, MachineFacts], code: str
+    own: RaftStatus, other: RaftStatus | None, facts: dict[str, HostFacts], code: str
 ) -> None:
-    second = down(1, FailureKind.TIMEOUT) if other is None else Answer(endpoint(1), other, Z3)
-    verdict = judge([Answer(endpoint(0), own, Z3), second, down(2)], machines=facts)
+    second = down(1, FailureKind.TIMEOUT) if other is None else ServerResponse(endpoint(1), other, Z3)
+    verdict = evaluate_zone([ServerResponse(endpoint(0), own, Z3), second, down(2)], machines=facts)
     assert {item.code for item in verdict.problems if item.server == "fe1"} - {"agent_silent"} == {code}
 
 
 def test_solo_server_of_another_zone_is_not_divergence() -> None:
     answers = [
-        Answer(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
-        Answer(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
+        ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
+        ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
         down(2),
     ]
-    assert "unfinished_bootstrap" in judge(answers).codes()
+    assert "unfinished_bootstrap" in evaluate_zone(answers).codes()
 
 
 REIGN = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)]
@@ -1113,14 +1119,14 @@ REIGN = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOL
         ([], ()),
     ],
 )
-def test_stalled_log_is_detected_across_two_polls(first: list[Answer], codes: tuple[str, ...]) -> None:
+def test_stalled_log_is_detected_across_two_polls(first: list[ServerResponse], codes: tuple[str, ...]) -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)]
-    assert judge(now, earlier=first).codes() == codes
+    assert evaluate_zone(now, earlier=first).codes() == codes
 
 
 def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, term=6, index=90)]
-    assert judge(now, earlier=REIGN).codes() == ()
+    assert evaluate_zone(now, earlier=REIGN).codes() == ()
 
 
 @pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
@@ -1128,43 +1134,43 @@ def test_follower_is_outside_the_log_window_once_its_last_record_is_purged(oldes
     """To replicate a record, the leader must still have the preceding one to compare."""
     answers = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
     facts = machines(replace(FINE, log=LogFacts(oldest, 900, 900)), FINE, FINE)
-    assert judge(answers, machines=facts).codes() == (code,)
+    assert evaluate_zone(answers, machines=facts).codes() == (code,)
 
 
 def test_lag_is_reported_above_the_default_limit() -> None:
     for index, codes in ((100, ()), (99, ("lagging",))):
         answers = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
-        assert judge(answers).codes() == codes
+        assert evaluate_zone(answers).codes() == codes
 
 
 @pytest.mark.parametrize(("count", "said"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
 def test_skipped_records_are_counted_and_first_five_listed(count: int, said: str) -> None:
     answers = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
     gaps = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
-    (problem,) = judge(answers, machines=machines(FINE, FINE, gaps)).problems
+    (problem,) = evaluate_zone(answers, machines=machines(FINE, FINE, gaps)).problems
     assert problem.server == "fe3" and said in problem.sentence
 
 
 def test_zone_document_of_the_newest_leader_or_log_is_authoritative() -> None:
     old, new = zone(2), zone(3)
     # The newest leader wins, even if a stale leader's log is longer and ends in a later term.
-    stale = Answer(endpoint(0), replace(raft(0, LEADER, 5, 900), log_term=5), old)
-    fresh = Answer(endpoint(1), replace(raft(1, LEADER, 6, 800), log_term=4), new)
+    stale = ServerResponse(endpoint(0), replace(raft(0, LEADER, 5, 900), log_term=5), old)
+    fresh = ServerResponse(endpoint(1), replace(raft(1, LEADER, 6, 800), log_term=4), new)
     assert authority([stale, fresh]) is fresh
     assert authority([fresh, stale]) is fresh
     # Without a leader, the most recent log wins, not the term, which only counts election attempts.
-    asking = Answer(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
-    longer = Answer(endpoint(1), replace(raft(1, CANDIDATE, 7, 800), log_term=5), new)
+    asking = ServerResponse(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
+    longer = ServerResponse(endpoint(1), replace(raft(1, CANDIDATE, 7, 800), log_term=5), new)
     assert authority([asking, longer]) is longer
     # A zone document without servers is the last choice.
-    nobody = Answer(endpoint(0), raft(0, LEADER, 9, 900), EMPTY)
+    nobody = ServerResponse(endpoint(0), raft(0, LEADER, 9, 900), EMPTY)
     assert authority([nobody, asking]) is asking
     assert authority([nobody, down(1)]) is nobody
-    assert authority([Answer(endpoint(0), None, new), Answer(endpoint(1), raft(1, LEADER))]) is None
+    assert authority([ServerResponse(endpoint(0), None, new), ServerResponse(endpoint(1), raft(1, LEADER))]) is None
 
 
 def test_health_result_is_immutable() -> None:
-    verdict = judge(SITUATIONS["three healthy servers"][0])
+    verdict = evaluate_zone(SITUATIONS["three healthy servers"][0])
     with pytest.raises(AttributeError):
         verdict.serving = False
     with pytest.raises(AttributeError):
@@ -1179,14 +1185,14 @@ def test_never_healthy_without_a_leader_backed_by_a_quorum() -> None:
     for _round in range(3_000):
         count = dice.randint(1, 7)
         document = zone(count)
-        answers: list[Answer] = []
+        answers: list[ServerResponse] = []
         for number in range(count):
             if dice.random() < 0.15:
                 answers.append(down(number, dice.choice(list(FailureKind))))
             else:
                 state = dice.choice((FOLLOWER, FOLLOWER, FOLLOWER, LEADER, CANDIDATE, SOLO))
                 answers.append(up(number, state, document, term=dice.randint(5, 6), index=dice.randint(99, 101)))
-        verdict = judge(answers)
+        verdict = evaluate_zone(answers)
         _readable(verdict)
         held = any(
             sum(

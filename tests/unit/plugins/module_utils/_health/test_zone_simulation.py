@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.problems import CODES
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import judge
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
 from tests.support.simulator import oracle, world
 from tests.support.simulator.run import Case, Score, case, caught, differences, faults, run, verdict_on
@@ -59,24 +59,33 @@ def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> No
         if isinstance(node, ast.Import | ast.ImportFrom)
         for alias in (*node.names, ast.alias(str(getattr(node, "module", ""))))
     }
-    assert not names & {"responses", "Answer", "Asked", "judge", "zone_evaluation", "problems", "client", "run"}
+    assert not names & {
+        "responses",
+        "ServerResponse",
+        "Asked",
+        "evaluate_zone",
+        "zone_evaluation",
+        "problems",
+        "client",
+        "run",
+    }
 
 
 def a_case(state: str) -> Case:
-    return next(item for item in map(case, range(500)) if verdict_on(item, judge).state.value == state)
+    return next(item for item in map(case, range(500)) if verdict_on(item, evaluate_zone).state.value == state)
 
 
 def test_faulty_evaluation_is_detected() -> None:
     """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
     item = a_case("degraded")
-    verdict = verdict_on(item, judge)
+    verdict = verdict_on(item, evaluate_zone)
     assert not faults(item, verdict)
     silent = replace(verdict, problems=())
     assert differences(item, silent)[0] == item.truth.must
     other = a_case("no_service")
-    invented = replace(verdict, problems=verdict_on(other, judge).problems)
+    invented = replace(verdict, problems=verdict_on(other, evaluate_zone).problems)
     assert any(differences(item, invented))
-    hopeful = replace(verdict_on(other, judge), state=verdict_on(a_case("healthy"), judge).state)
+    hopeful = replace(verdict_on(other, evaluate_zone), state=verdict_on(a_case("healthy"), evaluate_zone).state)
     assert any("healthy" in fault for fault in faults(other, hopeful))
     assert caught([item], lambda *_arguments, **_named: silent)
-    assert not caught([item, other], judge)
+    assert not caught([item, other], evaluate_zone)

@@ -30,7 +30,7 @@ def clashes(found: list[ports.Claim]) -> list[tuple[str, str, int]]:
 
 @pytest.mark.parametrize("port", of_every("ports"), ids=lambda port: f"{port.role}-{port.number}")
 def test_every_port_has_valid_groups_sources_and_listener(port: ports.Port) -> None:
-    places = {ports.ALL, ports.OWN, ports.FLOATING, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
+    places = {ports.ALL, ports.OWN, ports.VIRTUAL_IP, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
     assert port.listens in places
     assert set(port.groups) <= set(ports.GROUPS) and port.groups
     assert port.sources

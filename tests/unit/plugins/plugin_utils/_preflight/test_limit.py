@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import limit_faults
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 
 CLOUD = {
     "fe1": ["frontends", "sunstones"],
@@ -30,12 +30,12 @@ FRONTENDS = ["fe1", "fe2", "fe3"]
     ],
 )
 def test_valid_limits_pass(run: list[str]) -> None:
-    assert limit_faults(CLOUD, run) == []
+    assert check_limit(CLOUD, run) == []
 
 
 @pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
 def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
-    (fault,) = limit_faults(CLOUD, run)
+    (fault,) = check_limit(CLOUD, run)
     missing = ", ".join(name for name in FRONTENDS if name not in run)
     assert fault.sentence == (
         f"--limit is without {missing}: changes to one front-end depend on the state of all front-ends; "
@@ -44,10 +44,10 @@ def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
 
 
 def test_limit_with_a_node_must_include_the_front_ends() -> None:
-    (fault,) = limit_faults(CLOUD, ["n1", "web1"])
+    (fault,) = check_limit(CLOUD, ["n1", "web1"])
     assert fault.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
     assert fault.fix == "add them to the run, as in --limit 'n1,frontends'"
 
 
 def test_limit_check_ignores_an_inventory_without_front_ends() -> None:
-    assert limit_faults({"n1": ["nodes"]}, ["n1"]) == []
+    assert check_limit({"n1": ["nodes"]}, ["n1"]) == []

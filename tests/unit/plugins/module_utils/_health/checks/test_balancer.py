@@ -236,7 +236,7 @@ def test_up_count_covers_only_servers_that_should_be_up(fault: Break, does: str)
     scene = Scene()
     fault(scene)
     view = scene.view()
-    assert balancer.does(view, view.by_name["lb1"]) == does
+    assert balancer.summarize_state(view, view.by_name["lb1"]) == does
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import st
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeValues
 from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import Mount
 from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import NAMED
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import limit_faults
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 
 from ..clouds import Break, Fault, Scene, check, check_texts, fails, says
 from ..probing import ask
@@ -87,7 +87,7 @@ def test_run_advised_for_a_missing_mount_passes_the_limit_check() -> None:
     found = NAMED.search(problem.next_step)
     assert found is not None
     run = found[2].split()[1:] if found[2] else scene.groups
-    assert limit_faults(scene.groups, run) == []
+    assert check_limit(scene.groups, run) == []
 
 
 def test_messages_match_the_recorded_text(fixtures: Path) -> None:
@@ -103,13 +103,13 @@ def test_mount_is_found_in_mountinfo(fixtures: Path) -> None:
 
 
 def test_plain_directory_is_reported_as_not_mounted(tmp_path: Path) -> None:
-    answer = ask(storage.probe_share, path=str(tmp_path), sentinel=".sentinel", belongs_to="ours", owner=os.getuid())
+    answer = ask(storage.probe_storage, path=str(tmp_path), sentinel=".sentinel", belongs_to="ours", owner=os.getuid())
     assert (answer["mounted"], answer["failure"]) == (False, None)
 
 
 def on_a_mount(monkeypatch: pytest.MonkeyPatch, folder: Path, owner: int, fstype="nfs4", options=()) -> ProbeValues:
     monkeypatch.setattr(storage, "read_mounts", lambda: {str(folder): Mount(fstype, "10.0.0.1:/one", options)})
-    return ask(storage.probe_share, path=str(folder), sentinel=".sentinel", belongs_to="ours", owner=owner)
+    return ask(storage.probe_storage, path=str(folder), sentinel=".sentinel", belongs_to="ours", owner=owner)
 
 
 def test_storage_probe_reports_a_writable_mount_and_cleans_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,7 +5,7 @@ import pytest
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.filter.health_table import health_table
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import judge
+from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
 from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 
@@ -13,7 +13,7 @@ from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 def test_degraded_zone_report_has_the_expected_text() -> None:
     of = zone(3)
     answers = [up(0, ServerState.LEADER, of, index=1000), up(1, ServerState.FOLLOWER, of, index=998), down(2), down(3)]
-    verdict = judge(answers, expected(4)).as_dict()
+    verdict = evaluate_zone(answers, expected(4)).as_dict()
     assert health_table(verdict) == [
         (
             "Zone OpenNebula is degraded: fe1 leads 2 of 3 servers in term 5 at index 1000. fe3 "
@@ -37,13 +37,13 @@ def test_degraded_zone_report_has_the_expected_text() -> None:
 def test_a_healthy_zone_has_no_problems_below_its_table() -> None:
     of = zone(3)
     lines = health_table(
-        judge([up(0, ServerState.LEADER, of), *(up(i, ServerState.FOLLOWER, of) for i in (1, 2))]).as_dict()
+        evaluate_zone([up(0, ServerState.LEADER, of), *(up(i, ServerState.FOLLOWER, of) for i in (1, 2))]).as_dict()
     )
     assert len(lines) == 6
 
 
 def test_zone_without_responses_is_out_of_service() -> None:
-    assert health_table(judge([]).as_dict())[0].startswith("The zone is out of service")
+    assert health_table(evaluate_zone([]).as_dict())[0].startswith("The zone is out of service")
 
 
 def test_health_table_rejects_other_input() -> None:
