@@ -13,10 +13,11 @@ jobs:
   test:
     name: ansible-core ${{ matrix.ansible_core }}
     runs-on: ubuntu-latest
-    # The tests need root on Debian 12. --init reaps the daemons that they start.
+    # The tests need root on Debian 12. --init reaps the daemons that they start, and
+    # --privileged lets them create network namespaces, mounts and nftables rules.
     container:
       image: python:${{ matrix.python }}-bookworm
-      options: --init
+      options: --init --privileged
     timeout-minutes: 90
     strategy:
       fail-fast: false
