@@ -1,4 +1,4 @@
-"""The README's commands for "your own machines", typed in order into a fresh copy of the repository."""
+"""The README's deployment commands, typed in order into a fresh copy of the repository."""
 
 import os
 import re
@@ -20,7 +20,7 @@ EDITOR = 'editor() { for file; do cp "$EDITED/${file##*/}" "$file"; done; }'
 
 
 def readme_commands():
-    section = (ROOT / "README.md").read_text().partition("# On your own machines")[2]
+    section = (ROOT / "README.md").read_text().partition("# Deploy on your own hosts")[2]
     return re.findall(r"^\$ (.+)", section.split("```")[1], re.MULTILINE)
 
 
