@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable, Iterable, Mapping
-from pathlib import Path
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation as zone_judge
@@ -15,9 +13,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.balancer 
 from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation import CloudHealth, evaluate_cloud
 from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_view import View
 from ansible_collections.nebula.ha.plugins.module_utils._health.model import Cloud, Host, build_host
+from ansible_collections.nebula.ha.plugins.module_utils._health.problems import Kind
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 
 from .._api.zones import expected, up, zone
+from .messages import assert_well_formed, group_hosts, list_unused_steps
 
 NOW = 1_800_000_000.0
 DAY = 86400
@@ -228,42 +228,39 @@ def login(step: str, *names: str, interface: str = "sunstone") -> Break:
 
 # -- assertions --------------------------------------------------------------------------------------------------------
 
-# The injected fault, then the expected codes, cloud state, and name, state and status text of an affected host.
-Fault = tuple[Break, list[str], str, tuple[str, str, str]]
+
+class Case(NamedTuple):
+    """A change to the healthy cloud, and the health report that it must produce."""
+
+    inject: Break
+    # The affected hosts by problem code, in report order. None stands for a problem of the whole cloud.
+    problems: dict[str, list[str | None]]
+    state: str
+    # The name and state of one host, and a part of its status text.
+    host: tuple[str, str, str]
+    # Phrases that the messages or next steps contain: the cause, and what distinguishes the variants of a message.
+    phrases: Sequence[str] = ()
+
+    def evaluate(self) -> CloudHealth:
+        scene = Scene()
+        self.inject(scene)
+        return scene.verdict()
 
 
-def check(fault: Fault) -> None:
-    """Inject a fault and check the resulting status."""
-    breaks, codes, state, (name, machine_state, words) = fault
-    scene = Scene()
-    breaks(scene)
-    verdict = scene.verdict()
-    assert verdict.codes() == tuple(codes)
-    assert verdict.state.value == state
-    (about,) = [machine for machine in verdict.machines if machine.name == name]
-    assert (about.state, words in about.does) == (machine_state, True), about.does
-    for problem in verdict.problems:
-        assert problem.sentence.endswith("."), problem.sentence
-        assert problem.next_step
+def assert_reported(case: Case) -> None:
+    """Assert the cloud's state, its problems with their hosts, and that the terminal report shows each problem."""
+    health = case.evaluate()
+    assert list(group_hosts(health.as_dict()["problems"], "machine").items()) == list(case.problems.items())
+    assert (health.state.value, health.as_dict()["healthy"]) == (case.state, case.state == "healthy")
+    name, state, status = case.host
+    (affected,) = [item for item in health.machines if item.name == name]
+    assert (affected.state, status in affected.does) == (state, True), affected.does
+    assert_well_formed(health.as_dict(), cloud_lines(health.as_dict()), "machine")
+    text = "\n".join(f"{problem.sentence} {problem.next_step}" for problem in health.problems)
+    assert [phrase for phrase in case.phrases if phrase not in text] == [], text
 
 
-def check_texts(recorded: Path, faults: Mapping[str, Fault], codes: Iterable[str]) -> None:
-    """Check that the reports for these faults match the recorded text, and that each code has a fault."""
-    text = "\n".join(_told(name, breaks) for name, (breaks, *_expected) in faults.items())
-    if os.environ.get("WRITE_VERDICTS"):
-        recorded.write_text(text)
-    assert text.splitlines() == recorded.read_text().splitlines(), "if this is intended: WRITE_VERDICTS=1 pytest ..."
-    unseen = set(codes) - {code for _breaks, given, *_expected in faults.values() for code in given}
-    assert not unseen, "no fault produces these codes"
-
-
-def _told(fault: str, breaks: Break) -> str:
-    scene = Scene()
-    breaks(scene)
-    verdict = scene.verdict().as_dict()
-    marked = [
-        f"{item['name']} as {part['part']}" for item in verdict["machines"] for part in item["parts"] if part["marked"]
-    ]
-    keys = ("healthy", "web", "api", "reads", "flow", "gate", "address", "host", "leader", "holder", "asked")
-    own = {key: verdict[key] for key in (*keys, "answered")}
-    return "\n".join([f"== {fault}", *cloud_lines(verdict), f"marked: {', '.join(marked)}", str(own), ""])
+def assert_catalog_is_covered(cases: Mapping[str, Case], catalog: Mapping[str, Kind]) -> None:
+    """Assert that the cases produce every problem code of a catalog, with each of its next steps."""
+    problems = [problem for case in cases.values() for problem in case.evaluate().as_dict()["problems"]]
+    assert list_unused_steps(catalog, problems) == []

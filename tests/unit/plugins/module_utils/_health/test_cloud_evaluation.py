@@ -173,3 +173,13 @@ def test_status_serializes_to_plain_values() -> None:
         "does": "serves the web UI",
         "marked": False,
     }
+
+
+def test_cloud_json_marks_the_leader_and_the_vip_holder_and_counts_responses() -> None:
+    scene = Scene()
+    scene.unreachable("node2")
+    health = scene.verdict().as_dict()
+    marked = [(item["name"], part["part"]) for item in health["machines"] for part in item["parts"] if part["marked"]]
+    assert marked == [("fe1", "frontends"), ("lb1", "balancers")]
+    assert (health["address"], health["host"]) == ("10.0.0.100", "10.0.0.100")
+    assert (health["asked"], health["answered"]) == (9, 8)

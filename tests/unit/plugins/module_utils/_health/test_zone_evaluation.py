@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import ast
-import os
 import random
 from dataclasses import replace
 from pathlib import Path
@@ -30,6 +29,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
 )
 from ansible_collections.nebula.ha.plugins.module_utils._health import zone_checks
 from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation as judge_module
+from ansible_collections.nebula.ha.plugins.module_utils._health.problems import KINDS
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import health_lines
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import (
     CODES,
@@ -42,76 +42,80 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records i
 
 from tests.unit.plugins.module_utils._api.zones import down, endpoint, expected, raft, up, zone
 
+from .messages import assert_well_formed, group_hosts, list_unused_steps
+
 SOLO, CANDIDATE, FOLLOWER, LEADER = ServerState.SOLO, ServerState.CANDIDATE, ServerState.FOLLOWER, ServerState.LEADER
 Z1, Z2, Z3, Z4, Z5 = (zone(n) for n in (1, 2, 3, 4, 5))
 EMPTY = Zone(0, "OpenNebula", True, "", ())
 LOCAL = "http://localhost:2633/RPC2"
 DOUBLE = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endpoint(2))))
 
-# name: (answers, expected servers, state, leader, codes)
-SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, str | None, list[str]]] = {
+# The affected servers by problem code, in report order. None stands for a problem of the whole zone.
+Problems = dict[str, list[str | None]]
+# name: (responses, expected servers, state, leader, problems)
+SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, str | None, Problems]] = {
     "three healthy servers": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(3),
         Health.HEALTHY,
         "fe1",
-        [],
+        {},
     ),
     "a follower is down": (
         [up(0, FOLLOWER, Z3), up(1, LEADER, Z3), down(2)],
         expected(3),
         Health.DEGRADED,
         "fe2",
-        ["server_unreachable"],
+        {"server_unreachable": ["fe3"]},
     ),
     "only the leader responds": (
         [up(0, LEADER, Z3), down(1, FailureKind.TIMEOUT), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "server_unreachable"],
+        {"no_quorum": [None], "server_unreachable": ["fe2", "fe3"]},
     ),
     "an old leader and a new one": (
         [up(0, LEADER, Z3, term=5), up(1, LEADER, Z3, term=6), up(2, FOLLOWER, Z3, term=6)],
         [],
         Health.DEGRADED,
         "fe2",
-        ["two_leaders"],
+        {"two_leaders": ["fe1"]},
     ),
     "the old leader has the longer log": (
         [up(0, LEADER, Z3, term=5, index=200), up(1, LEADER, Z3, term=6), up(2, FOLLOWER, Z3, term=6)],
         [],
         Health.DEGRADED,
         "fe2",
-        ["two_leaders"],
+        {"two_leaders": ["fe1"]},
     ),
     "two leaders of one term": (
         [up(0, LEADER, Z3), up(1, LEADER, Z3), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "two_leaders", "server_unreachable"],
+        {"no_leader": ["fe1"], "two_leaders": ["fe2"], "server_unreachable": ["fe3"]},
     ),
     "no leader": (
         [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), up(2, FOLLOWER, Z3, version=None)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "candidate"],
+        {"no_leader": [None], "candidate": ["fe1"]},
     ),
     "a leader without followers": (
         [up(0, LEADER, Z3, term=5), up(1, CANDIDATE, Z3, term=6), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "candidate"],
+        {"no_leader": ["fe1"], "candidate": ["fe2", "fe3"]},
     ),
     "a partitioned candidate in a higher term than a leader with quorum": (
         [up(0, LEADER, Z3, term=5), up(1, FOLLOWER, Z3, term=5), up(2, CANDIDATE, Z3, term=9)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["candidate"],
+        {"candidate": ["fe3"]},
     ),
     "credentials differ": (
         [
@@ -122,7 +126,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.DEGRADED,
         "fe1",
-        ["credentials_refused"],
+        {"credentials_refused": ["fe3"]},
     ),
     "another service has the port": (
         [
@@ -133,149 +137,154 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.DEGRADED,
         "fe1",
-        ["server_unreachable"],
+        {"server_unreachable": ["fe3"]},
     ),
     "a partial upgrade": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.4")],
         [],
         Health.DEGRADED,
         "fe1",
-        ["version_differs"],
+        {"version_differs": ["fe3"]},
     ),
     "both followers differ from the leader's version": (
         [up(0, LEADER, Z3, version="6.10.5"), *(up(i, FOLLOWER, Z3, version="6.10.4") for i in (1, 2))],
         [],
         Health.DEGRADED,
         "fe1",
-        ["version_differs"],
+        {"version_differs": ["fe2", "fe3"]},
     ),
     "a wrong SERVER_ID": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, server_id=7)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["wrong_server_id"],
+        {"wrong_server_id": ["fe3"]},
     ),
     "one SERVER_ID twice": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, server_id=1)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["duplicate_server_id", "wrong_server_id"],
+        {"duplicate_server_id": ["fe2", "fe3"], "wrong_server_id": ["fe3"]},
     ),
     "a solo server in a working zone": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["diverged"],
+        {"diverged": ["fe3"]},
     ),
     "an interrupted bootstrap": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
         expected(3),
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "unfinished_bootstrap", "server_unreachable"],
+        {
+            "no_quorum": [None],
+            "no_leader": [None],
+            "unfinished_bootstrap": ["fe1"],
+            "server_unreachable": ["fe2", "fe3"],
+        },
     ),
     "a follower far behind": (
         [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=899), up(2, FOLLOWER, Z3, index=700)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["lagging"],
+        {"lagging": ["fe3"]},
     ),
     "four servers": (
         [up(0, LEADER, Z4), *(up(i, FOLLOWER, Z4) for i in (1, 2, 3))],
         [],
         Health.HEALTHY,
         "fe1",
-        ["even_servers"],
+        {"even_servers": [None]},
     ),
     "two of four servers are up": (
         [up(0, LEADER, Z4), up(1, FOLLOWER, Z4), down(2), down(3)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "server_unreachable", "even_servers"],
+        {"no_quorum": [None], "server_unreachable": ["fe3", "fe4"], "even_servers": [None]},
     ),
     "three of five servers are up": (
         [up(0, LEADER, Z5), up(1, FOLLOWER, Z5), up(2, FOLLOWER, Z5), down(3), down(4)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["server_unreachable"],
+        {"server_unreachable": ["fe4", "fe5"]},
     ),
     "disabled": (
         [up(0, LEADER, zone(3, enabled=False)), *(up(i, FOLLOWER, zone(3, enabled=False)) for i in (1, 2))],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["zone_disabled"],
+        {"zone_disabled": [None]},
     ),
     "a server that is not in the inventory": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(2),
         Health.DEGRADED,
         "fe1",
-        ["endpoint_unknown"],
+        {"endpoint_unknown": ["fe3"]},
     ),
     "an inventory host that is not in the zone": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3), down(3)],
         expected(4),
         Health.DEGRADED,
         "fe1",
-        ["server_missing"],
+        {"server_missing": ["fe4"]},
     ),
     "deleted from the zone and still running with its old document": (
         [up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3)],
         expected(3),
         Health.DEGRADED,
         "fe1",
-        ["server_missing", "even_servers"],
+        {"server_missing": ["fe3"], "even_servers": [None]},
     ),
     "a duplicate server entry": (
         [up(0, LEADER, DOUBLE), up(1, FOLLOWER, DOUBLE), up(2, FOLLOWER, DOUBLE)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["duplicate_entry", "even_servers"],
+        {"duplicate_entry": ["fe3"], "even_servers": [None]},
     ),
     "a duplicate entry has no second vote": (
         [up(0, LEADER, DOUBLE), down(1), up(2, FOLLOWER, DOUBLE)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "duplicate_entry", "server_unreachable", "even_servers"],
+        {"no_quorum": [None], "duplicate_entry": ["fe3"], "server_unreachable": ["fe2"], "even_servers": [None]},
     ),
     "solo as installed": (
         [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
-        ["single"],
+        {"single": ["localhost"]},
     ),
     "solo with three hosts in the inventory": (
         [ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
         expected(3),
         Health.DEGRADED,
         "fe1",
-        ["server_missing", "single"],
+        {"server_missing": ["fe1", "fe2", "fe3"], "single": ["fe1"]},
     ),
-    "a single server with Raft": ([up(0, LEADER, Z1)], [], Health.DEGRADED, "fe1", ["single"]),
-    "a single server in solo mode": ([up(0, SOLO, Z1, server_id=-1)], [], Health.DEGRADED, "fe1", ["single"]),
+    "a single server with Raft": ([up(0, LEADER, Z1)], [], Health.DEGRADED, "fe1", {"single": ["fe1"]}),
+    "a single server in solo mode": ([up(0, SOLO, Z1, server_id=-1)], [], Health.DEGRADED, "fe1", {"single": ["fe1"]}),
     "a single server in its warm-up": (
         [up(0, FOLLOWER, Z1, version=None)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "single"],
+        {"no_leader": [None], "single": ["fe1"]},
     ),
     "no server responds": (
         [down(0), down(1), ServerResponse(endpoint(2), failure=Failure(FailureKind.CREDENTIALS, "no", 256))],
         expected(3),
         Health.NO_SERVICE,
         None,
-        ["no_zone", "server_unreachable", "credentials_refused"],
+        {"no_zone": [None], "server_unreachable": ["fe1", "fe2"], "credentials_refused": ["fe3"]},
     ),
     "several versions at once": (
         [
@@ -288,14 +297,20 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.DEGRADED,
         "fe3",
-        ["version_differs", "server_unreachable"],
+        {"server_unreachable": ["fe5"], "version_differs": ["fe1"]},
     ),
     "solo with an unresponsive peer": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable", "even_servers"],
+        {
+            "no_quorum": [None],
+            "no_leader": [None],
+            "solo_with_others": ["fe1"],
+            "server_unreachable": ["fe2"],
+            "even_servers": [None],
+        },
     ),
     "two old leaders": (
         [
@@ -307,28 +322,35 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.DEGRADED,
         "fe3",
-        ["two_leaders"],
+        {"two_leaders": ["fe2", "fe1"]},
     ),
     "two leaders without followers": (
         [up(0, LEADER, Z3, term=4), up(1, LEADER, Z3, term=5), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "two_leaders", "candidate"],
+        {"no_leader": ["fe2"], "two_leaders": ["fe1"], "candidate": ["fe3"]},
     ),
     "unexpected hosts and no zone document": (
         [down(0, FailureKind.UNREACHABLE), ServerResponse(endpoint(1), raft(1, FOLLOWER))],
         [ExpectedServer("fe1", endpoint(0))],
         Health.NO_SERVICE,
         None,
-        ["no_zone", "server_unreachable"],
+        {"no_zone": [None], "server_unreachable": ["fe1"]},
+    ),
+    "a removed server still leads": (
+        [up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z2)],
+        expected(3),
+        Health.NO_SERVICE,
+        None,
+        {"no_leader": [None], "server_missing": ["fe3"], "even_servers": [None]},
     ),
     "a listed server was not polled": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["server_unreachable"],
+        {"server_unreachable": ["fe3"]},
     ),
     "many problems at once": (
         [
@@ -341,36 +363,36 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         expected(4),
         Health.DEGRADED,
         "fe1",
-        [
-            "diverged",
-            "wrong_server_id",
-            "credentials_refused",
-            "lagging",
-            "version_differs",
-            "endpoint_unknown",
-        ],
+        {
+            "diverged": ["fe4"],
+            "wrong_server_id": ["fe2"],
+            "credentials_refused": ["fe5"],
+            "lagging": ["fe2"],
+            "version_differs": ["fe3"],
+            "endpoint_unknown": ["fe5"],
+        },
     ),
-    "no server was polled": ([], [], Health.NO_SERVICE, None, ["no_zone"]),
+    "no server was polled": ([], [], Health.NO_SERVICE, None, {"no_zone": [None]}),
     "solo, and the others stopped with their records": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "diverged", "server_unreachable"],
+        {"no_quorum": [None], "no_leader": [None], "diverged": ["fe1"], "server_unreachable": ["fe2", "fe3"]},
     ),
     "solo, and another was elected once": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, CANDIDATE, Z3, version=None), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "diverged", "candidate", "server_unreachable"],
+        {"no_leader": [None], "diverged": ["fe1"], "server_unreachable": ["fe3"], "candidate": ["fe2"]},
     ),
     "solo after it was a member": (
         [up(0, SOLO, Z3, server_id=-1, term=4, index=-1), down(1), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "diverged", "server_unreachable"],
+        {"no_quorum": [None], "no_leader": [None], "diverged": ["fe1"], "server_unreachable": ["fe2", "fe3"]},
     ),
     "solo and others that started empty": (
         [
@@ -381,14 +403,14 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "unfinished_bootstrap", "candidate"],
+        {"no_leader": [None], "unfinished_bootstrap": ["fe1"], "candidate": ["fe2"]},
     ),
     "two copies of a zone that run solo": (
         [*(up(n, SOLO, Z3, server_id=-1, term=0, index=-1) for n in (0, 1)), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "diverged", "server_unreachable"],
+        {"no_leader": [None], "diverged": ["fe1", "fe2"], "server_unreachable": ["fe3"]},
     ),
     "a new host and the seed of a bootstrap": (
         [
@@ -398,168 +420,168 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "unfinished_bootstrap", "even_servers"],
+        {"no_leader": [None], "unfinished_bootstrap": ["fe1", "fe2"], "even_servers": [None]},
     ),
     "a candidate in both polls": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=9)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["candidate"],
+        {"candidate": ["fe3"]},
     ),
     "a candidate only in the second poll": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=6)],
         [],
         Health.HEALTHY,
         "fe1",
-        [],
+        {},
     ),
     "a stalled log": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["out_of_window"],
+        {"out_of_window": ["fe3"]},
     ),
     "a log that catches up": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=91)],
         [],
         Health.HEALTHY,
         "fe1",
-        [],
+        {},
     ),
     "a lagging log in an idle zone": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.HEALTHY,
         "fe1",
-        [],
+        {},
     ),
     "a stalled log within the leader's log window": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["lagging"],
+        {"lagging": ["fe3"]},
     ),
     "a log that ends before the leader's begins": (
         [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=790)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["out_of_window"],
+        {"out_of_window": ["fe3"]},
     ),
     "a stopped server whose log ends before the leader's begins": (
         [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), down(2)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["out_of_window", "server_unreachable"],
+        {"server_unreachable": ["fe3"], "out_of_window": ["fe3"]},
     ),
     "both followers' logs are stalled": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["no_quorum", "out_of_window"],
+        {"no_quorum": [None], "out_of_window": ["fe2", "fe3"]},
     ),
     "the leader's database is dead": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["leader_unable", "database_dead"],
+        {"leader_unable": ["fe1"], "database_dead": ["fe1"]},
     ),
     "a follower's database rejects writes": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["database_dead"],
+        {"database_dead": ["fe2"]},
     ),
     "both followers' databases are dead": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["no_quorum", "database_dead"],
+        {"no_quorum": [None], "database_dead": ["fe2", "fe3"]},
     ),
     "a newly installed server with a dead database": (
         [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.NO_SERVICE,
         "localhost",
-        ["leader_unable", "database_dead", "single"],
+        {"leader_unable": ["localhost"], "database_dead": ["localhost"], "single": ["localhost"]},
     ),
     "all databases are dead": (
         [ServerResponse(endpoint(0), raft(0, LEADER)), ServerResponse(endpoint(1), raft(1, FOLLOWER))],
         expected(2),
         Health.NO_SERVICE,
         None,
-        ["no_zone", "database_dead", "disk_full"],
+        {"no_zone": [None], "database_dead": ["fe1", "fe2"], "disk_full": ["fe2"]},
     ),
     "a leader that cannot read the zone": (
         [ServerResponse(endpoint(0), raft(0, LEADER)), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["no_document"],
+        {"no_document": ["fe1"]},
     ),
     "a full disk": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["disk_full"],
+        {"disk_full": ["fe2"]},
     ),
     "a skipped record on a follower": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["record_skipped"],
+        {"record_skipped": ["fe3"]},
     ),
     "many skipped records on the leader": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["record_skipped"],
+        {"record_skipped": ["fe1"]},
     ),
     "every database refuses a record": (
         [up(0, LEADER, Z3, version="6.10.0.1"), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.0.1")],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["record_refused", "version_differs"],
+        {"record_refused": [None], "version_differs": ["fe2"]},
     ),
     "a follower's database alone refuses a record": (
         [up(n, LEADER if n == 0 else FOLLOWER, Z3, version="6.10.0.1") for n in range(3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["record_skipped"],
+        {"record_skipped": ["fe3"]},
     ),
     "other credentials on one server": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["credentials_differ"],
+        {"credentials_differ": ["fe3"]},
     ),
     "other credentials on the leader": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["credentials_differ"],
+        {"credentials_differ": ["fe1"]},
     ),
     "other credentials on the only running follower": (
         [up(1, LEADER, Z3), up(0, FOLLOWER, Z3), down(2)],
         [],
         Health.DEGRADED,
         "fe2",
-        ["credentials_differ", "server_unreachable"],
+        {"server_unreachable": ["fe3"], "credentials_differ": ["fe1"]},
     ),
     "two leaders, the newer one with a follower": (
         [
@@ -571,147 +593,160 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "two_leaders", "candidate"],
+        {"no_leader": ["fe2"], "two_leaders": ["fe1"], "candidate": ["fe4", "fe5"]},
     ),
     "a leader in a newer term without followers": (
         [up(0, LEADER, Z3, term=9), up(1, LEADER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.DEGRADED,
         "fe2",
-        ["two_leaders"],
+        {"two_leaders": ["fe1"]},
     ),
     "a single server is down, and another host has the zone document": (
         [down(0), ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), Z1)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "server_unreachable", "single"],
+        {"no_quorum": [None], "no_leader": [None], "server_unreachable": ["fe1"], "single": ["fe1"]},
     ),
     "a single solo server with a dead database": (
         [up(0, SOLO, Z1, server_id=-1)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["leader_unable", "database_dead", "single"],
+        {"leader_unable": ["fe1"], "database_dead": ["fe1"], "single": ["fe1"]},
     ),
     "a single Raft server with a dead database": (
         [up(0, LEADER, Z1)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["leader_unable", "database_dead", "single"],
+        {"leader_unable": ["fe1"], "database_dead": ["fe1"], "single": ["fe1"]},
     ),
     "a single server on a healthy host": (
         [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
-        ["single"],
+        {"single": ["localhost"]},
     ),
     "the only follower's database is dead": (
         [up(0, LEADER, Z2), up(1, FOLLOWER, Z2)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["no_quorum", "database_dead", "even_servers"],
+        {"no_quorum": [None], "database_dead": ["fe2"], "even_servers": [None]},
     ),
     "a server without any response": (
         [ServerResponse(endpoint(0)), down(1)],
         expected(3),
         Health.NO_SERVICE,
         None,
-        ["no_zone", "server_unreachable"],
+        {"no_zone": [None], "server_unreachable": ["fe1", "fe2"]},
     ),
     "a host reports no credentials": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
         Health.HEALTHY,
         "fe1",
-        [],
+        {},
     ),
     "an inventory host was not polled": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         expected(4),
         Health.DEGRADED,
         "fe1",
-        ["server_missing"],
+        {"server_missing": ["fe4"]},
     ),
     "the leader of two servers has a dead database": (
         [up(0, LEADER, Z2), up(1, FOLLOWER, Z2)],
         [],
         Health.NO_SERVICE,
         "fe1",
-        ["leader_unable", "database_dead", "even_servers"],
+        {"leader_unable": ["fe1"], "database_dead": ["fe1"], "even_servers": [None]},
     ),
     "a candidate has a dead database": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["database_dead", "candidate"],
+        {"database_dead": ["fe3"], "candidate": ["fe3"]},
     ),
     "a log stalled by a dead database": (
         [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, index=90)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["database_dead", "lagging", "agent_silent"],
+        {"database_dead": ["fe3"], "lagging": ["fe3"], "agent_silent": ["fe1", "fe2"]},
     ),
     "solo, and the log of another cannot be read": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "solo_with_others", "database_dead", "server_unreachable", "even_servers"],
+        {
+            "no_quorum": [None],
+            "no_leader": [None],
+            "solo_with_others": ["fe1"],
+            "database_dead": ["fe2"],
+            "server_unreachable": ["fe2"],
+            "even_servers": [None],
+        },
     ),
     "solo, and a peer without any response": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), ServerResponse(endpoint(1))],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable", "even_servers"],
+        {
+            "no_quorum": [None],
+            "no_leader": [None],
+            "solo_with_others": ["fe1"],
+            "server_unreachable": ["fe2"],
+            "even_servers": [None],
+        },
     ),
     "solo with two unresponsive peers": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), *(down(n, FailureKind.TIMEOUT) for n in (1, 2))],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_quorum", "no_leader", "solo_with_others", "server_unreachable"],
+        {"no_quorum": [None], "no_leader": [None], "solo_with_others": ["fe1"], "server_unreachable": ["fe2", "fe3"]},
     ),
     "solo with an elected peer": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, LEADER, Z3, term=1, index=0), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "diverged", "server_unreachable"],
+        {"no_leader": ["fe2"], "diverged": ["fe1"], "server_unreachable": ["fe3"]},
     ),
     "a solo server outside the leader's log window": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, SOLO, Z3, server_id=-1, index=-1)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["diverged"],
+        {"diverged": ["fe3"]},
     ),
     "an agent does not respond": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), down(2)],
         [],
         Health.DEGRADED,
         "fe1",
-        ["agent_silent", "server_unreachable"],
+        {"server_unreachable": ["fe3"], "agent_silent": ["fe2"]},
     ),
     "the start guard waits for a leader": (
         [up(0, CANDIDATE, Z3, version=None), up(1, FOLLOWER, Z3, version=None), down(2)],
         [],
         Health.NO_SERVICE,
         None,
-        ["no_leader", "held_back", "candidate"],
+        {"no_leader": [None], "held_back": ["fe3"], "candidate": ["fe1"]},
     ),
     "the start guard waits for a quorum": (
         [down(0), down(1, FailureKind.TIMEOUT)],
         expected(3),
         Health.NO_SERVICE,
         None,
-        ["no_zone", "held_back", "server_unreachable"],
+        {"no_zone": [None], "server_unreachable": ["fe2"], "held_back": ["fe1"]},
     ),
 }
 
@@ -809,34 +844,122 @@ def judged(name: str, answers: list[ServerResponse] | None = None) -> ZoneHealth
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
-def test_zone_state_gives_expected_health_leader_and_codes(name: str) -> None:
-    _answers, _wanted, state, leader, codes = SITUATIONS[name]
+def test_zone_state_gives_expected_health_leader_and_problems(name: str) -> None:
+    _answers, _wanted, state, leader, problems = SITUATIONS[name]
     verdict = judged(name)
-    assert (verdict.state, verdict.leader, sorted(verdict.codes())) == (state, leader, sorted(codes)), verdict.sentence
+    assert (verdict.state, verdict.leader) == (state, leader), verdict.sentence
+    assert list(group_hosts(verdict.as_dict()["problems"], "server").items()) == list(problems.items())
     assert verdict.healthy == (state is Health.HEALTHY)
     assert verdict.serving == (state is not Health.NO_SERVICE)
     _readable(verdict)
 
 
-def _page(name: str) -> str:
-    """Render a situation's full health report for review."""
-    verdict = judged(name)
-    figures = (
-        f"quorum {verdict.quorum}, answering {verdict.answering}, following {verdict.following}, term {verdict.term}, "
-        f"index {verdict.index}, leader {verdict.leader} {verdict.leader_id} {verdict.leader_endpoint}, "
-        f"zone {verdict.zone_id} {verdict.zone_name}, serving {verdict.serving}"
-    )
-    rows = [f"  {row}" for row in (server.as_dict() for server in verdict.servers)]
-    return "\n".join([f"== {name}", *health_lines(verdict.as_dict()), figures, *rows, ""])
+# What distinguishes the variants of a message, and the next step that belongs to each.
+PHRASES = {
+    "a follower is down": ["connection refused", "oned is not running"],
+    "only the leader responds": [
+        "Only 1 of 3 servers reported their state, and the quorum is 2",
+        "Check that fe2 is up",
+    ],
+    "two leaders of one term": ["fe1 and fe2 both claim leadership in term 5", "Stop oned on fe2"],
+    "two leaders without followers": [
+        "stale leader from term 4: fe2 claims leadership in term 5",
+        "Repair the network",
+    ],
+    "no leader": ["3 of 3 servers respond", "After a start"],
+    "a leader without followers": [
+        "fe1 claims leadership in term 5, but has only 1 of 3",
+        "compare the servers' terms",
+    ],
+    "credentials differ": ["that the other servers accept", "from the leader to fe3"],
+    "no server responds": ["(3 queried)", "rejects this host's credentials", "Compare /var/lib/one/.one"],
+    "no server was polled": ["No server was queried"],
+    "a server without any response": ["no Raft state was reported"],
+    "a listed server was not polled": ["not queried"],
+    "another service has the port": ["HTTP status 404", "which process listens"],
+    "a partial upgrade": ["6.10.4, but the version on fe1, fe2 is 6.10.5"],
+    "a wrong SERVER_ID": ["has SERVER_ID 7", "SERVER_ID = 2"],
+    "one SERVER_ID twice": ["fe2 has the same SERVER_ID (1) as fe3"],
+    "a solo server in a working zone": ["diverges", "from a fresh dump of the leader"],
+    "solo, and another was elected once": ["fe2 has log records", "keep a dump"],
+    "solo after it was a member": ["a Raft member before", "keep a dump"],
+    "solo with two unresponsive peers": ["whether fe2 and fe3 have log records", "Bring fe2 and fe3 back"],
+    "a follower far behind": ["200 records behind"],
+    "a stalled log": ["has stalled at index 90"],
+    "a stalled log within the leader's log window": ["(index 90, the leader has 130) and has stalled"],
+    "a log that ends before the leader's begins": ["ends at index 790, but the leader's begins at 791"],
+    "both followers' logs are stalled": ["Only 1 of 3 servers store", "Repair fe2 and fe3"],
+    "four servers": ["4 servers, which tolerate no more failures than 3"],
+    "disabled": ["onezone enable 0"],
+    "a server that is not in the inventory": ["onezone server-del 0 2"],
+    "an inventory host that is not in the zone": ["to add the server to the zone"],
+    "a duplicate server entry": ["as server 2 (fe3) and server 3 (fe3)"],
+    "the leader's database is dead": ["does not respond (Connection refused)", "so that another server is elected"],
+    "a single Raft server with a dead database": ["does not accept writes", "no other server can take over"],
+    "a full disk": ["3.0 MiB free"],
+    "a skipped record on a follower": ["Rebuild fe3 from a fresh dump"],
+    "many skipped records on the leader": ["skipped 31 records", "a server with complete data is elected"],
+    "every database refuses a record": ["fe1 and fe3 rejects log record 96, a change of virtual machine 12"],
+    "a follower's database alone refuses a record": ["rejects log record 96", "resume applying its log"],
+    "other credentials on one server": ["differ from those on fe1 and fe2"],
+    "the start guard waits for a leader": ["fe1 and fe2 are electing a leader", "Wait for the election"],
+    "the start guard waits for a quorum": ["fe2 and fe3 do not respond", "Start the unresponsive front-ends"],
+}
 
 
-def test_health_reports_match_golden_file(fixtures: Path) -> None:
-    """On failure, review the differences. If they are intended, WRITE_VERDICTS=1 regenerates the file."""
-    path = fixtures / "verdicts.txt"
-    text = "\n".join(_page(name) for name in SITUATIONS)
-    if os.environ.get("WRITE_VERDICTS"):
-        path.write_text(text)
-    assert text == path.read_text()
+@pytest.mark.parametrize("name", PHRASES)
+def test_problem_gives_its_cause_and_the_matching_next_step(name: str) -> None:
+    text = "\n".join(f"{problem.sentence} {problem.next_step}" for problem in judged(name).problems)
+    assert [phrase for phrase in PHRASES[name] if phrase not in text] == [], text
+
+
+@pytest.mark.parametrize("name", SITUATIONS)
+def test_server_table_shows_the_raft_status_of_each_responding_server(name: str) -> None:
+    health = judged(name)
+    statuses = {response.endpoint: response.raft for response in SITUATIONS[name][0]}
+    for row in health.servers:
+        status = statuses.get(row.endpoint)
+        reported = (status.state.name.lower(), status.term, status.log_index) if status else ("error", None, None)
+        assert (row.state, row.term, row.index) == reported
+        has_lag = status and status.state is not SOLO and health.leader
+        assert row.lag == (health.index - status.log_index if has_lag else None)
+
+
+@pytest.mark.parametrize(
+    ("name", "quorum", "responding", "following"),
+    [
+        ("three of five servers are up", 3, 3, 3),
+        ("two of four servers are up", 3, 2, 2),
+        ("an old leader and a new one", 2, 3, 2),
+        ("no leader", 2, 3, 0),
+        ("a duplicate server entry", 3, 3, 3),
+        ("solo as installed", 1, 1, 1),
+        ("all databases are dead", 2, 2, 0),
+    ],
+)
+def test_quorum_and_server_counts_are_reported(name: str, quorum: int, responding: int, following: int) -> None:
+    health = judged(name)
+    assert (health.quorum, health.answering, health.following) == (quorum, responding, following)
+
+
+def test_zone_json_has_the_released_keys() -> None:
+    health = judged("a follower is down").as_dict()
+    assert (health["zone_id"], health["zone_name"], health["codes"]) == (0, "OpenNebula", ["server_unreachable"])
+    assert set(health["problems"][0]) == {"code", "severity", "server", "sentence", "next_step"}
+    assert health["servers"][0] == {
+        "name": "fe1",
+        "id": 0,
+        "endpoint": endpoint(0),
+        "in_zone": True,
+        "state": "follower",
+        "term": 5,
+        "index": 100,
+        "commit": 100,
+        "lag": 0,
+        "version": "6.10.5",
+        "failure": None,
+    }
+    assert health["servers"][2]["failure"] == "connection refused"
 
 
 def test_response_order_does_not_affect_health() -> None:
@@ -850,9 +973,9 @@ def test_response_order_does_not_affect_health() -> None:
             assert (got.state, got.leader, set(got.codes())) == (want.state, want.leader, set(want.codes())), name
 
 
-def test_every_problem_code_has_a_test_case() -> None:
-    covered = {code for *_rest, codes in SITUATIONS.values() for code in codes}
-    assert covered == set(CODES)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    problems = [problem for name in SITUATIONS for problem in judged(name).as_dict()["problems"]]
+    assert list_unused_steps(KINDS, problems) == []
 
 
 def test_problem_codes_in_source_match_declared_codes() -> None:
@@ -868,10 +991,7 @@ def test_problem_codes_in_source_match_declared_codes() -> None:
 
 
 def _readable(verdict: ZoneHealth) -> None:
-    assert verdict.sentence[0].isupper() and verdict.sentence.endswith((".", ")"))
-    for problem in verdict.problems:
-        assert problem.sentence.endswith(".") and "  " not in problem.sentence and "None" not in problem.sentence
-        assert problem.next_step and "None" not in problem.next_step
+    assert_well_formed(verdict.as_dict(), health_lines(verdict.as_dict()), "server")
     assert verdict.as_dict()["problems"] == [problem.as_dict() for problem in verdict.problems]
 
 

@@ -4,7 +4,7 @@
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import backup
 
-from ..clouds import DAY, NOW, Fault, check, check_texts, fails, says
+from ..clouds import DAY, NOW, Case, assert_catalog_is_covered, assert_reported, fails, says
 
 STATUS = {"at": NOW, "saved": NOW - 7200, "overdue": False, "error": "", "restored": "", "total": 2, "without": []}
 MISSING = {"id": 7, "name": "web", "saved": None, "overdue": True, "reason": "has a virtiofs disk"}
@@ -15,30 +15,44 @@ def reports(**changes):
     return says("fe1", "backup", status={**STATUS, **changes}, age=3)
 
 
-FAULTS: dict[str, Fault] = {
-    "the service is stopped": (
+CASES = {
+    "the service is stopped": Case(
         fails("fe2", "backup", "it is not running"),
-        ["backup_service_down"],
+        {"backup_service_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "backup service down"),
+        ["it is not running"],
     ),
-    "the service hangs": (
+    "the service hangs": Case(
         says("fe1", "backup", status=STATUS, age=500),
-        ["backup_service_down"],
+        {"backup_service_down": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "backup service down"),
+        ["has stopped reporting"],
     ),
-    "the last run failed": (reports(error="The repository is full"), ["backup_failed"], "healthy", LEADER),
-    "no backup for days": (reports(saved=NOW - 3 * DAY, overdue=True), ["backup_overdue"], "degraded", LEADER),
-    "a VM has no backup": (reports(without=[MISSING]), ["vms_without_backup"], "healthy", LEADER),
-    "a restore is pending": (reports(restored="abcd1234"), ["restore_unconfirmed"], "healthy", LEADER),
+    "the last run failed": Case(
+        reports(error="The repository is full"),
+        {"backup_failed": [None]},
+        "healthy",
+        LEADER,
+        ["The repository is full"],
+    ),
+    "no backup for days": Case(
+        reports(saved=NOW - 3 * DAY, overdue=True), {"backup_overdue": [None]}, "degraded", LEADER, ["3 days ago"]
+    ),
+    "a VM has no backup": Case(
+        reports(without=[MISSING]), {"vms_without_backup": [None]}, "healthy", LEADER, ["web (7) has a virtiofs disk"]
+    ),
+    "a restore is pending": Case(
+        reports(restored="abcd1234"), {"restore_unconfirmed": [None]}, "healthy", LEADER, ["abcd1234"]
+    ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault):
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_backup_state_gives_the_expected_health_and_problems(case):
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures):
-    check_texts(fixtures / "cloud/verdicts/backup.txt", FAULTS, backup.KINDS)
+def test_every_problem_code_and_next_step_has_a_case():
+    assert_catalog_is_covered(CASES, backup.KINDS)

@@ -17,11 +17,11 @@ from tests.unit.plugins.module_utils._api import zones
 from ..clouds import (
     FLOATING,
     Break,
-    Fault,
+    Case,
     Scene,
     all_of,
-    check,
-    check_texts,
+    assert_catalog_is_covered,
+    assert_reported,
     fails,
     leads,
     login,
@@ -41,132 +41,148 @@ def holds(*names: str) -> Break:
     return moves
 
 
-FAULTS: dict[str, Fault] = {
-    "no fault": (all_of(), [], "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
-    "no balancer holds the VIP": (
+CASES = {
+    "no fault": Case(all_of(), {}, "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
+    "no balancer holds the VIP": Case(
         holds(),
-        ["no_holder"],
+        {"no_holder": [None]},
         "no_service",
         ("lb1", "healthy", "standby, 7 of 7 up"),
+        ["10.0.0.100", "Start keepalived on lb1, lb2"],
     ),
-    "both balancers hold the VIP": (
+    "both balancers hold the VIP": Case(
         holds("lb1", "lb2"),
-        ["two_holders"],
+        {"two_holders": ["lb1", "lb2"]},
         "degraded",
         ("lb2", "degraded", "duplicate virtual IP"),
+        ["at the same time as lb2"],
     ),
-    "the holder's HAProxy is dead": (
+    "the holder's HAProxy is dead": Case(
         fails("lb1", "haproxy"),
-        ["holder_down"],
+        {"holder_down": ["lb1"]},
         "no_service",
         ("lb1", "down", "active, but HAProxy is unresponsive"),
+        ["connection refused"],
     ),
-    "the backup's HAProxy is dead": (
+    "the backup's HAProxy is dead": Case(
         fails("lb2", "haproxy"),
-        ["balancer_down"],
+        {"balancer_down": ["lb2"]},
         "degraded",
         ("lb2", "down", "HAProxy unresponsive"),
+        ["connection refused"],
     ),
-    "keepalived is dead": (
+    "keepalived is dead": Case(
         says("lb2", "units", units={"keepalived": "failed"}),
-        ["keepalived_down"],
+        {"keepalived_down": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "keepalived not running"),
+        ["is failed"],
     ),
-    "a server is down on both balancers": (
+    "a server is down on both balancers": Case(
         all_of(*(servers(lb, server("web", "fe2", "down", "L4CON")) for lb in ("lb1", "lb2"))),
-        ["server_down"],
+        {"server_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
+        ["health check for web"],
     ),
-    "an agent is down on the active balancer": (
+    "an agent is down on the active balancer": Case(
         servers("lb1", server("api_read", "fe2", "down", "L4CON")),
-        ["server_down"],
+        {"server_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
+        ["On fe2: systemctl status nebula-health-agent"],
     ),
-    "the active balancer sees no leader": (
+    "the active balancer sees no leader": Case(
         leads(),
-        ["api_closed"],
+        {"api_closed": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "no API route to the leader"),
+        ["run on fe1:"],
     ),
-    "the standby balancer sees no leader": (
+    "the standby balancer sees no leader": Case(
         leads(of="lb2"),
-        ["standby_closed"],
+        {"standby_closed": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
+        ["no route to the leader fe1"],
     ),
-    "the active balancer sees two leaders": (
+    "the active balancer sees two leaders": Case(
         leads("fe1", "fe3"),
-        ["api_double"],
+        {"api_double": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "two leaders, API traffic blocked"),
+        ["run on fe1 and fe3:"],
     ),
-    "the standby balancer sees two leaders": (
+    "the standby balancer sees two leaders": Case(
         leads("fe1", "fe3", of="lb2"),
-        ["standby_closed"],
+        {"standby_closed": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
+        ["fe1 and fe3 each claim leadership"],
     ),
-    "the active balancer sees the wrong leader": (
+    "the active balancer sees the wrong leader": Case(
         leads("fe2"),
-        ["api_misled"],
+        {"api_misled": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "routes API calls to a non-leader"),
+        ["run on fe2:"],
     ),
-    "the standby balancer sees the wrong leader": (
+    "the standby balancer sees the wrong leader": Case(
         leads("fe2", of="lb2"),
-        ["api_misled"],
+        {"api_misled": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "routes API calls to a non-leader"),
     ),
-    "no OneFlow server is up": (
+    "no OneFlow server is up": Case(
         leads(ways=("flow",)),
-        ["service_closed"],
+        {"service_closed": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "no route to the leader's services"),
+        ["no server is up in flow."],
     ),
-    "the leader is in maintenance mode": (
+    "the leader is in maintenance mode": Case(
         servers("lb1", *(server(way, "fe1", "maint", "") for way in (*balancer.LEADER_BACKENDS, "api_read"))),
-        ["api_closed", "server_drained"],
+        {"api_closed": ["lb1"], "server_drained": ["fe1"]},
         "no_service",
         ("fe1", "degraded", "drained at the load balancers"),
+        ["drained in api, flow, gate and api_read"],
     ),
-    "a follower is drained": (
+    "a follower is drained": Case(
         servers("lb1", *(server(way, "fe2", "drain") for way in ("web", "api_read")), server("api", "fe2", "down")),
-        ["server_drained"],
+        {"server_drained": ["fe2", "fe2"]},
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
-    "a server outside the inventory is down": (
+    "a server outside the inventory is down": Case(
         servers("lb1", server("mine", "x", "down", ""), server("mine", "y")),
-        ["server_down"],
+        {"server_down": [None]},
         "degraded",
         ("fe2", "healthy", "follower"),
+        ["x is down in mine"],
     ),
-    "a server is drained": (
+    "a server is drained": Case(
         servers("lb1", server("web", "fe2", "drain")),
-        ["server_drained"],
+        {"server_drained": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
-    "all web servers are down": (
+    "all web servers are down": Case(
         servers("lb1", *(server("web", f"fe{n}", "down") for n in (1, 2, 3))),
-        ["backend_down", "server_down"],
+        {"backend_down": ["lb1"], "server_down": ["fe1", "fe2", "fe3"]},
         "no_service",
         ("lb1", "degraded", "backend has no server up"),
+        ["backend web (3 servers configured)"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_balancer_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/balancer.txt", FAULTS, balancer.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, balancer.KINDS)
 
 
 def test_server_down_on_both_balancers_is_reported_once() -> None:

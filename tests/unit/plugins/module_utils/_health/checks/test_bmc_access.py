@@ -11,30 +11,34 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import bm
 
 from tests.support.pace import growing_timeouts
 
-from ..clouds import Scene, all_of, check, check_texts, fails, says
+from ..clouds import Case, Scene, all_of, assert_catalog_is_covered, assert_reported, fails, says
 from ..probing import ask
 
 BROKEN = {"node1": {"on": True}, "node2": {"error": "fence_ipmilan: Connection timed out"}}
 OFF = says("fe1", "bmcs", nodes={"node2": {"on": False}})
-HEALTHY = ("healthy", ("node2", "healthy", ""))
-FAULTS = {
-    "a BMC that two front-ends cannot reach": (
+HEALTHY = ("node2", "healthy", "")
+CASES = {
+    "a BMC that two front-ends cannot reach": Case(
         all_of(says("fe2", "bmcs", nodes=BROKEN), says("fe3", "bmcs", nodes=BROKEN)),
-        ["bmc_failed"],
-        *HEALTHY,
+        {"bmc_failed": ["node2"]},
+        "healthy",
+        HEALTHY,
+        ["fe2 and fe3 cannot fence node2", "Connection timed out"],
     ),
-    "a probe that times out": (fails("fe1", "bmcs", "no response within 30 s"), ["bmc_failed"], *HEALTHY),
-    "another host's BMC": (OFF, ["bmc_mismatch"], *HEALTHY),
+    "a probe that times out": Case(
+        fails("fe1", "bmcs", "no response within 30 s"), {"bmc_failed": ["fe1"]}, "healthy", HEALTHY, ["within 30 s"]
+    ),
+    "another host's BMC": Case(OFF, {"bmc_mismatch": ["node2"]}, "healthy", HEALTHY),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault_is_reported_and_leaves_the_cloud_healthy(fault):
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_bmc_problem_is_reported_and_leaves_the_cloud_healthy(case):
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures):
-    check_texts(fixtures / "cloud/verdicts/bmc.txt", FAULTS, bmc_access.KINDS)
+def test_every_problem_code_and_next_step_has_a_case():
+    assert_catalog_is_covered(CASES, bmc_access.KINDS)
 
 
 def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():

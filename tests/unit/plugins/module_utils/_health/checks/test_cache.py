@@ -6,7 +6,6 @@ from __future__ import annotations
 import socket
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,42 +13,49 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ca
 
 from tests.support.ports import free_port
 
-from ..clouds import Fault, all_of, check, check_texts, fails
+from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, fails
 from ..probing import HERE, ask
 
-FAULTS: dict[str, Fault] = {
-    "one cache is dead": (
+CASES = {
+    "one cache is dead": Case(
         fails("cache1", "cache"),
-        ["cache_dead"],
+        {"cache_dead": ["cache1"]},
         "degraded",
         ("cache1", "down", "memcached unresponsive"),
+        ["connection refused"],
     ),
-    "all caches are dead": (
+    "all caches are dead": Case(
         all_of(
             fails("cache1", "cache"),
             lambda scene: scene.unreachable("cache2"),
             *(fails(f"fe{n}", "web_cache") for n in (1, 2, 3)),
         ),
-        ["caches_dead", "machine_unreachable", "cache_dead", "web_without_cache"],
+        {
+            "caches_dead": [None],
+            "machine_unreachable": ["cache2"],
+            "cache_dead": ["cache1"],
+            "web_without_cache": ["fe1", "fe2", "fe3"],
+        },
         "no_service",
         ("cache2", "down", "unreachable"),
+        ["(cache1, cache2)"],
     ),
-    "the caches are unreachable by SSH but serve the web hosts": (
+    "the caches are unreachable by SSH but serve the web hosts": Case(
         lambda scene: scene.unreachable("cache1", "cache2"),
-        ["machine_unreachable"],
+        {"machine_unreachable": ["cache1", "cache2"]},
         "degraded",
         ("cache2", "down", "unreachable"),
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_cache_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/cache.txt", FAULTS, cache.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, cache.KINDS)
 
 
 def memcached(connection: socket.socket, stored: bytes = b"STORED", keeps: bool = True) -> None:

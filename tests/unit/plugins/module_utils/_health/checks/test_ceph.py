@@ -8,42 +8,46 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ceph
 
-from ..clouds import Fault, all_of, check, check_texts, fails, says
+from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, fails, says
 from ..probing import ask
 
-FAULTS: dict[str, Fault] = {
-    "a Ceph that hangs": (
+CASES = {
+    "a Ceph that hangs": Case(
         fails("node2", "ceph", "no response within 5 s"),
-        ["ceph_silent"],
+        {"ceph_silent": ["node2"]},
         "degraded",
         ("node2", "degraded", "Ceph unresponsive"),
+        ["no response within 5 s", "ceph status"],
     ),
-    "a running host whose storage address is blocklisted": (
+    "no Ceph client": Case(
+        fails("node2", "ceph", "ceph is not installed"),
+        {"ceph_silent": ["node2"]},
+        "degraded",
+        ("node2", "degraded", "Ceph unresponsive"),
+        ["to install the Ceph client"],
+    ),
+    "a running host whose storage address is blocklisted": Case(
         all_of(
             says("node2", "addresses", addresses=["10.1.0.2", "fe80::1"]),
             says("node2", "blocklist", networks=["10.1.0.2", "10.1.0.0/30", "10.1.0.20"]),
         ),
-        ["ceph_blocklisted"],
+        {"ceph_blocklisted": ["node2"]},
         "degraded",
         ("node2", "degraded", "blocklisted in Ceph"),
+        ["(10.1.0.0/30 and 10.1.0.2)"],
     ),
-    "a blocklisted address of no running host": (
-        says("node2", "blocklist", networks=["10.1.0.20"]),
-        [],
-        "healthy",
-        ("node2", "healthy", ""),
+    "a blocklisted address of no running host": Case(
+        says("node2", "blocklist", networks=["10.1.0.20"]), {}, "healthy", ("node2", "healthy", "")
     ),
-    "a full pool": (
+    "a full pool": Case(
         says("node2", "ceph", pool="one", used=96, free=4),
-        ["ceph_full"],
+        {"ceph_full": ["node2"]},
         "degraded",
         ("node2", "degraded", "Ceph pool full"),
+        ["pool one"],
     ),
-    "a pool at the free-space limit": (
-        says("node2", "ceph", pool="one", used=95, free=5),
-        [],
-        "healthy",
-        ("node2", "healthy", ""),
+    "a pool at the free-space limit": Case(
+        says("node2", "ceph", pool="one", used=95, free=5), {}, "healthy", ("node2", "healthy", "")
     ),
 }
 # Output of `ceph df` in 16.2.15, without the other pools.
@@ -51,13 +55,13 @@ DF = """echo '{"stats": {}, "pools": [{"name": "one", "id": 1, "stats":
 {"stored": 19, "objects": 1, "bytes_used": 4096, "percent_used": 5e-07, "max_avail": 7838315520}}]}'"""
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_ceph_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/ceph.txt", FAULTS, ceph.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, ceph.KINDS)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,6 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
 
@@ -15,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ce
 
 from tests.unit.plugins.module_utils._ceph.recorded import load
 
-from ..clouds import Break, Fault, Scene, all_of, check, check_texts, fails, good
+from ..clouds import Break, Case, Scene, all_of, assert_catalog_is_covered, assert_reported, fails, good
 from ..probing import ask
 
 HOSTS = ["fe1", "fe2", "fe3"]
@@ -58,48 +57,73 @@ def keep_extra_monitor(responses: dict[str, Any]) -> None:
 
 
 WELL = ("fe2", "healthy", "")
-FAULTS: dict[str, Fault] = {
-    "a healthy cluster": (cluster(), [], "healthy", ("fe2", "healthy", "runs a monitor and 1 OSD")),
-    "no file system": (cluster(lambda one: one["fs dump"].update(filesystems=[], standbys=[])), [], "healthy", WELL),
-    "no response": (
+CASES = {
+    "a healthy cluster": Case(cluster(), {}, "healthy", ("fe2", "healthy", "runs a monitor and 1 OSD")),
+    "no file system": Case(
+        cluster(lambda one: one["fs dump"].update(filesystems=[], standbys=[])), {}, "healthy", WELL
+    ),
+    "no response": Case(
         all_of(cluster(), fails("fe1", "ceph_cluster", "no response within 10 s")),
-        ["ceph_no_quorum"],
+        {"ceph_no_quorum": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "Ceph unreachable"),
+        ["no response within 10 s", "Start the Ceph hosts"],
     ),
-    "no Ceph yet": (
+    "no Ceph yet": Case(
         all_of(cluster(), fails("fe1", "ceph_cluster", "ceph is not installed")),
-        ["ceph_no_quorum"],
+        {"ceph_no_quorum": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "Ceph unreachable"),
+        ["to install Ceph"],
     ),
-    "stopped daemons": (cluster(stop_daemons), ["ceph_daemon_down"], "degraded", ("fe2", "degraded", "daemon down")),
-    "a monitor outside the inventory": (cluster(keep_extra_monitor), ["ceph_daemon_down"], "degraded", WELL),
-    "a stopped OSD": (cluster(stop_osd), ["ceph_osd_down"], "degraded", ("fe2", "degraded", "Ceph OSD down")),
-    "inactive data": (reports("PG_AVAILABILITY", "9 pgs inactive"), ["ceph_unavailable"], "degraded", WELL),
-    "missing replicas, muted": (
-        reports("PG_DEGRADED", "9 pgs degraded", muted=True),
-        ["ceph_degraded"],
+    "stopped daemons": Case(
+        cluster(stop_daemons),
+        {"ceph_daemon_down": ["fe2"]},
+        "degraded",
+        ("fe2", "degraded", "daemon down"),
+        ["mon.fe2, mgr.fe2 and mds.fe2 are down"],
+    ),
+    "a monitor outside the inventory": Case(
+        cluster(keep_extra_monitor), {"ceph_daemon_down": [None]}, "degraded", WELL, ["mon.gone is down"]
+    ),
+    "a stopped OSD": Case(
+        cluster(stop_osd), {"ceph_osd_down": ["fe2"]}, "degraded", ("fe2", "degraded", "Ceph OSD down"), ["osd.2"]
+    ),
+    "inactive data": Case(
+        reports("PG_AVAILABILITY", "9 pgs inactive"), {"ceph_unavailable": [None]}, "degraded", WELL, ["9 pgs inactive"]
+    ),
+    "missing replicas, muted": Case(
+        reports("PG_DEGRADED", "9 pgs degraded", muted=True), {"ceph_degraded": [None]}, "degraded", WELL
+    ),
+    "a full OSD": Case(reports("OSD_FULL", "1 full osd(s)", "HEALTH_ERR"), {"ceph_osd_full": [None]}, "degraded", WELL),
+    "a nearly full OSD": Case(
+        reports("OSD_NEARFULL", "1 nearfull osd(s)"), {"ceph_nearly_full": [None]}, "degraded", WELL
+    ),
+    "maintenance": Case(
+        reports("OSD_FLAGS", "1 OSDs or CRUSH nodes have flags set"), {"ceph_noout": [None]}, "healthy", WELL
+    ),
+    "another error": Case(
+        reports("PG_DAMAGED", "1 pg inconsistent", "HEALTH_ERR"),
+        {"ceph_error": [None]},
         "degraded",
         WELL,
+        ["PG_DAMAGED, 1 pg inconsistent"],
     ),
-    "a full OSD": (reports("OSD_FULL", "1 full osd(s)", "HEALTH_ERR"), ["ceph_osd_full"], "degraded", WELL),
-    "a nearly full OSD": (reports("OSD_NEARFULL", "1 nearfull osd(s)"), ["ceph_nearly_full"], "degraded", WELL),
-    "maintenance": (reports("OSD_FLAGS", "1 OSDs or CRUSH nodes have flags set"), ["ceph_noout"], "healthy", WELL),
-    "another error": (reports("PG_DAMAGED", "1 pg inconsistent", "HEALTH_ERR"), ["ceph_error"], "degraded", WELL),
-    "another warning": (reports("RECENT_CRASH", "1 daemons have crashed"), ["ceph_warning"], "healthy", WELL),
-    "a muted warning": (reports("RECENT_CRASH", "1 daemons have crashed", muted=True), [], "healthy", WELL),
-    "a warning that repeats another": (reports("POOL_NEARFULL", "4 pool(s) nearfull"), [], "healthy", WELL),
+    "another warning": Case(
+        reports("RECENT_CRASH", "1 daemons have crashed"), {"ceph_warning": [None]}, "healthy", WELL, ["RECENT_CRASH"]
+    ),
+    "a muted warning": Case(reports("RECENT_CRASH", "1 daemons have crashed", muted=True), {}, "healthy", WELL),
+    "a warning that repeats another": Case(reports("POOL_NEARFULL", "4 pool(s) nearfull"), {}, "healthy", WELL),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_ceph_cluster_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/ceph_cluster.txt", FAULTS, ceph_cluster.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, ceph_cluster.KINDS)
 
 
 def test_the_monitors_are_queried(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,61 +9,67 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import certificate
 
-from ..clouds import DAY, NOW, Break, Fault, Scene, check, check_texts, fails, says
+from ..clouds import DAY, NOW, Break, Case, Scene, assert_catalog_is_covered, assert_reported, fails, says
 
 
 def has(**values: object) -> Break:
     return says("lb1", "certificate", **values)
 
 
-FAULTS: dict[str, Fault] = {
-    "a month left": (
+CASES = {
+    "a month left": Case(
         has(not_after=NOW + 30 * DAY),
-        ["certificate_aging"],
+        {"certificate_aging": ["lb1"]},
         "healthy",
         ("lb1", "healthy", "active"),
+        ["in 30 days"],
     ),
-    "more than a month left": (has(not_after=NOW + 31 * DAY), [], "healthy", ("lb1", "healthy", "active")),
-    "a week left": (
+    "more than a month left": Case(has(not_after=NOW + 31 * DAY), {}, "healthy", ("lb1", "healthy", "active")),
+    "a week left": Case(
         has(not_after=NOW + 7 * DAY),
-        ["certificate_ending"],
+        {"certificate_ending": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate expires within a week"),
+        ["in 7 days"],
     ),
-    "an expired certificate": (
+    "an expired certificate": Case(
         has(not_after=NOW - 1),
-        ["certificate_expired"],
+        {"certificate_expired": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "certificate has expired"),
+        ["expired."],
     ),
-    "a certificate for another name": (
+    "a certificate for another name": Case(
         has(names=["other.example.org"]),
-        ["certificate_names"],
+        {"certificate_names": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate name mismatch"),
+        ["other.example.org, but users connect to 10.0.0.100"],
     ),
-    "a certificate without names": (
+    "a certificate without names": Case(
         has(names=[]),
-        ["certificate_names"],
+        {"certificate_names": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate name mismatch"),
+        ["valid for no name"],
     ),
-    "no certificate": (
+    "no certificate": Case(
         fails("lb1", "certificate", "openssl: No such file"),
-        ["certificate_unknown"],
+        {"certificate_unknown": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate cannot be read"),
+        ["openssl: No such file"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_certificate_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/certificate.txt", FAULTS, certificate.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, certificate.KINDS)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health import probes
@@ -12,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import fr
 
 from tests.support.ports import free_port
 
-from ..clouds import SERVICES, Break, Fault, Scene, all_of, check, check_texts
+from ..clouds import SERVICES, Break, Case, Scene, all_of, assert_catalog_is_covered, assert_reported
 from ..probing import HERE, ask, http
 
 
@@ -23,47 +22,51 @@ def service(machine: str, name: str, **found: bool) -> Break:
     return breaks
 
 
-FAULTS: dict[str, Fault] = {
-    "the leader lacks a service": (
+CASES = {
+    "the leader lacks a service": Case(
         service("fe1", "OneGate", runs=True, serves=False),
-        ["services_missing"],
+        {"services_missing": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "leader services not running"),
+        ["but OneGate is not", "nebula-leader-services opennebula-gate"],
     ),
-    "the leader runs no service": (
+    "the leader runs no service": Case(
         all_of(*(service("fe1", name, runs=False, serves=False) for name in SERVICES)),
-        ["services_missing"],
+        {"services_missing": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "leader services not running"),
+        ["OneFlow, OneGate, the hook manager and the showback timer are not"],
     ),
-    "a follower runs all services": (
+    "a follower runs all services": Case(
         all_of(*(service("fe2", name, runs=True, serves=True) for name in SERVICES)),
-        ["services_elsewhere"],
+        {"services_elsewhere": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "runs leader services as a follower"),
     ),
-    "a follower has a service": (
+    "a follower has a service": Case(
         service("fe2", "OneFlow", runs=False, serves=True),
-        ["services_elsewhere"],
+        {"services_elsewhere": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "runs leader services as a follower"),
+        ["runs OneFlow, but the leader is fe1"],
     ),
-    "a follower runs hooks": (
+    "a follower runs hooks": Case(
         service("fe2", "the hook manager", runs=True, serves=False),
-        ["services_elsewhere"],
+        {"services_elsewhere": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "runs leader services as a follower"),
+        ["runs the hook manager,"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_leader_service_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/frontend.txt", FAULTS, frontend.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, frontend.KINDS)
 
 
 def test_services_probe_reports_running_and_serving(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:

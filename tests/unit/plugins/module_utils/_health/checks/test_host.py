@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import host
 
-from ..clouds import Fault, Scene, check, check_texts, fails
+from ..clouds import Case, Scene, assert_catalog_is_covered, assert_reported, fails
 from ..probing import HERE, ask
 
 
@@ -16,40 +16,43 @@ def not_a_word(scene: Scene) -> None:
     scene.results["cache2"] = {"msg": "/usr/bin/python3: not found.\n", "failed": True}
 
 
-FAULTS: dict[str, Fault] = {
-    "a host is unreachable": (
+CASES = {
+    "a host is unreachable": Case(
         lambda scene: scene.unreachable("node2"),
-        ["machine_unreachable"],
+        {"machine_unreachable": ["node2"]},
         "degraded",
         ("node2", "down", "unreachable"),
+        ["(10.0.0.9)", "No route to host"],
     ),
-    "a host cannot be probed": (
+    "a host cannot be probed": Case(
         not_a_word,
-        ["machine_unknown"],
+        {"machine_unknown": ["cache2"]},
         "degraded",
         ("cache2", "degraded", "probe failed"),
+        ["/usr/bin/python3: not found"],
     ),
 }
 
 
-FAULTS |= {
-    f"a host does not report its {question}": (
+CASES |= {
+    f"a host does not report its {question}": Case(
         fails(name, question, "no response within 10.5 s"),
-        ["machine_unknown"],
+        {"machine_unknown": [name]},
         "degraded",
         (name, "degraded", "probe failed"),
+        ["no response within 10.5 s"],
     )
     for name, question in {"node1": "addresses", "lb1": "units", "fe1": "services"}.items()
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_host_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/host.txt", FAULTS, host.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, host.KINDS)
 
 
 def test_address_probe_lists_interface_addresses(fixtures: Path) -> None:

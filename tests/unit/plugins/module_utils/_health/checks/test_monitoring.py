@@ -6,37 +6,40 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import mo
 
 from tests.support.ports import free_port
 
-from ..clouds import Fault, check, check_texts, says
+from ..clouds import Case, assert_catalog_is_covered, assert_reported, says
 
-FAULTS: dict[str, Fault] = {
-    "Prometheus is down": (
+CASES = {
+    "Prometheus is down": Case(
         says("fe2", "monitoring", down={"nebula-prometheus": "connection refused"}),
-        ["monitoring_down"],
+        {"monitoring_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "monitoring service down"),
+        ["nebula-prometheus on fe2", "connection refused"],
     ),
-    "mail is rejected": (
+    "mail is rejected": Case(
         says("fe1", "mail", error="the server rejects the login of cloud (535 5.7.8 Bad credentials)"),
-        ["alerts_undelivered"],
+        {"alerts_undelivered": ["fe1"]},
         "healthy",
         ("fe1", "healthy", "leader"),
+        ["by email", "535 5.7.8"],
     ),
-    "the heartbeat is rejected": (
+    "the heartbeat is rejected": Case(
         says("fe1", "monitoring", undelivered=["heartbeat"], causes={"heartbeat": "unexpected status code 404"}),
-        ["alerts_undelivered"],
+        {"alerts_undelivered": ["fe1"]},
         "healthy",
         ("fe1", "healthy", "leader"),
+        ["the heartbeat: unexpected status code 404"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault):
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_monitoring_state_gives_the_expected_health_and_problems(case):
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures):
-    check_texts(fixtures / "cloud/verdicts/monitoring.txt", FAULTS, monitoring.KINDS)
+def test_every_problem_code_and_next_step_has_a_case():
+    assert_catalog_is_covered(CASES, monitoring.KINDS)
 
 
 def test_the_probe_names_each_service_that_is_down(monkeypatch):

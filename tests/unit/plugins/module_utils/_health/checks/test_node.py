@@ -11,93 +11,96 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import no
 
 from tests.unit.plugins.module_utils._api import zones
 
-from ..clouds import ADDRESS, Fault, Scene, check, check_texts, fails, host, hosts, leads, says
+from ..clouds import ADDRESS, Case, Scene, assert_catalog_is_covered, assert_reported, fails, host, hosts, leads, says
 from ..probing import HERE, ask
 
 NODES = (host("node1", 0), host("node2", 1))
-FAULTS: dict[str, Fault] = {
-    "a node is not registered": (
-        hosts(NODES[0]),
-        ["node_missing"],
-        "degraded",
-        ("node2", "down", "not registered in OpenNebula"),
+CASES = {
+    "a node is not registered": Case(
+        hosts(NODES[0]), {"node_missing": ["node2"]}, "degraded", ("node2", "down", "not registered in OpenNebula")
     ),
-    "a node is in ERROR": (
+    "a node is in ERROR": Case(
         hosts(NODES[0], host("node2", 1, "ERROR", "ssh: no route")),
-        ["node_error"],
+        {"node_error": ["node2"]},
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
+        ["ssh: no route"],
     ),
-    "a node is in INIT": (
+    "a node is in INIT": Case(
         hosts(NODES[0], host("node2", 1, "INIT")),
-        ["node_unmonitored"],
+        {"node_unmonitored": ["node2"]},
         "degraded",
         ("node2", "degraded", "not MONITORED"),
+        ["is INIT", "onehost show 1"],
     ),
-    "a dead node has no BMC": (
+    "a dead node has no BMC": Case(
         says("fe1", "failover", waits=["node2 is unresponsive and cannot be fenced automatically"]),
-        ["failover_waits"],
+        {"failover_waits": ["fe1"]},
         "degraded",
         ("fe1", "healthy", "VM failover needs attention"),
+        ["node2 is unresponsive"],
     ),
-    "a node is OFFLINE": (
+    "a node is OFFLINE": Case(
         hosts(NODES[0], host("node2", 1, "OFFLINE")),
-        ["node_unmonitored"],
+        {"node_unmonitored": ["node2"]},
         "degraded",
         ("node2", "degraded", "not MONITORED"),
+        ["onehost enable 1"],
     ),
-    "a node is in ERROR without a message": (
+    "a node is in ERROR without a message": Case(
         hosts(NODES[0], host("node2", 1, "MONITORING_ERROR")),
-        ["node_error"],
+        {"node_error": ["node2"]},
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
+        ["MONITORING_ERROR: no error message"],
     ),
-    "a node is being probed": (
+    "a node is being probed": Case(
         hosts(NODES[0], host("node2", 1, "MONITORING_MONITORED")),
-        [],
+        {},
         "healthy",
         ("node2", "healthy", "MONITORING_MONITORED, 0 VMs"),
     ),
-    "a node is registered by address": (
-        hosts(NODES[0], host(ADDRESS["node2"], 1)),
-        [],
-        "healthy",
-        ("node2", "healthy", "MONITORED, 0 VMs"),
+    "a node is registered by address": Case(
+        hosts(NODES[0], host(ADDRESS["node2"], 1)), {}, "healthy", ("node2", "healthy", "MONITORED, 0 VMs")
     ),
-    "a node outside the inventory": (
+    "a node outside the inventory": Case(
         hosts(*NODES, host("other", 7, "ERROR")),
-        ["host_unknown"],
+        {"host_unknown": [None]},
         "healthy",
         ("node2", "healthy", "MONITORED, 0 VMs"),
+        ["other (ERROR)", "onehost delete 7"],
     ),
-    "libvirt is dead": (
+    "libvirt is dead": Case(
         fails("node1", "libvirt", "virsh: cannot connect"),
-        ["hypervisor_down"],
+        {"hypervisor_down": ["node1"]},
         "degraded",
         ("node1", "down", "libvirt unresponsive"),
+        ["virsh: cannot connect"],
     ),
-    "host names do not resolve": (
+    "host names do not resolve": Case(
         says("fe2", "names", lost=["node1", "node2"]),
-        ["names_lost"],
+        {"names_lost": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "cannot resolve node names"),
+        ["node1 and node2"],
     ),
-    "no name server responds": (
+    "no name server responds": Case(
         fails("node2", "names", "no answer"),
-        ["names_lost"],
+        {"names_lost": ["node2"]},
         "degraded",
         ("node2", "degraded", "cannot resolve node names"),
+        ["node1 and node2"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_node_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/node.txt", FAULTS, node.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, node.KINDS)
 
 
 def test_leaders_host_pool_takes_precedence() -> None:

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import Mo
 from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import NAMED
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 
-from ..clouds import Break, Fault, Scene, check, check_texts, fails, says
+from ..clouds import Break, Case, Scene, assert_catalog_is_covered, assert_reported, fails, says
 from ..probing import ask
 
 
@@ -22,62 +22,87 @@ def has(**values: object) -> Break:
     return says("node2", "share", **values)
 
 
-FAULTS: dict[str, Fault] = {
-    "images are not on shared storage": (
+CASES = {
+    "images are not on shared storage": Case(
         lambda scene: setattr(scene, "cloud", replace(scene.cloud, share="")),
-        ["images_unshared"],
+        {"images_unshared": [None]},
         "healthy",
         ("fe1", "healthy", "leader"),
     ),
-    "storage is not mounted": (
+    "storage is not mounted": Case(
         has(path="/x", mounted=False),
-        ["share_missing"],
+        {"share_missing": ["node2"]},
         "degraded",
         ("node2", "degraded", "shared storage not mounted"),
+        ["/x on node2"],
     ),
-    "storage of another cloud": (
+    "storage of another cloud": Case(
         has(sentinel="another's"),
-        ["share_strange"],
+        {"share_strange": ["node2"]},
         "degraded",
         ("node2", "degraded", "wrong shared storage mounted"),
+        ["contains 'another's' instead of 'ours'"],
     ),
-    "storage without a sentinel": (has(sentinel=None), ["share_strange"], "degraded", ("node2", "degraded", "")),
-    "full storage": (has(free=4 << 30), ["share_full"], "degraded", ("node2", "degraded", "shared storage full")),
-    "storage at the free-space limit": (has(free=5 << 30), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
-    "storage of unknown size": (has(size=0, free=0), [], "healthy", ("node2", "healthy", "")),
-    "NFS 3": (
+    "storage without a sentinel": Case(
+        has(sentinel=None),
+        {"share_strange": ["node2"]},
+        "degraded",
+        ("node2", "degraded", ""),
+        [".nebula-share is missing"],
+    ),
+    "full storage": Case(
+        has(free=4 << 30),
+        {"share_full": ["node2"]},
+        "degraded",
+        ("node2", "degraded", "shared storage full"),
+        ["4 GiB of 100 GiB free"],
+    ),
+    "storage at the free-space limit": Case(has(free=5 << 30), {}, "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
+    "storage of unknown size": Case(has(size=0, free=0), {}, "healthy", ("node2", "healthy", "")),
+    "NFS 3": Case(
         has(fstype="nfs", path="/x"),
-        ["share_nfs3"],
+        {"share_nfs3": ["node2"]},
         "healthy",
         ("node2", "healthy", "MONITORED, 0 VMs"),
+        ["unmount /x"],
     ),
-    "NFS 4": (has(fstype="nfs4"), [], "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
-    "write-behind": (has(write_behind="one"), ["share_write_behind"], "healthy", ("node2", "healthy", "")),
-    "CephFS without recovery": (has(recovers=False), ["share_no_recovery"], "healthy", ("node2", "healthy", "")),
-    "storage that oneadmin cannot read": (
+    "NFS 4": Case(has(fstype="nfs4"), {}, "healthy", ("node2", "healthy", "MONITORED, 0 VMs")),
+    "write-behind": Case(
+        has(write_behind="one"),
+        {"share_write_behind": ["node2"]},
+        "healthy",
+        ("node2", "healthy", ""),
+        ["gluster volume set one"],
+    ),
+    "CephFS without recovery": Case(
+        has(recovers=False), {"share_no_recovery": ["node2"]}, "healthy", ("node2", "healthy", "")
+    ),
+    "storage that oneadmin cannot read": Case(
         has(sentinel=None, readable=False, writable=False, reason="permission denied"),
-        ["share_unwritable"],
+        {"share_unwritable": ["node2"]},
         "degraded",
         ("node2", "degraded", ""),
     ),
-    "unwritable storage": (
+    "unwritable storage": Case(
         has(writable=False, reason="permission denied"),
-        ["share_unwritable"],
+        {"share_unwritable": ["node2"]},
         "degraded",
         ("node2", "degraded", "shared storage not writable"),
+        ["permission denied"],
     ),
-    "unresponsive storage": (
+    "unresponsive storage": Case(
         fails("node2", "share", "no response within 5 s"),
-        ["share_silent"],
+        {"share_silent": ["node2"]},
         "degraded",
         ("node2", "degraded", "shared storage unresponsive"),
+        ["no response within 5 s"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_shared_storage_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
 def test_run_advised_for_a_missing_mount_passes_the_limit_check() -> None:
@@ -90,8 +115,8 @@ def test_run_advised_for_a_missing_mount_passes_the_limit_check() -> None:
     assert check_limit(scene.groups, run) == []
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/storage.txt", FAULTS, storage.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, storage.KINDS)
 
 
 def test_mount_is_found_in_mountinfo(fixtures: Path) -> None:

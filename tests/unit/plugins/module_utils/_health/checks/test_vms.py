@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 
 from ..clouds import GROUPS, Scene, all_of, fails, says
+from ..messages import assert_well_formed
 
 WEB = VmStatus(1, "web", "node1", fencing=["bmc"])
 DOWN = VmStatus(1, "web", "node1", "down", "restart", "is being restarted", "Wait.")
@@ -28,7 +29,7 @@ def status(*guests, **changes):
 
 
 def node(kind, error="", **changes):
-    return status(node_problems=[{"node": "node1", "kind": kind, "message": "It fails", "error": error}], **changes)
+    return status(node_problems=[{"node": "node1", "kind": kind, "message": "node1 fails", "error": error}], **changes)
 
 
 def report(change, scene=None):
@@ -62,6 +63,7 @@ def report(change, scene=None):
 def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healthy):
     found = report(change)
     assert (found["codes"], found["healthy"]) == (codes, healthy)
+    assert_well_formed(found, cloud_lines(found), "machine")
 
 
 def test_the_status_is_evaluated_inside_a_template():

@@ -20,86 +20,125 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.probes import Pr
 from tests.support.doubles.servers import self_signed
 from tests.support.ports import free_port
 
-from ..clouds import Fault, Scene, all_of, check, check_texts, fails, login, says, server, servers
+from ..clouds import (
+    Case,
+    Scene,
+    all_of,
+    assert_catalog_is_covered,
+    assert_reported,
+    fails,
+    login,
+    says,
+    server,
+    servers,
+)
 from ..probing import HERE, ask, http
 
 # Makes fe3 report FireEdge, as on 7.4.
 FIREEDGE = says("fe3", "web_interface", name="fireedge")
 
-FAULTS: dict[str, Fault] = {
-    "a web host is dead": (
+CASES = {
+    "a web host is dead": Case(
         all_of(
             fails("fe3", "web"),
             servers("lb1", server("web", "fe3", "down")),
         ),
-        ["web_down"],
+        {"web_down": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive"),
+        ["connection refused", "sunstone.error"],
     ),
-    "a web host opens no console": (
+    "a web host opens no console": Case(
         fails("fe3", "consoles"),
-        ["consoles_closed"],
+        {"consoles_closed": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "VM consoles unavailable"),
+        ["novnc.log"],
     ),
-    "a web host with FireEdge is dead": (
+    "a web host with FireEdge is dead": Case(
         all_of(FIREEDGE, fails("fe3", "web"), fails("fe3", "consoles")),
-        ["web_down", "consoles_closed"],
+        {"web_down": ["fe3"], "consoles_closed": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive, VM consoles unavailable"),
+        ["fireedge.error", "opennebula-guacd"],
     ),
-    "an untested release of FireEdge": (
+    "an untested release of FireEdge": Case(
         says("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
-        ["logins_apart"],
+        {"logins_apart": ["fe3"]},
         "healthy",
         ("fe3", "healthy", "serves the web UI"),
+        ["7.4.1-1"],
     ),
-    "a web host reaches no cache": (
+    "a web host reaches no cache": Case(
         fails("fe3", "web_cache"),
-        ["web_without_cache"],
+        {"web_without_cache": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "session caches unreachable"),
     ),
-    "a web host cannot reach the zone": (
-        fails("fe3", "web_zone"),
-        ["web_without_zone"],
-        "degraded",
-        ("fe3", "degraded", "oned unreachable"),
+    "a web host cannot reach the zone": Case(
+        fails("fe3", "web_zone"), {"web_without_zone": ["fe3"]}, "degraded", ("fe3", "degraded", "oned unreachable")
     ),
-    "the web URL is unreachable": (
+    "the web URL is unreachable": Case(
         login("connect"),
-        ["web_unreachable"],
+        {"web_unreachable": [None]},
         "no_service",
         ("fe1", "healthy", "serves the web UI"),
+        ["https://10.0.0.100/", "tested from fe1"],
     ),
-    "the certificate is refused": (login("trust"), ["certificate_untrusted"], "no_service", ("fe1", "healthy", "")),
-    "the login is refused": (login("login"), ["web_login_refused"], "no_service", ("fe1", "healthy", "")),
-    "FireEdge refuses the login": (
-        login("login", interface="fireedge"),
-        ["web_login_refused"],
+    "the certificate is refused": Case(
+        login("trust"), {"certificate_untrusted": [None]}, "no_service", ("fe1", "healthy", "")
+    ),
+    "the login is refused": Case(
+        login("login"),
+        {"web_login_refused": [None]},
         "no_service",
         ("fe1", "healthy", ""),
+        ["it says no", "sunstone.error"],
     ),
-    "the session is lost": (login("page"), ["web_session_lost"], "no_service", ("fe1", "healthy", "")),
-    "the logout fails": (login("logout"), ["web_logout_failed"], "healthy", ("fe1", "healthy", "")),
-    "FireEdge refuses the login from one front-end": (
+    "FireEdge refuses the login": Case(
+        login("login", interface="fireedge"),
+        {"web_login_refused": [None]},
+        "no_service",
+        ("fe1", "healthy", ""),
+        ["fireedge.error"],
+    ),
+    "the session is lost": Case(login("page"), {"web_session_lost": [None]}, "no_service", ("fe1", "healthy", "")),
+    "the logout fails": Case(login("logout"), {"web_logout_failed": [None]}, "healthy", ("fe1", "healthy", "")),
+    "FireEdge refuses the login from one front-end": Case(
         login("login", "fe3", interface="fireedge"),
-        ["web_unsteady"],
+        {"web_unsteady": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
+        ["works from fe1, fe2", "fireedge.error"],
     ),
-    "the login fails from one front-end": (
+    "the login fails from one front-end": Case(
         login("page", "fe3"),
-        ["web_unsteady"],
+        {"web_unsteady": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
+        ["Check the session caches"],
     ),
+}
+CASES |= {
+    f"the step {step} fails from one front-end": Case(
+        login(step, "fe3"),
+        {"web_unsteady": ["fe3"]},
+        "degraded",
+        ("fe3", "degraded", "login fails from this host"),
+        [advice],
+    )
+    for step, advice in {
+        "connect": "runs keepalived",
+        "trust": "served certificate",
+        "login": "sunstone.error on the web hosts, and",
+        "logout": "sunstone.error on the web hosts.",
+    }.items()
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_web_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
 def test_health_and_fireedge_list_the_same_tested_releases() -> None:
@@ -107,8 +146,8 @@ def test_health_and_fireedge_list_the_same_tested_releases() -> None:
     assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/web.txt", FAULTS, web.KINDS)
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, web.KINDS)
 
 
 class Sunstone(BaseHTTPRequestHandler):

@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health import problems
@@ -13,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation
 
 from tests.unit.plugins.module_utils._api import zones
 
-from ..clouds import NOW, Fault, Scene, check, check_texts
+from ..clouds import NOW, Case, Scene, assert_catalog_is_covered, assert_reported
 
 
 def no_front_end(scene: Scene) -> None:
@@ -21,23 +19,24 @@ def no_front_end(scene: Scene) -> None:
     scene.zone_known = False
 
 
-FAULTS: dict[str, Fault] = {
-    "no front-end is left": (
+CASES = {
+    "no front-end is left": Case(
         no_front_end,
-        ["zone_unknown", "machine_unreachable"],
+        {"zone_unknown": [None], "machine_unreachable": ["fe1", "fe2", "fe3"]},
         "no_service",
         ("fe1", "down", "unreachable"),
+        ["(fe1, fe2, fe3 queried)"],
     ),
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_reported(fault: str) -> None:
-    check(FAULTS[fault])
+@pytest.mark.parametrize("case", CASES)
+def test_zone_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
 
 
-def test_messages_match_the_recorded_text(fixtures: Path) -> None:
-    check_texts(fixtures / "cloud/verdicts/zone.txt", FAULTS, set(zone.KINDS) - set(problems.KINDS))
+def test_every_problem_code_and_next_step_has_a_case() -> None:
+    assert_catalog_is_covered(CASES, {code: kind for code, kind in zone.KINDS.items() if code not in problems.KINDS})
 
 
 def test_zone_problem_keeps_its_severity_in_the_cloud_status() -> None:

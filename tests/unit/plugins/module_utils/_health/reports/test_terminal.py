@@ -9,6 +9,23 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation 
 
 from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 
+from ..clouds import DAY, NOW, Scene, all_of, fails, says
+
+# A fatal problem, two warnings and one advice.
+OUTAGE = all_of(
+    fails("lb1", "haproxy"),
+    fails("cache1", "cache"),
+    lambda scene: scene.unreachable("node2"),
+    says("lb2", "certificate", not_after=NOW + 30 * DAY),
+)
+
+
+@pytest.mark.parametrize(("name", "inject"), [("cloud-healthy", all_of()), ("cloud-out-of-service", OUTAGE)])
+def test_cloud_report_has_the_expected_text(fixtures, name, inject) -> None:
+    scene = Scene()
+    inject(scene)
+    assert health_table(scene.verdict().as_dict()) == (fixtures / f"reports/{name}.txt").read_text().splitlines()
+
 
 def test_degraded_zone_report_has_the_expected_text() -> None:
     of = zone(3)
