@@ -4,10 +4,7 @@
   hosts: frontends
   become: true
   gather_facts: false
-  tasks:
-    - name: Run the role backup (now)
-      ansible.builtin.import_role:
-        name: nebula.ha.backup
-        rolespec_validate: false
+  roles:
+    - role: nebula.ha.backup
       vars:
         backup_of: now

@@ -9,7 +9,5 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role drill
-      ansible.builtin.import_role:
-        name: nebula.ha.drill
-        rolespec_validate: false
+    - name: Inject faults and measure the outages
+      ansible.builtin.import_role: {name: nebula.ha.drill, rolespec_validate: false}

@@ -8,7 +8,5 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role health
-      ansible.builtin.import_role:
-        name: nebula.ha.health
-        rolespec_validate: false
+    - name: Probe the hosts and the zone
+      ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}

@@ -7,11 +7,8 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  tasks:
-    - name: Run the role maintain
-      ansible.builtin.import_role:
-        name: nebula.ha.maintain
-        rolespec_validate: false
+  roles:
+    - nebula.ha.maintain
 
 - name: Maintain hosts one at a time
   hosts: maintained
@@ -19,10 +16,7 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
-  tasks:
-    - name: Run the role maintain (machine)
-      ansible.builtin.import_role:
-        name: nebula.ha.maintain
-        rolespec_validate: false
+  roles:
+    - role: nebula.ha.maintain
       vars:
         maintain_of: machine

@@ -9,16 +9,12 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role passwords (health)
-      ansible.builtin.import_role:
-        name: nebula.ha.passwords
-        rolespec_validate: false
+    - name: Require a healthy zone
+      ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
         passwords_of: health
-    - name: Run the role preflight (release)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Read OpenNebula's release
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: release
 
@@ -27,10 +23,8 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the role secrets (renew)
-      ansible.builtin.import_role:
-        name: nebula.ha.secrets
-        rolespec_validate: false
+    - name: Generate new passwords
+      ansible.builtin.import_role: {name: nebula.ha.secrets, rolespec_validate: false}
       vars:
         secrets_of: renew
 
@@ -43,10 +37,8 @@
     one_oneadmin_password: "{{ hostvars['localhost'].secrets_renewed.one_oneadmin_password }}"
     one_db_password: "{{ hostvars['localhost'].secrets_renewed.one_db_password }}"
   tasks:
-    - name: Run the role passwords (both)
-      ansible.builtin.import_role:
-        name: nebula.ha.passwords
-        rolespec_validate: false
+    - name: Add the new passwords to oned and MariaDB
+      ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
         passwords_of: both
         passwords_db_before: "{{ hostvars['localhost'].secrets_renewed.one_db_password_before | default(one_db_password) }}"
@@ -58,10 +50,8 @@
   any_errors_fatal: true
   vars: *next
   tasks:
-    - name: Run the role frontend
-      ansible.builtin.import_role:
-        name: nebula.ha.frontend
-        rolespec_validate: false
+    - name: Configure oned and the zone
+      ansible.builtin.import_role: {name: nebula.ha.frontend, rolespec_validate: false}
 
 - name: Set the new password for health agents
   hosts: frontends
@@ -70,10 +60,8 @@
   any_errors_fatal: true
   vars: *next
   tasks:
-    - name: Run the role health_agent
-      ansible.builtin.import_role:
-        name: nebula.ha.health_agent
-        rolespec_validate: false
+    - name: Configure the health agent
+      ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
 - name: Set the new password on web hosts
   hosts: sunstones
@@ -81,10 +69,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role web
-      ansible.builtin.import_role:
-        name: nebula.ha.web
-        rolespec_validate: false
+    - name: Configure FireEdge or Sunstone
+      ansible.builtin.import_role: {name: nebula.ha.web, rolespec_validate: false}
 
 - name: Revoke the old passwords
   hosts: frontends
@@ -93,10 +79,8 @@
   any_errors_fatal: true
   vars: *next
   tasks:
-    - name: Run the role passwords (new)
-      ansible.builtin.import_role:
-        name: nebula.ha.passwords
-        rolespec_validate: false
+    - name: Remove the old passwords from oned and MariaDB
+      ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
         passwords_of: new
 
@@ -105,10 +89,8 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the role secrets (settle)
-      ansible.builtin.import_role:
-        name: nebula.ha.secrets
-        rolespec_validate: false
+    - name: Keep only the new passwords
+      ansible.builtin.import_role: {name: nebula.ha.secrets, rolespec_validate: false}
       vars:
         secrets_of: settle
 

@@ -5,7 +5,5 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role pause
-      ansible.builtin.import_role:
-        name: nebula.ha.pause
-        rolespec_validate: false
+    - name: Send the request to the HA manager
+      ansible.builtin.import_role: {name: nebula.ha.pause, rolespec_validate: false}

@@ -7,10 +7,8 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the role preflight (inventory)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Validate the groups and variables
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: inventory
 
@@ -20,9 +18,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role preflight (machines)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Check the host requirements
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: machines

@@ -6,10 +6,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role health (plan)
-      ansible.builtin.import_role:
-        name: nebula.ha.health
-        rolespec_validate: false
+    - name: Probe the cloud and plan the repairs
+      ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
       vars:
         health_of: plan
 
@@ -19,10 +17,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role recover
-      ansible.builtin.import_role:
-        name: nebula.ha.recover
-        rolespec_validate: false
+    - name: Recover the reachable front-ends
+      ansible.builtin.import_role: {name: nebula.ha.recover, rolespec_validate: false}
 
 - name: Apply the inventory to all hosts
   import_playbook: nebula.ha.site

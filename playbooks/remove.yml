@@ -7,10 +7,8 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the role remove
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Select the leaving hosts
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
 
 - name: Check the remaining hosts
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
@@ -18,23 +16,17 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role preflight (machines)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Check the host requirements
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: machines
         preflight_ask_repository: false
-    - name: Run the role preflight (storage)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Require writable shared storage
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: storage
-    - name: Run the role remove (ceph_check)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Check that Ceph can do without the leaving hosts
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: ceph_check
 
@@ -45,10 +37,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role kvm_node (leave)
-      ansible.builtin.import_role:
-        name: nebula.ha.kvm_node
-        rolespec_validate: false
+    - name: Unregister the node
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
       vars:
         kvm_node_of: leave
 
@@ -61,14 +51,10 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role ceph_cluster
-      ansible.builtin.import_role:
-        name: nebula.ha.ceph_cluster
-        rolespec_validate: false
-    - name: Run the role ceph
-      ansible.builtin.import_role:
-        name: nebula.ha.ceph
-        rolespec_validate: false
+    - name: Configure the Ceph daemons and pools
+      ansible.builtin.import_role: {name: nebula.ha.ceph_cluster, rolespec_validate: false}
+    - name: Configure access to Ceph
+      ansible.builtin.import_role: {name: nebula.ha.ceph, rolespec_validate: false}
       when: "'ceph_hosts' in groups and group_names | intersect(['frontends', 'nodes']) | length > 0"
 
 - name: Remove leaving hosts from Ceph
@@ -77,10 +63,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role remove (ceph)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Drain and delete the Ceph daemons
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: ceph
 
@@ -90,10 +74,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role remove (drain)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Drain the HAProxy backends
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: drain
 
@@ -103,10 +85,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role remove (zone)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Stop oned and delete its zone entry
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: zone
 
@@ -116,10 +96,8 @@
   gather_facts: false
   ignore_unreachable: true
   tasks:
-    - name: Run the role remove (address)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Stop keepalived
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: address
 
@@ -131,10 +109,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role balancer
-      ansible.builtin.import_role:
-        name: nebula.ha.balancer
-        rolespec_validate: false
+    - name: Configure HAProxy and keepalived
+      ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 - name: Update the loopback proxies
   hosts: sunstones:frontends:!leaving
@@ -144,10 +120,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role loopback_proxy
-      ansible.builtin.import_role:
-        name: nebula.ha.loopback_proxy
-        rolespec_validate: false
+    - name: Configure HAProxy on the loopback address
+      ansible.builtin.import_role: {name: nebula.ha.loopback_proxy, rolespec_validate: false}
 
 - name: Update the health agents' peers
   hosts: frontends:!leaving
@@ -157,10 +131,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role health_agent
-      ansible.builtin.import_role:
-        name: nebula.ha.health_agent
-        rolespec_validate: false
+    - name: Configure the health agent
+      ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
 - name: Update the VM failover hosts
   hosts: frontends:nodes:!leaving
@@ -170,10 +142,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role vm_failover
-      ansible.builtin.import_role:
-        name: nebula.ha.vm_failover
-        rolespec_validate: false
+    - name: Configure the HA manager and the node agents
+      ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Update the monitored hosts
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
@@ -183,10 +153,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role monitoring
-      ansible.builtin.import_role:
-        name: nebula.ha.monitoring
-        rolespec_validate: false
+    - name: Configure the exporters, Prometheus and Alertmanager
+      ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
 
 - name: Update the VM log receivers
   hosts: frontends:!leaving
@@ -196,10 +164,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role vm_logs
-      ansible.builtin.import_role:
-        name: nebula.ha.vm_logs
-        rolespec_validate: false
+    - name: Configure the VM log forwarder
+      ansible.builtin.import_role: {name: nebula.ha.vm_logs, rolespec_validate: false}
 
 - name: Update the Ceph bridge hosts
   hosts: frontends:!leaving
@@ -209,10 +175,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role resources
-      ansible.builtin.import_role:
-        name: nebula.ha.resources
-        rolespec_validate: false
+    - name: Apply the declared resources
+      ansible.builtin.import_role: {name: nebula.ha.resources, rolespec_validate: false}
       vars:
         resources_networks: {}
         resources_images: {}
@@ -227,10 +191,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role uploads
-      ansible.builtin.import_role:
-        name: nebula.ha.uploads
-        rolespec_validate: false
+    - name: Configure the sshfs mounts
+      ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
 - name: Revoke leaving hosts' SSH access
   hosts: frontends:nodes:sunstones:!leaving
@@ -240,10 +202,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role oneadmin_ssh
-      ansible.builtin.import_role:
-        name: nebula.ha.oneadmin_ssh
-        rolespec_validate: false
+    - name: Update the authorized keys and known hosts
+      ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
 - name: Close firewalls to leaving hosts
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
@@ -253,10 +213,8 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
-    - name: Run the role firewall
-      ansible.builtin.import_role:
-        name: nebula.ha.firewall
-        rolespec_validate: false
+    - name: Restrict the cloud's ports
+      ansible.builtin.import_role: {name: nebula.ha.firewall, rolespec_validate: false}
 
 - name: Stop leaving hosts' services
   hosts: leaving
@@ -264,10 +222,8 @@
   gather_facts: false
   ignore_unreachable: true
   tasks:
-    - name: Run the role remove (machine)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: Stop and disable the services
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: machine
 
@@ -277,10 +233,8 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the role remove (farewell)
-      ansible.builtin.import_role:
-        name: nebula.ha.remove
-        rolespec_validate: false
+    - name: List the manual steps
+      ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: farewell
 

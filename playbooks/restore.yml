@@ -5,11 +5,8 @@
   hosts: frontends
   gather_facts: false
   any_errors_fatal: true
-  tasks:
-    - name: Run the role restore (request)
-      ansible.builtin.import_role:
-        name: nebula.ha.restore
-        rolespec_validate: false
+  roles:
+    - role: nebula.ha.restore
       vars:
         restore_of: request
 
@@ -22,10 +19,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  tasks:
-    - name: Run the role restore (data)
-      ansible.builtin.import_role:
-        name: nebula.ha.restore
-        rolespec_validate: false
+  roles:
+    - role: nebula.ha.restore
       vars:
         restore_of: data

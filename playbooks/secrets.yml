@@ -4,8 +4,5 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  tasks:
-    - name: Run the role secrets
-      ansible.builtin.import_role:
-        name: nebula.ha.secrets
-        rolespec_validate: false
+  roles:
+    - nebula.ha.secrets

@@ -8,7 +8,5 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role shutdown
-      ansible.builtin.import_role:
-        name: nebula.ha.shutdown
-        rolespec_validate: false
+    - name: Power off the VMs and hosts
+      ansible.builtin.import_role: {name: nebula.ha.shutdown, rolespec_validate: false}

@@ -4,7 +4,8 @@
 # A host that fails drops out of the run while the others continue. Plays that change the zone stop for all front-ends on any failure,
 # because a partial result would be harmful.
 #
-# Roles are imported without Ansible's argument validation, a task per role and host, because preflight validates all variables once.
+# Preflight validates all variables once. `roles:` would validate them again for every role and host, so the plays import their roles.
+# Each play is one phase of the progress output.
 # A regular expression selects hosts without a warning if the inventory omits the group ceph_hosts.
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
@@ -15,38 +16,28 @@
   gather_facts: false
   tasks:
     # First, because every apt run triggers needrestart.
-    - name: Run the role update_policy
-      ansible.builtin.import_role:
-        name: nebula.ha.update_policy
-        rolespec_validate: false
-    - name: Run the role http_proxy
-      ansible.builtin.import_role:
-        name: nebula.ha.http_proxy
-        rolespec_validate: false
-    - name: Run the role common
-      ansible.builtin.import_role:
-        name: nebula.ha.common
-        rolespec_validate: false
+    - name: Exclude clustered services from automatic updates
+      ansible.builtin.import_role: {name: nebula.ha.update_policy, rolespec_validate: false}
+    - name: Configure the HTTP proxy
+      ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}
+    - name: Configure packages, host names and time
+      ansible.builtin.import_role: {name: nebula.ha.common, rolespec_validate: false}
 
 - name: Configure the hosts' networks
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role host_network
-      ansible.builtin.import_role:
-        name: nebula.ha.host_network
-        rolespec_validate: false
+    - name: Apply the declared bridges, bonds and VLANs
+      ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role firewall
-      ansible.builtin.import_role:
-        name: nebula.ha.firewall
-        rolespec_validate: false
+    - name: Restrict the cloud's ports
+      ansible.builtin.import_role: {name: nebula.ha.firewall, rolespec_validate: false}
 
 - name: Deploy Ceph
   hosts: ~^(ceph_hosts|frontends|nodes)$
@@ -54,14 +45,10 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role ceph_cluster
-      ansible.builtin.import_role:
-        name: nebula.ha.ceph_cluster
-        rolespec_validate: false
-    - name: Run the role preflight (storage)
-      ansible.builtin.import_role:
-        name: nebula.ha.preflight
-        rolespec_validate: false
+    - name: Configure the Ceph daemons and pools
+      ansible.builtin.import_role: {name: nebula.ha.ceph_cluster, rolespec_validate: false}
+    - name: Require writable shared storage
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: storage
 
@@ -70,10 +57,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role repository
-      ansible.builtin.import_role:
-        name: nebula.ha.repository
-        rolespec_validate: false
+    - name: Add the package repository and install from it
+      ansible.builtin.import_role: {name: nebula.ha.repository, rolespec_validate: false}
       vars:
         repository_installs: true
 
@@ -82,40 +67,32 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role oneadmin_ssh
-      ansible.builtin.import_role:
-        name: nebula.ha.oneadmin_ssh
-        rolespec_validate: false
+    - name: Update the authorized keys and known hosts
+      ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
 - name: Install the session caches
   hosts: caches
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role memcached
-      ansible.builtin.import_role:
-        name: nebula.ha.memcached
-        rolespec_validate: false
+    - name: Install memcached
+      ansible.builtin.import_role: {name: nebula.ha.memcached, rolespec_validate: false}
 
 - name: Configure log rotation
   hosts: sunstones:frontends
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role logs
-      ansible.builtin.import_role:
-        name: nebula.ha.logs
-        rolespec_validate: false
+    - name: Rotate OpenNebula's logs
+      ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
 
 - name: Set up the loopback proxies
   hosts: sunstones:frontends
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role loopback_proxy
-      ansible.builtin.import_role:
-        name: nebula.ha.loopback_proxy
-        rolespec_validate: false
+    - name: Configure HAProxy on the loopback address
+      ansible.builtin.import_role: {name: nebula.ha.loopback_proxy, rolespec_validate: false}
 
 - name: Set up the TCP reset guard
   hosts: frontends
@@ -123,10 +100,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role reset_guard
-      ansible.builtin.import_role:
-        name: nebula.ha.reset_guard
-        rolespec_validate: false
+    - name: Drop early TCP resets for oned
+      ansible.builtin.import_role: {name: nebula.ha.reset_guard, rolespec_validate: false}
 
 - name: Start MariaDB and form the zone
   hosts: frontends
@@ -134,14 +109,10 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role database
-      ansible.builtin.import_role:
-        name: nebula.ha.database
-        rolespec_validate: false
-    - name: Run the role frontend
-      ansible.builtin.import_role:
-        name: nebula.ha.frontend
-        rolespec_validate: false
+    - name: Install MariaDB
+      ansible.builtin.import_role: {name: nebula.ha.database, rolespec_validate: false}
+    - name: Configure oned and the zone
+      ansible.builtin.import_role: {name: nebula.ha.frontend, rolespec_validate: false}
 
 - name: Set up the health agents
   hosts: frontends
@@ -149,10 +120,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role health_agent
-      ansible.builtin.import_role:
-        name: nebula.ha.health_agent
-        rolespec_validate: false
+    - name: Configure the health agent
+      ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
 - name: Set up OneFlow and OneGate
   hosts: frontends
@@ -160,20 +129,16 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role leader_services
-      ansible.builtin.import_role:
-        name: nebula.ha.leader_services
-        rolespec_validate: false
+    - name: Configure the leader's services
+      ansible.builtin.import_role: {name: nebula.ha.leader_services, rolespec_validate: false}
 
 - name: Protect the declared bridges from OpenNebula
   hosts: frontends:nodes
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role host_network (drivers)
-      ansible.builtin.import_role:
-        name: nebula.ha.host_network
-        rolespec_validate: false
+    - name: Configure the network drivers
+      ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
       vars:
         host_network_of: drivers
 
@@ -182,30 +147,24 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role kvm_node
-      ansible.builtin.import_role:
-        name: nebula.ha.kvm_node
-        rolespec_validate: false
+    - name: Install libvirt and QEMU
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
 
 - name: Install the Ceph clients
   hosts: frontends:nodes
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role ceph
-      ansible.builtin.import_role:
-        name: nebula.ha.ceph
-        rolespec_validate: false
+    - name: Configure access to Ceph
+      ansible.builtin.import_role: {name: nebula.ha.ceph, rolespec_validate: false}
 
 - name: Mount the shared storage
   hosts: frontends:nodes
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role datastore
-      ansible.builtin.import_role:
-        name: nebula.ha.datastore
-        rolespec_validate: false
+    - name: Mount the datastore directory
+      ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
 
 - name: Set the zone's datastore drivers
   hosts: frontends
@@ -213,10 +172,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the role datastore (zone)
-      ansible.builtin.import_role:
-        name: nebula.ha.datastore
-        rolespec_validate: false
+    - name: Set the transfer driver
+      ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
       vars:
         datastore_of: zone
 
@@ -225,10 +182,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role kvm_node (zone)
-      ansible.builtin.import_role:
-        name: nebula.ha.kvm_node
-        rolespec_validate: false
+    - name: Register the node
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
       vars:
         kvm_node_of: zone
 
@@ -237,40 +192,32 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role vm_failover
-      ansible.builtin.import_role:
-        name: nebula.ha.vm_failover
-        rolespec_validate: false
+    - name: Configure the HA manager and the node agents
+      ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Set up VM log forwarding
   hosts: frontends:sunstones
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role vm_logs
-      ansible.builtin.import_role:
-        name: nebula.ha.vm_logs
-        rolespec_validate: false
+    - name: Configure the VM log forwarder
+      ansible.builtin.import_role: {name: nebula.ha.vm_logs, rolespec_validate: false}
 
 - name: Start the web interface
   hosts: sunstones
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role web
-      ansible.builtin.import_role:
-        name: nebula.ha.web
-        rolespec_validate: false
+    - name: Configure FireEdge or Sunstone
+      ansible.builtin.import_role: {name: nebula.ha.web, rolespec_validate: false}
 
 - name: Mount the upload directories
   hosts: frontends
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role uploads
-      ansible.builtin.import_role:
-        name: nebula.ha.uploads
-        rolespec_validate: false
+    - name: Configure the sshfs mounts
+      ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
 # Again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
 - name: Configure OpenNebula's HTTP proxy
@@ -278,10 +225,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role http_proxy
-      ansible.builtin.import_role:
-        name: nebula.ha.http_proxy
-        rolespec_validate: false
+    - name: Configure the HTTP proxy
+      ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}
       when: "'one_http_proxy' | nebula.ha.setting | length > 0"
 
 - name: Install the load balancers
@@ -289,10 +234,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role balancer
-      ansible.builtin.import_role:
-        name: nebula.ha.balancer
-        rolespec_validate: false
+    - name: Configure HAProxy and keepalived
+      ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 # After the load balancers, so that the cloud is reachable while images are downloaded.
 - name: Create the declared resources
@@ -300,10 +243,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role resources
-      ansible.builtin.import_role:
-        name: nebula.ha.resources
-        rolespec_validate: false
+    - name: Apply the declared resources
+      ansible.builtin.import_role: {name: nebula.ha.resources, rolespec_validate: false}
       vars:
         resources_defer_failures: true
 
@@ -312,20 +253,16 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role backup
-      ansible.builtin.import_role:
-        name: nebula.ha.backup
-        rolespec_validate: false
+    - name: Configure the backup service
+      ansible.builtin.import_role: {name: nebula.ha.backup, rolespec_validate: false}
 
 - name: Set up monitoring
   hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role monitoring
-      ansible.builtin.import_role:
-        name: nebula.ha.monitoring
-        rolespec_validate: false
+    - name: Configure the exporters, Prometheus and Alertmanager
+      ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
 
 # With -e maintain_update=true, each node is evacuated, gets its system updates, reboots and returns to service.
 - name: Update the nodes one at a time
@@ -335,10 +272,8 @@
   serial: "{{ 1 if maintain_update | default(false) | bool else '100%' }}"
   any_errors_fatal: true
   tasks:
-    - name: Run the role maintain (machine)
-      ansible.builtin.import_role:
-        name: nebula.ha.maintain
-        rolespec_validate: false
+    - name: Update and reboot the host
+      ansible.builtin.import_role: {name: nebula.ha.maintain, rolespec_validate: false}
       vars:
         maintain_of: machine
       when: maintain_update | default(false) | bool

@@ -4,8 +4,5 @@
   hosts: frontends
   become: true
   gather_facts: false
-  tasks:
-    - name: Run the role test_alert
-      ansible.builtin.import_role:
-        name: nebula.ha.test_alert
-        rolespec_validate: false
+  roles:
+    - nebula.ha.test_alert

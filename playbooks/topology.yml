@@ -5,10 +5,8 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role health (report)
-      ansible.builtin.import_role:
-        name: nebula.ha.health
-        rolespec_validate: false
+    - name: Probe the cloud and write the diagram
+      ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
       vars:
         health_of: report
         health_report: "{{ topology_file | default('topology.svg') }}"

@@ -4,10 +4,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
-  tasks:
-    - name: Run the role restore (zone)
-      ansible.builtin.import_role:
-        name: nebula.ha.restore
-        rolespec_validate: false
+  roles:
+    - role: nebula.ha.restore
       vars:
         restore_of: zone

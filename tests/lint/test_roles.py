@@ -86,9 +86,9 @@ def test_the_validation_cannot_print_secrets(role: Path) -> None:
     ] == []
 
 
-@pytest.mark.parametrize("playbook", sorted(ROOT.glob("playbooks/*.yml")), ids=lambda path: path.stem)
-def test_playbooks_leave_the_validation_to_preflight(playbook: Path) -> None:
-    for play in yaml.safe_load(playbook.read_text(encoding="utf-8")):
+@pytest.mark.parametrize("playbook", ["site", "preflight", "health", "passwords", "remove"])
+def test_playbooks_that_run_the_roles_of_site_leave_the_validation_to_preflight(playbook: str) -> None:
+    for play in yaml.safe_load((ROOT / f"playbooks/{playbook}.yml").read_text(encoding="utf-8")):
         assert "roles" not in play
         for task in play.get("tasks", []):
             assert task["ansible.builtin.import_role"]["rolespec_validate"] is False
