@@ -20,7 +20,7 @@
     secret_files: "{{ (__backup_service.secrets if __backup_frontend else {}) | combine(__backup_ssh.secrets if __backup_sftp else {}) }}"
     obsolete: "{{ [__backup_program ~ '/lib-*'] if __backup_frontend else [] }}"
     units: "{{ __backup_service.units if __backup_frontend else {} }}"
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: End the role on all hosts but the first front-end
   ansible.builtin.meta: end_role

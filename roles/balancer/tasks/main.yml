@@ -15,7 +15,7 @@
     renew_days: "{{ balancer_certificate_renew_days }}"
     address: "{{ balancer_address if balancer_floating_address else '' }}"
   register: __balancer_state
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 # A supplied certificate never counts as current: the task that installs it compares the files.
 - name: Install the load balancer's certificate
@@ -39,20 +39,21 @@
       /etc/keepalived/keepalived.conf: setsid --wait env --ignore-signal=TERM /usr/sbin/keepalived --config-test --use-file %s
     units: "{{ __balancer_units }}"
   register: __balancer_service
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 # A reload keeps existing connections in the old HAProxy process. The holder of the virtual IP goes last, once the others are serving.
 - name: Reload the load balancers one at a time
   ansible.builtin.include_role:
     name: nebula.ha.rolling_restart
     apply:
-      tags: [service, "{{ 'service' if 'configure' in ansible_skip_tags else 'configure' }}"]
+      # ansible-core 2.22 fails on a template that returns a list here.
+      tags: [service, "{{ 'configure service' | nebula.ha.step_tags | first }}"]
   vars:
     rolling_restart_turns: "{{ __balancer_turns }}"
     rolling_restart_last: [ip, -oneline, "-4", address, show, to, "{{ balancer_user_address }}"]
     rolling_restart_url: "http://127.0.0.1:{{ balancer_stats_port }}/alive"
   when: __balancer_turns | length > 0
-  tags: [service, "{{ ['configure'] | difference(ansible_skip_tags) }}"]
+  tags: [service, "{{ 'configure' | nebula.ha.step_tags }}"]
 
 - name: Bring a new load balancer into service
   ansible.builtin.include_tasks:

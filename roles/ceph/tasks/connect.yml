@@ -5,7 +5,7 @@
     files: "{{ {__one_ceph_conf: lookup('nebula.ha.template', 'nebula-ha.conf.j2')} }}"
     secret_files: >-
       {{ {__ceph_keyring: {'content': lookup('nebula.ha.template', 'nebula-ha.keyring.j2'), 'group': 'oneadmin', 'mode': '0640'}} }}
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Store the Ceph key as a libvirt secret
   nebula.ha.libvirt_secret:

@@ -27,7 +27,7 @@
     # ceph-crash has no key, and would retry every report each ten minutes. Ceph 18's manager writes 23 false ones whenever it starts.
     stopped: "{{ ['ceph-crash.service'] if inventory_hostname in ceph_cluster_hosts else [] }}"
   register: __ceph_cluster_installed
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 # After the packages, because other tasks take the administrator's keyring to mean that Ceph is installed.
 - name: Write the keyrings of the daemons and the administrator

@@ -42,4 +42,4 @@
     files: "{{ __common_ca_files | combine(__common_chrony_files if common_time_sync | bool else {}) }}"
     units: "{{ __common_chrony_units if common_time_sync | bool else {} }}"
     stopped: [nebula-clock-wait]
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"

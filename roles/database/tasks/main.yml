@@ -8,7 +8,7 @@
     units:
       mariadb: {}
   register: __database_service
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Check whether MariaDB runs without having been started
   nebula.ha.unit_info:
@@ -31,7 +31,7 @@
   no_log: true
   check_mode: false
   when: __database_available
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 # In check mode, a settings change shows as a change of the configuration file, which is not written yet.
 - name: Apply MariaDB's new settings

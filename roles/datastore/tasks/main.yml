@@ -2,4 +2,4 @@
 - name: Mount the shared storage, or configure the zone's datastores
   ansible.builtin.include_tasks: "{{ datastore_of }}.yml"
   when: datastore_source | length > 0
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -44,7 +44,7 @@
     stopped: >-
       {{ [] if inventory_hostname in __fireedge_frontends else ['opennebula', 'opennebula-hem', 'opennebula-showback.timer'] }}
   register: __fireedge_service
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 # Wait for an HTTP response, because systemd can report FireEdge as active while it does not serve requests.
 - name: Restart FireEdge on one web host at a time

@@ -6,7 +6,7 @@
     get_checksum: false
     get_mime: false
   register: __frontend_oned_binary
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Show what the first run would do
   ansible.builtin.debug:
@@ -15,12 +15,12 @@
       {{ frontend_rank }} of the zone with the endpoint {{ frontend_endpoint }}.
   changed_when: true
   when: not __frontend_oned_binary.stat.exists
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: End the role on hosts without OpenNebula
   ansible.builtin.meta: end_role
   when: not __frontend_oned_binary.stat.exists
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Install OpenNebula
   ansible.builtin.import_tasks: install.yml

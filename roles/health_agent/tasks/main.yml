@@ -10,7 +10,7 @@
     units: "{{ __health_agent_units }}"
     stopped: [nebula-fence.path]
   register: __health_agent_service
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 # The peers' agents confirm the leader, so agents restart one at a time, with the leader's last.
 - name: Restart the health agents one at a time

@@ -7,4 +7,4 @@
     user: "{{ 'oneadmin' if group_names | intersect(['frontends', 'nodes']) else '' }}"
   # Without a proxy, the module only removes earlier settings.
   when: __one_proxy | length > 0 or ansible_facts['proxy_configured'] | default(true)
-  tags: [configure, "{{ ['install'] | difference(ansible_skip_tags) }}"]
+  tags: [configure, "{{ 'install' | nebula.ha.step_tags }}"]

@@ -29,4 +29,4 @@
     fallback_links: "{{ __kvm_node_links }}"
     configure: "{{ 'configure' not in ansible_skip_tags }}"
     manage_units: "{{ 'service' not in ansible_skip_tags }}"
-  tags: ["{{ ['configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"

@@ -1,4 +1,4 @@
 ---
 - name: Run the node's stage
   ansible.builtin.include_tasks: "{{ kvm_node_of }}.yml"
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

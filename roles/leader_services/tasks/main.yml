@@ -14,7 +14,7 @@
         settings: "{{ __leader_services_gate }}"
     units: "{{ __leader_services_run }}"
   register: __leader_services_result
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Check that the leader's services run on the leader
   ansible.builtin.include_tasks:

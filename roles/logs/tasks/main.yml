@@ -9,4 +9,4 @@
     # logrotate.timer is the distribution's timer, which rotates all other logs.
     units: "{{ ({'nebula-logs.timer': {}} if 'logs' | nebula.ha.works_around else {}) | combine({'logrotate.timer': {}}) }}"
     stopped: [nebula-logs.timer]
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

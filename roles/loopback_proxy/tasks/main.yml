@@ -15,7 +15,7 @@
     # The package's own haproxy unit is used only on load balancers.
     stopped: "{{ [] if inventory_hostname in loopback_proxy_balancers else ['haproxy'] }}"
   when: __loopback_proxy_wanted
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 # On a front-end that is no longer a load balancer, oned listens on all addresses again, so the old proxies must release its port.
 - name: Check for a leftover loopback proxy

@@ -8,4 +8,4 @@
   when:
     - maintain_of == 'machine'
     # An update installs packages and reboots the host.
-    - not maintain_update | bool or ansible_skip_tags | intersect(['install', 'service']) | length == 0
+    - not maintain_update | bool or ('install' not in ansible_skip_tags and 'service' not in ansible_skip_tags)

@@ -22,7 +22,7 @@
       - "{{ __monitoring_program }}/lib-*"
     units: "{{ __monitoring_exporter_units | combine(__monitoring_server_units if __monitoring_servers else {}) }}"
     stopped: "{{ [] if __monitoring_servers else __monitoring_server_units | list }}"
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Wait until the monitoring services respond
   nebula.ha.unit_ready:

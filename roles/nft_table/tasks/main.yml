@@ -15,4 +15,4 @@
     unit: "{{ __nft_table_unit }}"
     unit_files: "{{ __nft_table_unit_files }}"
     load: "{{ 'service' not in ansible_skip_tags }}"
-  tags: [configure, "{{ ['service'] | difference(ansible_skip_tags) }}"]
+  tags: [configure, "{{ 'service' | nebula.ha.step_tags }}"]

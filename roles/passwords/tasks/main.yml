@@ -2,7 +2,7 @@
 - name: Refuse to skip the tags configure and service
   ansible.builtin.fail:
     msg: "Services must be configured and restarted before their old passwords are revoked: run this again without --skip-tags."
-  when: ansible_skip_tags | intersect(['configure', 'service']) | length > 0
+  when: "'configure' in ansible_skip_tags or 'service' in ansible_skip_tags"
 
 - name: Check that the host is reachable
   ansible.builtin.ping:

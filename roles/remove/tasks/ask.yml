@@ -2,7 +2,7 @@
 - name: Refuse to skip the tags configure and service
   ansible.builtin.fail:
     msg: "A removal must reconfigure the remaining hosts and stop the services of the leaving ones: run this again without --skip-tags."
-  when: ansible_skip_tags | intersect(['configure', 'service']) | length > 0
+  when: "'configure' in ansible_skip_tags or 'service' in ansible_skip_tags"
 
 - name: Reject hosts that cannot be removed
   ansible.builtin.fail:

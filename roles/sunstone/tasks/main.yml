@@ -42,7 +42,7 @@
         restart: [/etc/one/sunstone-server.conf]
     stopped: "{{ [] if inventory_hostname in __sunstone_frontends else ['opennebula', 'opennebula-scheduler', 'opennebula-hem'] }}"
   register: __sunstone_service
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 # Wait for an HTTP response, because systemd can report Sunstone as active while it does not serve requests.
 - name: Restart Sunstone on one web host at a time

@@ -5,4 +5,4 @@
     files:
       /etc/apt/apt.conf.d/zz-nebula-ha-updates: "{{ lookup('nebula.ha.template', 'apt.conf.j2') }}"
       /etc/needrestart/conf.d/zz-nebula-ha.conf: "{{ lookup('nebula.ha.template', 'needrestart.conf.j2') }}"
-  tags: [configure, "{{ ['install'] | difference(ansible_skip_tags) }}"]
+  tags: [configure, "{{ 'install' | nebula.ha.step_tags }}"]

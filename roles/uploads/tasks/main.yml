@@ -8,4 +8,4 @@
     units: "{{ dict(__uploads_wanted | product([__uploads_unit])) }}"
     # Stop the mounts of removed web hosts.
     stopped: [nebula-uploads@*.service]
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -10,4 +10,4 @@
       - "{{ __vm_failover_directory }}/zone"
     units: "{{ __vm_failover_units }}"
     stopped: "{{ [__vm_failover_unit, __vm_failover_guard, __vm_failover_agent] }}"
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

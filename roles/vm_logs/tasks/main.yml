@@ -6,4 +6,4 @@
       - "{{ __vm_logs_directory }}/lib-*"
     units: "{{ {'nebula-vm-logs.service': {'at_once': true, 'restart': __vm_logs_files.keys() | list}} if __vm_logs_sends else {} }}"
     stopped: [nebula-vm-logs.service]
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

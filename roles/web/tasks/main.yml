@@ -4,4 +4,4 @@
   ansible.builtin.include_role:
     name: "nebula.ha.{{ 'web' | nebula.ha.of_series }}"
     rolespec_validate: false
-  tags: ["{{ ['install', 'configure', 'service'] | difference(ansible_skip_tags) }}"]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
