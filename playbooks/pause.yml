@@ -1,5 +1,5 @@
 ---
-# Pauses VM high availability for the whole cloud, as for work on the switches: -e pause_ha=true. -e pause_ha=false resumes it.
+# Pauses VM high availability for the whole cloud, for example during work on the switches: -e pause_ha=true. -e pause_ha=false resumes it.
 - name: Pause or resume VM high availability
   hosts: frontends
   become: true

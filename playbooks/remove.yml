@@ -25,7 +25,7 @@
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
         preflight_of: storage
-    - name: Check that Ceph can do without the leaving hosts
+    - name: Check that Ceph can tolerate the loss of the leaving hosts
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_of: ceph_check
@@ -42,7 +42,7 @@
       vars:
         kvm_node_of: leave
 
-# Another host takes over a leaving monitor, and the clients learn of it.
+# Another host replaces a leaving monitor, and the clients get the new monitor list.
 - name: Update Ceph's monitors
   hosts: ~^(ceph_hosts|frontends|nodes)$,!leaving
   become: true

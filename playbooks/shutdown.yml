@@ -1,6 +1,6 @@
 ---
 # Powers off all VMs and then all hosts of the cloud, after asking for confirmation (-e shutdown_confirm=true skips that). The VMs
-# return with the power.
+# restart when the hosts are powered on again.
 #
 # Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Shut the cloud down

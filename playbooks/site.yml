@@ -219,7 +219,7 @@
     - name: Configure the sshfs mounts
       ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
-# Again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
+# The role runs again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
 - name: Configure OpenNebula's HTTP proxy
   hosts: frontends:sunstones:nodes
   become: true

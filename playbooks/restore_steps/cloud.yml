@@ -1,11 +1,11 @@
 ---
 # site.yml cannot run while an interrupted restore keeps oned from starting.
-- name: Look for an interrupted restore
+- name: Check for an interrupted restore
   hosts: frontends
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look for the drop-in that keeps oned from starting
+    - name: Check for the drop-in that prevents oned from starting
       ansible.builtin.stat:
         path: /etc/systemd/system/opennebula.service.d/nebula-restore.conf
       register: __restore_interrupted

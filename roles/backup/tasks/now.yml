@@ -19,10 +19,10 @@
   when: __backup_ready | length == 0
   run_once: true
 
-- name: Make a backup
+- name: Create a backup
   ansible.builtin.command:
     argv: ["{{ __backup_command }}", run, "--timeout={{ backup_timeout_s }}"]
-  register: __backup_made
+  register: __backup_result
   changed_when: true
   failed_when: false
   delegate_to: "{{ __backup_ready | first }}"
@@ -31,8 +31,8 @@
 
 - name: Report why the backup failed
   ansible.builtin.fail:
-    msg: "{{ __backup_made.stderr | default(__backup_made.msg | default(''), true) }}"
-  when: __backup_made is not skipped and __backup_made.rc | default(1) != 0
+    msg: "{{ __backup_result.stderr | default(__backup_result.msg | default(''), true) }}"
+  when: __backup_result is not skipped and __backup_result.rc | default(1) != 0
   run_once: true
 
 - name: List the backups
@@ -46,5 +46,5 @@
 
 - name: Show the backups
   ansible.builtin.debug:
-    msg: "{{ __backup_made.stdout_lines | default([]) + __backup_listed.stdout_lines }}"
+    msg: "{{ __backup_result.stdout_lines | default([]) + __backup_listed.stdout_lines }}"
   run_once: true

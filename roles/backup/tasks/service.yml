@@ -1,9 +1,9 @@
 ---
-- name: Correct OpenNebula's backup drivers
+- name: Patch OpenNebula's backup drivers
   nebula.ha.backup_drivers:
-    corrections: "{{ dict(__backup_corrections | zip(query('ansible.builtin.file', *__backup_corrections, rstrip=false))) }}"
+    corrections: "{{ dict(__backup_patches | zip(query('ansible.builtin.file', *__backup_patches, rstrip=false))) }}"
     copies:
-      # The front-ends' copy, and the one that OpenNebula has made on a registered node.
+      # The drivers on a front-end, and their copy on a registered node.
       - path: /var/lib/one/remotes
         lines: "{{ __backup_driver_lines + (__backup_frontend_driver_lines if __backup_frontend else []) }}"
       - path: /var/tmp/one

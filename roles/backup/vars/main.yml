@@ -32,7 +32,7 @@ __backup_ssh:
       owner: oneadmin
       group: oneadmin
 
-__backup_corrections:
+__backup_patches:
   - nebula_backup_ids.rb
   - nebula_backup_secrets.rb
   - nebula_ceph_backup.rb
@@ -40,7 +40,7 @@ __backup_corrections:
   - nebula_live_backup.rb
   - nebula_stale_bitmaps.rb
 
-# The lines that load the corrections into OpenNebula's drivers.
+# The lines that load the patches into OpenNebula's drivers.
 __backup_driver_lines:
   # Full backups read running VMs through libvirt.
   - files: [tm/lib/backup_qcow2.rb]

@@ -7,7 +7,7 @@
     wait: "{{ ceph_cluster_wait_s }}"
   when:
     - not __ceph_cluster_info.monitor
-    - __ceph_cluster_founds
+    - __ceph_cluster_bootstraps
 
 - name: Add the other monitors one at a time
   nebula.ha.ceph_monitor:
@@ -18,8 +18,8 @@
   throttle: 1
   when:
     - not __ceph_cluster_info.monitor
-    - __ceph_cluster_monitors_here
-    - not __ceph_cluster_founds
+    - __ceph_cluster_runs_monitor
+    - not __ceph_cluster_bootstraps
 
 - name: Set Ceph's options and create its users
   nebula.ha.ceph_cluster:
@@ -35,7 +35,7 @@
       {{ {'ceph-mgr@' ~ inventory_hostname ~ '.service': {'at_once': true, 'restart': [__ceph_cluster_drop_in % 'mgr']}}
       | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': {}} if __one_cephfs else {}) }}
   when:
-    - __ceph_cluster_monitors_here
+    - __ceph_cluster_runs_monitor
     - not ansible_check_mode or __ceph_cluster_info.monitor | length > 0
 
 - name: Create and start the OSDs

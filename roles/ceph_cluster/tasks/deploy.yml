@@ -22,7 +22,7 @@
       {{ {'/etc/ceph/ceph.conf': lookup('nebula.ha.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
     obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
-    # All at once, because none has a quorum alone.
+    # The monitors start in parallel, because none has a quorum alone.
     units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} if __ceph_cluster_info.monitor | default('') else {} }}"
     # ceph-crash has no key, and would retry every report each ten minutes. Ceph 18's manager writes 23 false ones whenever it starts.
     stopped: "{{ ['ceph-crash.service'] if inventory_hostname in ceph_cluster_hosts else [] }}"

@@ -11,7 +11,7 @@
     files:
       /etc/apt/sources.list.d/nebula-ha-ceph.sources: "{{ lookup('nebula.ha.template', 'ceph.sources.j2') }}"
 
-# On every run, because an interrupted one may have written the source without reading it.
+# Runs every time, because an interrupted run may have written the source without fetching its lists.
 - name: Update apt's package lists
   nebula.ha.packages:
     update_cache: true

@@ -2,13 +2,13 @@
 __ceph_cluster_layout: "{{ inventory_hostname | nebula.ha.ceph_layout }}"
 __ceph_cluster_secret: "{{ 'one_ceph_secret' | nebula.ha.setting }}"
 __ceph_cluster_repository: "{{ 'one_ceph_repository' | nebula.ha.setting }}"
-__ceph_cluster_monitors_here: "{{ inventory_hostname in __ceph_cluster_layout.monitors }}"
+__ceph_cluster_runs_monitor: "{{ inventory_hostname in __ceph_cluster_layout.monitors }}"
 __ceph_cluster_pool: "{{ 'one_ceph_pool' | nebula.ha.setting }}"
 # The daemons need the keyrings, which a run that skips `configure` has not written.
 __ceph_cluster_runs_daemons: "{{ inventory_hostname in ceph_cluster_hosts and 'configure' not in ansible_skip_tags }}"
 
-# A new cluster is founded only if no host has a monitor, which a run without some of the hosts cannot know.
-__ceph_cluster_founds: >-
+# A new cluster is bootstrapped only if no host has a monitor. Checking that needs all Ceph hosts in the run.
+__ceph_cluster_bootstraps: >-
   {{ inventory_hostname == __ceph_cluster_layout.monitors | first and ceph_cluster_hosts is subset ansible_play_hosts
   and ceph_cluster_hosts | map('extract', hostvars, ['__ceph_cluster_info', 'monitor']) | select | list | length == 0 }}
 # The host that runs commands for the whole cluster. In check mode, only a host with a monitor has access to it.
@@ -47,7 +47,7 @@ __ceph_cluster_daemon_keyrings: >-
   {'content': ('mgr.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'},
   '/var/lib/ceph/mds/ceph-' ~ inventory_hostname ~ '/keyring':
   {'content': ('mds.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'}}
-  if __ceph_cluster_monitors_here else {} }}
+  if __ceph_cluster_runs_monitor else {} }}
 
 __ceph_cluster_capabilities:
   mgr: {mon: allow profile mgr, osd: allow *, mds: allow *}

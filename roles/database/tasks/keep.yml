@@ -8,7 +8,7 @@
     group: root
     mode: "0700"
 
-- name: Choose the file for the database dump
+- name: Set the file name of the database dump
   ansible.builtin.set_fact:
     database_kept: "{{ database_kept_folder }}/{{ inventory_hostname }}-{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}.sql.gz"
 

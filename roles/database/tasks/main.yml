@@ -10,7 +10,7 @@
   register: __database_service
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
-- name: Check whether MariaDB runs without having been started
+- name: Check whether MariaDB is running if the tag service is skipped
   nebula.ha.unit_info:
     name: mariadb
   register: __database_unit

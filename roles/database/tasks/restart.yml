@@ -1,10 +1,10 @@
 ---
 # A running oned must not lose its database. In that case the frontend role stops oned, restarts MariaDB and starts oned again, one
 # front-end at a time.
-- name: Check whether oned runs
+- name: Check whether oned is running
   ansible.builtin.service_facts:
 
-- name: Restart MariaDB unless oned runs
+- name: Restart MariaDB unless oned is running
   nebula.ha.unit_started:
     name: mariadb
     state: restarted

@@ -7,8 +7,8 @@
     units:
       nebula-cephfs: {}
 
-# The front-ends' copy, and the one that OpenNebula has made on a registered node.
-- name: Find the settings of OpenNebula's KVM driver that lack the migration option
+# The drivers on a front-end, and their copy on a registered node.
+- name: Find the kvmrc files that lack the migration option
   ansible.builtin.command: >-
     grep --files-with-matches --line-regexp --no-messages '#MIGRATE_OPTIONS=--unsafe'
     /var/lib/one/remotes/etc/vmm/kvm/kvmrc /var/tmp/one/etc/vmm/kvm/kvmrc

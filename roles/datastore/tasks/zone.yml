@@ -7,6 +7,6 @@
     template:
       TM_MAD: "{{ datastore_tm_mad }}"
   run_once: true
-  # The driver needs the shared storage, which such a run has not mounted.
+  # The driver needs the shared storage, which a run that skips `configure` has not mounted.
   when: "'configure' not in ansible_skip_tags"
   tags: [service]

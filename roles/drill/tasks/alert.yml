@@ -10,7 +10,7 @@
   delegate_to: "{{ __drill_observer }}"
   run_once: true
 
-- name: Keep the measurement
+- name: Save the measurement
   ansible.builtin.set_fact:
     __drill_outcome: "{{ {'error': '', 'seconds': __drill_alert.seconds} if 'seconds' in __drill_alert else {'error': __drill_alert.msg} }}"
   run_once: true

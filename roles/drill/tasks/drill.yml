@@ -31,10 +31,10 @@
     obsolete: ["{{ __drill_program }}/lib-*"]
   when: inventory_hostname in __drill_frontends
 
-- name: Begin the report
+- name: Initialize the report
   ansible.builtin.set_fact:
     __drill_results: {}
-    __drill_began: "{{ now(utc=true, fmt='%Y-%m-%d %H:%M UTC') }}"
+    __drill_start_time: "{{ now(utc=true, fmt='%Y-%m-%d %H:%M UTC') }}"
   run_once: true
 
 - name: Run the steps

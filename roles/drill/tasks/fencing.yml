@@ -1,5 +1,5 @@
 ---
-- name: Cut off an evacuated node with a test VM
+- name: Isolate an evacuated node that runs a test VM
   run_once: true
   delegate_to: "{{ __drill_observer }}"
   vars:
@@ -12,10 +12,10 @@
     - name: Clean up after an earlier drill
       ansible.builtin.import_tasks: clean.yml
 
-    - name: Prepare the cleanup
-      ansible.builtin.import_tasks: arm.yml
+    - name: Set the cleanup timer
+      ansible.builtin.import_tasks: cleanup_timer.yml
 
-    - name: Keep new VMs off the node
+    - name: Reserve the node so that it gets no new VMs
       ansible.builtin.command:
         argv: "{{ __drill_command + ['reserve', __drill_target] }}"
       changed_when: true
@@ -28,8 +28,8 @@
       register: __drill_evacuated
       failed_when: false
 
-    - name: Postpone the cleanup
-      ansible.builtin.import_tasks: arm.yml
+    - name: Restart the cleanup timer
+      ansible.builtin.import_tasks: cleanup_timer.yml
 
     - name: Start the test VM on the node
       ansible.builtin.command:
@@ -42,15 +42,15 @@
     - name: Inject the fault
       when: __drill_placed.rc | default(1) == 0
       block:
-        - name: Write the script that cuts the node off
+        - name: Write the script that isolates the node
           ansible.builtin.template:
             src: isolate.sh.j2
             dest: /run/nebula-drill-isolate
             mode: "0600"
           delegate_to: "{{ __drill_target }}"
 
-        # The delay lets this task end. The rule is lost with a reboot, too.
-        - name: Cut the node off
+        # The delay lets this task return before the node is isolated. A reboot also removes the rule.
+        - name: Isolate the node
           ansible.builtin.command:
             argv:
               - systemd-run
@@ -72,22 +72,22 @@
           changed_when: false
           failed_when: not __drill_failover.stdout | default('')
 
-        - name: Wait until the node is back
+        - name: Wait until the node is reachable again
           ansible.builtin.wait_for_connection:
             timeout: "{{ drill_wait_s }}"
           delegate_to: "{{ __drill_target }}"
 
-    - name: Keep the measurement
+    - name: Save the measurement
       ansible.builtin.set_fact:
         __drill_outcome: >-
           {{ {'error': __drill_evacuated.msg} if __drill_placed is skipped
           else (__drill_placed if __drill_placed.rc else __drill_failover).stdout | from_json }}
 
-    - name: Undo the preparations
+    - name: Delete the test VM and release the node
       ansible.builtin.import_tasks: clean.yml
 
     # A node whose fencing has failed may need an operator first.
-    - name: Return the node's VMs
+    - name: Migrate the node's VMs back
       when: __drill_failover.rc | default(0) == 0
       block:
         - name: Wait until the node is in service

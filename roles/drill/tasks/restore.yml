@@ -6,8 +6,8 @@
     - name: Clean up after an earlier drill
       ansible.builtin.import_tasks: clean.yml
 
-    - name: Prepare the cleanup
-      ansible.builtin.import_tasks: arm.yml
+    - name: Set the cleanup timer
+      ansible.builtin.import_tasks: cleanup_timer.yml
 
     - name: Back up, delete and restore the test VM
       ansible.builtin.command:
@@ -16,7 +16,7 @@
       changed_when: true
       failed_when: not __drill_restored.stdout | default('')
 
-    - name: Keep the measurement
+    - name: Save the measurement
       ansible.builtin.set_fact:
         __drill_outcome: "{{ __drill_restored.stdout | from_json }}"
 

@@ -1,6 +1,6 @@
 ---
-# The page shows this if the run ends before the cloud is healthy again.
-- name: Choose the host to hit
+# The report shows this error if the run stops before the cloud is healthy again.
+- name: Select the target host of the fault
   ansible.builtin.set_fact:
     __drill_target: "{{ __drill_targets[__drill_step] }}"
     __drill_outcome: {error: The drill ended during this step. See the playbook's output.}
@@ -15,7 +15,7 @@
 - name: Record the measurement
   ansible.builtin.import_tasks: record.yml
 
-- name: Check that the cloud has withstood the fault
+- name: Check that the cloud has tolerated the fault
   ansible.builtin.fail:
     msg: >-
       The drill failed at '{{ __drill_titles[__drill_step] }}': {{ __drill_outcome.error }} Run nebula.ha.health. See {{ __drill_page }}

@@ -59,6 +59,6 @@
         stopped: ["{{ __drill_fault }}.service"]
       delegate_to: "{{ __drill_target }}"
 
-    - name: Keep the measurement
+    - name: Save the measurement
       ansible.builtin.set_fact:
         __drill_outcome: "{{ __drill_watched.stdout | from_json }}"

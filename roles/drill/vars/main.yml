@@ -32,7 +32,7 @@ __drill_units:
   balancer: [keepalived, haproxy]
 
 # Why a step does not apply to this cloud.
-__drill_obstacles:
+__drill_skip_reasons:
   leader: "{{ '' if __drill_balancers else 'The cloud has no load balancer.' }}"
   balancer: "{{ '' if __drill_balancers | length > 1 else 'The cloud has no second load balancer.' }}"
   fencing: >-
@@ -42,7 +42,7 @@ __drill_obstacles:
   alert: "{{ '' if __drill_integrations else 'The cloud has no receiver of alerts.' }}"
 __drill_requested: "{{ drill_steps | lower | regex_findall('[a-z]+') if drill_steps is string else drill_steps }}"
 __drill_planned: >-
-  {{ __drill_obstacles | dict2items | rejectattr('value') | map(attribute='key') | select('in', __drill_requested) | list }}
+  {{ __drill_skip_reasons | dict2items | rejectattr('value') | map(attribute='key') | select('in', __drill_requested) | list }}
 
 __drill_errors: >-
   {{ [
@@ -59,5 +59,5 @@ __drill_targets:
   fencing: "{{ drill_node or __drill_nodes | reject('equalto', __health_result.leader) | list | last | default('') }}"
   restore: ""
   alert: ""
-# A front-end that the fault does not hit.
+# A front-end that the fault does not affect.
 __drill_observer: "{{ __drill_frontends | reject('equalto', __drill_target) | first }}"

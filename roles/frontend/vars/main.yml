@@ -33,7 +33,7 @@ __frontend_settings:
     EXECUTABLE: "{{ __frontend_guard if 'datastore_guard' | nebula.ha.works_around else 'one_datastore' }}"
 
 __frontend_drop_in: /etc/systemd/system/opennebula.service.d/nebula-ha.conf
-# The module zone_member has this path too: a new guard takes effect when oned restarts.
+# The module zone_member also knows this path, because a new guard takes effect when oned restarts.
 __frontend_guard: /usr/local/lib/nebula-ha/datastore-guard/datastore_guard
 __frontend_guard_files: >-
   {{ lookup('nebula.ha.program', 'datastore_guard', directory=__frontend_guard | dirname, launchers={__frontend_guard: 'relay'},

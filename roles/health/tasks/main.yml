@@ -1,12 +1,12 @@
 ---
 - name: Read the state of the hosts
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: probe.yml
   tags: [health, always]
 
 # Each further attempt runs only if the previous one found the cloud unhealthy.
 - name: Read the state of the hosts again
   ansible.builtin.include_tasks:
-    file: look.yml
+    file: probe.yml
     apply:
       tags: [health, always]
       when: __health_retry
@@ -26,7 +26,7 @@
   tags: [health, always]
 
 - name: Show the health report
-  ansible.builtin.import_tasks: verdict.yml
+  ansible.builtin.import_tasks: show.yml
   when: health_of == 'verdict'
   tags: [health, always]
 

@@ -12,7 +12,7 @@ __health_probes:
   sunstone: "{{ __health_sunstone if 'sunstones' in group_names else none }}"
   frontend: "{{ __health_frontend if 'frontends' in group_names else none }}"
   node: "{{ {} if 'nodes' in group_names else none }}"
-  share: "{{ __health_share if ('frontends' in group_names or 'nodes' in group_names) and health_cloud.share else none }}"
+  share: "{{ __health_shared_storage if ('frontends' in group_names or 'nodes' in group_names) and health_cloud.share else none }}"
   ceph: "{{ health_ceph if ('frontends' in group_names or 'nodes' in group_names) and health_ceph else none }}"
   ceph_cluster: "{{ __health_ceph_cluster if inventory_hostname in 'ceph_hosts' | nebula.ha.staying else none }}"
   monitoring: "{{ __health_monitoring if __one_exporters else none }}"
@@ -54,7 +54,7 @@ __health_ceph_cluster:
 __health_monitoring:
   address: "{{ health_address }}"
   servers: "{{ inventory_hostname in groups['frontends'] and 'one_monitoring' | nebula.ha.setting }}"
-__health_share:
+__health_shared_storage:
   sentinel: "{{ health_share_sentinel }}"
   belongs_to: "{{ health_share_belongs_to }}"
 

@@ -20,7 +20,7 @@
       tags: [service]
   vars:
     rolling_restart_turns: "{{ __health_agent_turns }}"
-    rolling_restart_last: [cat, "{{ __health_agent_leads }}"]
+    rolling_restart_last: [cat, "{{ __health_agent_leader_marker }}"]
     # The agent responds once it has polled oned and its peers.
     rolling_restart_url: "http://{{ health_agent_address }}:{{ health_agent_port }}/status"
   when: __health_agent_turns | length > 0

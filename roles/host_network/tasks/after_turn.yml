@@ -1,5 +1,5 @@
 ---
-# The gates after a host's turn in a running cloud. HA is still paused, and resumes by itself after __host_network_pause_s.
+# Checks after a host's network change in a running cloud. HA is still paused, and resumes automatically after __host_network_pause_s.
 - name: Wait until the zone is as healthy as before
   nebula.ha.zone_health:
     host: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"

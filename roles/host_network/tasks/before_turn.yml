@@ -1,5 +1,5 @@
 ---
-# The gates before a host's turn in a running cloud. HA is not paused yet. __host_network_peer.name is another, running front-end.
+# Checks before a host's network change in a running cloud. HA is not paused yet. __host_network_peer.name is another, running front-end.
 - name: Wait until the zone has a quorum without the host
   nebula.ha.zone_health:
     host: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
@@ -19,7 +19,7 @@
   register: __host_network_ceph
   when: inventory_hostname in 'ceph_hosts' | nebula.ha.staying and host_network_wait_s | int > 0
 
-- name: Wait until Ceph can do without the host
+- name: Wait until Ceph can tolerate the loss of the host
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: expendable

@@ -3,7 +3,7 @@
   ansible.builtin.set_fact:
     __host_network_mtus: "{{ __host_network_plan.mtus }}"
 
-- name: Install the network tools and the rollback  # noqa: no-handler - the change needs them
+- name: Install the network tools and the rollback unit  # noqa: no-handler - the change needs them
   nebula.ha.service:
     packages: "{{ __host_network_plan.packages }}"
     files:

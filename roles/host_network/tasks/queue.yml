@@ -1,5 +1,5 @@
 ---
-# All hosts run this file for every turn, so they wait while one of them includes the turn.
+# All hosts run this file once per changing host, so the others wait while that host runs turn.yml.
 - name: Change the network of {{ __host_network_turn }}
   ansible.builtin.include_tasks:
     file: turn.yml

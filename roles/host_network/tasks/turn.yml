@@ -11,7 +11,7 @@
   failed_when: __host_network_oned.rc | default(0) not in [0, 3, 4]
   ignore_unreachable: true
 
-- name: Wait until the cloud can do without the host
+- name: Wait until the cloud can tolerate the loss of the host
   ansible.builtin.include_tasks: before_turn.yml
   when: __host_network_running | length > 0
 
@@ -40,7 +40,7 @@
       ansible.builtin.set_fact:
         __host_network_mtus: "{{ __host_network_change.mtus }}"
 
-    - name: Wait until the host is back in the cloud
+    - name: Wait until the host has rejoined the cloud
       ansible.builtin.include_tasks: after_turn.yml
       when: __host_network_running | length > 0
   always:

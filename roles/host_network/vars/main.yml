@@ -20,7 +20,7 @@ __host_network_ha_unit: /etc/systemd/system/multi-user.target.wants/nebula-vm-fa
 # After a killed run, HA resumes by itself once the host has had time to roll back and to rejoin the zone.
 __host_network_pause_s: "{{ 2 * host_network_rollback_s | int + host_network_wait_s | int + 60 }}"
 
-# The front-ends' copy, and the one that OpenNebula has made on a registered node.
+# The drivers on a front-end, and their copy on a registered node.
 __host_network_driver_files:
   - /var/lib/one/remotes/etc/vnm/OpenNebulaNetwork.conf
   - /var/tmp/one/etc/vnm/OpenNebulaNetwork.conf

@@ -13,7 +13,7 @@
     install_recommends: false
   when:
     - not ansible_check_mode or __kvm_node_qemu_conf_file.stat.exists
-    - __kvm_node_lacks_packages
+    - __kvm_node_packages_missing
 
 - name: Upgrade OpenNebula's node package
   ansible.builtin.include_role:

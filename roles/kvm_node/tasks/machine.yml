@@ -4,7 +4,7 @@
     file: install.yml
     apply:
       tags: [install]
-  when: __kvm_node_lacks_packages or ansible_facts['packages_outdated'] | default([]) | length > 0
+  when: __kvm_node_packages_missing or ansible_facts['packages_outdated'] | default([]) | length > 0
   tags: [install]
 
 - name: Configure libvirt and AppArmor for OpenNebula's VMs

@@ -1,4 +1,4 @@
 ---
-- name: Run the node's stage
+- name: Install the node, add it to the zone or remove it
   ansible.builtin.include_tasks: "{{ kvm_node_of }}.yml"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -4,7 +4,7 @@
     virt_type: "{{ kvm_node_emulation }}"
   register: __kvm_node_probe
 
-# A fact, because hostvars lacks the role's defaults.
+# The settings are stored as a fact, because hostvars lacks the role's defaults.
 - name: Collect the node's settings
   ansible.builtin.set_fact:
     __kvm_node_entry:
@@ -44,7 +44,7 @@
         hosts: "{{ __kvm_node_entries | map(attribute='host') | rejectattr('name', 'in', __kvm_node_cpu_models.errors) }}"
       register: __kvm_node_registration
 
-- name: Report on the CPU models
+- name: Show the messages about CPU models
   ansible.builtin.debug:
     msg: "{{ __kvm_node_cpu_models.messages }}"
   run_once: true

@@ -12,7 +12,7 @@
           host: "{{ leader_services_address }}"
       /etc/one/onegate-server.conf:
         settings: "{{ __leader_services_gate }}"
-    units: "{{ __leader_services_run }}"
+    units: "{{ __leader_services_unit_states }}"
   register: __leader_services_result
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 

@@ -1,6 +1,6 @@
 ---
 # The health agent's leader marker file. It holds the term and exists only while this server is the leader.
-__leader_services_leads: /run/nebula-health-agent/leads
+__leader_services_leader_marker: /run/nebula-health-agent/leads
 
 __leader_services_program: /usr/local/lib/nebula-ha/leader_services
 __leader_services_lost_uploads: /usr/local/lib/nebula-ha/lost_uploads
@@ -20,7 +20,7 @@ __leader_services_units: "{{ 'leader_services' | nebula.ha.of_series | map(attri
 __leader_services_guarded: "{{ __leader_services_units + ['opennebula-showback.service'] }}"
 
 # The role's own units, which start and stop the leader's services and run the cleanup once per term.
-__leader_services_own:
+__leader_services_own_units:
   - nebula-leader-services.service
   - nebula-lost-uploads.service
   - nebula-leader-services.path
@@ -29,8 +29,8 @@ __leader_services_own:
 # The contents of all programs and systemd files that the role writes, by path.
 __leader_services_files: >-
   {{ __leader_services_code
-  | combine(dict(__leader_services_own | map('regex_replace', '^', '/etc/systemd/system/')
-  | zip(query('nebula.ha.template', *(__leader_services_own | map('regex_replace', '$', '.j2'))))),
+  | combine(dict(__leader_services_own_units | map('regex_replace', '^', '/etc/systemd/system/')
+  | zip(query('nebula.ha.template', *(__leader_services_own_units | map('regex_replace', '$', '.j2'))))),
   dict(__leader_services_guarded | select('search', 'service$')
   | map('regex_replace', '^', '/etc/systemd/system/') | map('regex_replace', '$', '.d/nebula-ha.conf')
   | product([lookup('nebula.ha.template', 'unit.conf.j2', template_vars={'kind': 'service'})])),
@@ -48,13 +48,13 @@ __leader_services_gate: >-
 
 # Only nebula-leader-services starts and stops the leader's services. On a follower, a condition in their units prevents any other start,
 # for example as a dependency of oned.
-__leader_services_run: >-
-  {{ dict(__leader_services_own | select('search', '(path|timer)$') | product([{}]))
+__leader_services_unit_states: >-
+  {{ dict(__leader_services_own_units | select('search', '(path|timer)$') | product([{}]))
   | combine(dict(__leader_services_guarded | product([{'enabled': false, 'started': false}])),
-  {'opennebula-flow.service': __leader_services_read['flow'], 'opennebula-gate.service': __leader_services_read['gate']}) }}
+  {'opennebula-flow.service': __leader_services_http_units['flow'], 'opennebula-gate.service': __leader_services_http_units['gate']}) }}
 
 # The files that each service reads at startup. dpkg rewrites the .list file whenever it unpacks the package.
-__leader_services_read:
+__leader_services_http_units:
   flow:
     enabled: false
     started: false

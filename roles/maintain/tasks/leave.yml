@@ -8,7 +8,7 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
-- name: Wait until Ceph can do without the host
+- name: Wait until Ceph can tolerate the loss of the host
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: expendable
@@ -41,8 +41,8 @@
       | join('; ') or 'No VMs run on ' ~ inventory_hostname ~ '.' }}
   when: inventory_hostname in maintain_nodes
 
-# This checks again, because the migrations may have taken long.
-- name: Keep Ceph from moving the host's data
+# The module checks Ceph's redundancy again, because the migrations may have taken a long time.
+- name: Stop Ceph from rebalancing the host's data
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered

@@ -1,10 +1,10 @@
 ---
 - name: Select the hosts to maintain
-  ansible.builtin.include_tasks: choose.yml
+  ansible.builtin.include_tasks: select.yml
   when: maintain_of == 'choose'
 
 - name: Maintain one host
-  ansible.builtin.include_tasks: machine.yml
+  ansible.builtin.include_tasks: host.yml
   when:
     - maintain_of == 'machine'
     # An update installs packages and reboots the host.

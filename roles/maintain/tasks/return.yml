@@ -32,7 +32,7 @@
     kvm_node_frontend: "{{ __maintain_peer.name }}"
   when: inventory_hostname in maintain_nodes
 
-- name: Return the node's VMs
+- name: Migrate the node's VMs back
   ansible.builtin.include_tasks: return_vms.yml
   when: inventory_hostname in maintain_nodes
 
@@ -41,8 +41,8 @@
     path: "{{ __maintain_marker }}"
     state: absent
 
-# The alerts take a few minutes to end.
-- name: Let the host's silence expire
+# The alerts take a few minutes to resolve.
+- name: Shorten the host's alert silence to five minutes
   nebula.ha.alert_silence:
     servers: "{{ __maintain_alertmanagers }}"
     host: "{{ inventory_hostname }}"

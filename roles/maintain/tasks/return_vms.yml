@@ -1,5 +1,5 @@
 ---
-# The record in the zone decides, not maintain_return, so that any later run finishes an interrupted one.
+# Uses the VM list in the node's attribute, not maintain_return, so that any later run completes an interrupted one.
 - name: Migrate the recorded VMs back to the node
   nebula.ha.evacuation:
     host: "{{ __maintain_address }}"

@@ -4,12 +4,12 @@
     path: "{{ __maintain_marker }}"
   register: __maintain_marker_file
 
-# Also without the marker: after an interrupted automatic update, apt would fail only once the host is out of service.
+# Runs even without the marker: after an interrupted automatic update, apt would fail only once the host is out of service.
 - name: Finish interrupted package installations
   nebula.ha.package_repair:
   register: __maintain_repair
 
-# Also if they are recent: a host would be skipped for an update that was published a moment ago.
+# Even recent lists are updated, or the host would miss an update that was just published.
 - name: Update apt's package lists
   nebula.ha.packages:
     update_cache: true

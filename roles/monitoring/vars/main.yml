@@ -15,7 +15,7 @@ __monitoring_exporter_files:
   /etc/systemd/system/nebula-exporter.service: "{{ lookup('nebula.ha.template', 'nebula-exporter.service.j2') }}"
   /etc/systemd/system/nebula-node-exporter.service: "{{ lookup('nebula.ha.template', 'nebula-node-exporter.service.j2') }}"
   /etc/systemd/system-preset/50-nebula-ha-monitoring.preset: "{{ lookup('ansible.builtin.file', 'monitoring.preset', rstrip=false) }}"
-# Also for a site's own Prometheus and Grafana.
+# These files also serve an external Prometheus and Grafana.
 __monitoring_frontend_files:
   /etc/nebula-ha/monitoring/targets.json: "{{ 'targets' | nebula.ha.monitoring_config }}"
   /etc/nebula-ha/monitoring/rules.yml: "{{ lookup('ansible.builtin.file', 'rules.yml', rstrip=false) }}"

@@ -17,7 +17,7 @@
 - name: Repair the zone on the reachable front-ends
   ansible.builtin.include_role:
     name: nebula.ha.frontend
-    tasks_from: survive.yml
+    tasks_from: recover.yml
   vars:
     frontend_survivor: "{{ recover_survivor }}"
     frontend_missing: "{{ groups['recover_missing'] | default([]) }}"

@@ -1,6 +1,6 @@
 ---
 - name: Validate and confirm the removal
-  ansible.builtin.include_tasks: ask.yml
+  ansible.builtin.include_tasks: confirm.yml
   when: remove_of == 'ask'
 
 # --limit excludes the implicit localhost, and with it the confirmation prompt.
@@ -9,7 +9,7 @@
     msg: "--limit excludes the play that asks for confirmation: add localhost to the limit, as in --limit 'all,localhost,!node3'."
   when: remove_of != 'ask' and 'leaving' not in groups
 
-- name: Check that Ceph can do without the leaving hosts
+- name: Check that Ceph can tolerate the loss of the leaving hosts
   nebula.ha.ceph_removal:
     hosts: "{{ __remove_ceph_hosts }}"
     state: removable
@@ -39,13 +39,13 @@
   when: remove_of == 'zone'
 
 - name: Move the virtual IP off the leaving load balancer
-  ansible.builtin.include_tasks: address.yml
+  ansible.builtin.include_tasks: virtual_ip.yml
   when: remove_of == 'address'
 
 - name: Stop the services of the leaving host
-  ansible.builtin.include_tasks: machine.yml
+  ansible.builtin.include_tasks: stop_services.yml
   when: remove_of == 'machine'
 
 - name: Show the remaining manual steps
-  ansible.builtin.include_tasks: farewell.yml
+  ansible.builtin.include_tasks: manual_steps.yml
   when: remove_of == 'farewell'

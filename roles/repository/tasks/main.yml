@@ -2,7 +2,7 @@
 # apt fails if two files define the same source with different keys. Following OpenNebula's installation guide creates such a file.
 - name: Remove duplicate definitions of the repository
   ansible.builtin.include_tasks:
-    file: sole.yml
+    file: duplicates.yml
     apply:
       tags: [install, configure]
   when: repository_sole | bool or __repository_is_new_host
@@ -23,13 +23,13 @@
 
 - name: Check that the source offers the cloud's release
   ansible.builtin.include_tasks:
-    file: offer.yml
+    file: candidate.yml
     apply:
       tags: [install]
   when: __repository_written | default({}) is changed or __repository_needed
   tags: [install]
 
-# Before any role edits the files that onecfg migrates.
+# Must run before any role edits the files that onecfg migrates.
 - name: Finish the configuration migration of an interrupted update
   ansible.builtin.include_tasks:
     file: onecfg.yml

@@ -17,7 +17,7 @@
       Before the next update, run `onecfg status` and `onecfg upgrade` on that host, then nebula.ha.site.
   when: __repository_onecfg.rc | default(0) != 0
 
-# Also after a failure: onecfg migrates the packages' snapshot of the files, so a retry by a later run would undo newer settings.
+# Runs after a failure too: onecfg migrates the packages' snapshot of the files, so a retry by a later run would undo newer settings.
 - name: Record that onecfg has run
   ansible.builtin.file:
     path: "{{ __repository_onecfg_marker }}"

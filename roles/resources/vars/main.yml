@@ -2,7 +2,7 @@
 __resources_ceph_name: "{{ 'one_ceph_datastore' | nebula.ha.setting or 'ceph' }}"
 
 # OpenNebula's Ceph driver copies images through a host in BRIDGE_LIST, and takes minutes to skip one that is down. With the cloud's own
-# Ceph, the leader does that work itself. A VM keeps the CEPH_HOST of its creation for good; without it, QEMU reads /etc/ceph/ceph.conf.
+# Ceph, the leader does that work itself. A VM keeps the CEPH_HOST of its creation permanently; without it, QEMU reads /etc/ceph/ceph.conf.
 __resources_ceph: >-
   {{ __resources_ceph_driver | combine({'BRIDGE_LIST': 'localhost'} if __one_own_ceph
   else {'BRIDGE_LIST': 'nodes' | nebula.ha.staying | join(' '), 'CEPH_HOST': 'one_ceph_monitors' | nebula.ha.setting | join(' ')}) }}

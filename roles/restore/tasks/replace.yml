@@ -1,6 +1,6 @@
 ---
 # Two front-ends with the old database would form a quorum, so none may start until all have the new one.
-- name: Keep oned from starting
+- name: Prevent oned from starting
   nebula.ha.service:
     files: "{{ {__restore_block: lookup('ansible.builtin.file', 'nebula-restore.conf', rstrip=false)} }}"
 
@@ -13,7 +13,7 @@
 - name: Find the most recent database, now that it no longer changes
   ansible.builtin.import_tasks: position.yml
 
-- name: Save the database that is replaced
+- name: Save the database that will be replaced
   when: (__restore_position.stdout | from_json).applied >= 0 and not __restore_source.prepared
   block:
     - name: Save a dump of the database
@@ -26,20 +26,20 @@
         __restore_dump_error: "{{ inventory_hostname }}: {{ ansible_failed_result.msg | trim }}"
       when: ansible_failed_result is defined
 
-- name: Return to the present database if it was not saved
+- name: Restart oned on the current database if the dump failed
   ansible.builtin.import_tasks: start.yml
   when: __restore_dump_errors | length > 0
 
 - name: Report why the database was not saved
   ansible.builtin.fail:
     msg: >-
-      The database was not replaced, because its dump failed on {{ __restore_dump_errors | join('; ') }}. Make room in /var/backups. If
+      The database was not replaced, because its dump failed on {{ __restore_dump_errors | join('; ') }}. Free space in /var/backups. If
       the database is damaged, drop it on that front-end before you repeat this run: systemctl stop opennebula; mariadb-admin
       --no-defaults --skip-ssl drop {{ 'one_db_name' | nebula.ha.setting }}
   when: __restore_dump_errors | length > 0
   run_once: true
 
-- name: Bring the backup up to date with the VMs
+- name: Merge the VMs' current state into the backup
   ansible.builtin.command:
     argv: "{{ [__restore_command, 'restore-zone', 'prepare', '--backup=' ~ __restore_backup] + __restore_options }}"
   register: __restore_prepared
@@ -48,7 +48,7 @@
   delegate_to: "{{ __restore_seed }}"
   run_once: true
 
-- name: Return to the present database after a failure
+- name: Restart oned on the current database if the preparation failed
   ansible.builtin.import_tasks: start.yml
   when: __restore_prepared.rc != 0 and not __restore_source.prepared
 

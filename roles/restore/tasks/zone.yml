@@ -10,20 +10,20 @@
 - name: Require every front-end
   ansible.builtin.fail:
     msg: >-
-      Nothing was restored, because {{ __restore_lacking | join(', ') }} failed or never got the backup service. A front-end that is left
+      Nothing was restored, because {{ __restore_not_ready | join(', ') }} failed or never got the backup service. A front-end that is left
       out would return with the old database. Repair it and run nebula.ha.site, or use `-e restore_cloud=true`, which deploys new hosts.
-  when: __restore_lacking | length > 0 and not (ansible_check_mode and restore_cloud | bool)
+  when: __restore_not_ready | length > 0 and not (ansible_check_mode and restore_cloud | bool)
   run_once: true
 
 - name: Show what would happen on new hosts
   ansible.builtin.debug:
     msg: The hosts would be deployed, and then get the control plane, the images and the VMs of the backup. They have nothing to lose.
-  when: __restore_lacking | length > 0
+  when: __restore_not_ready | length > 0
   changed_when: true
   run_once: true
 
 - name: Restore the control plane
-  when: __restore_lacking | length == 0
+  when: __restore_not_ready | length == 0
   block:
     - name: Find the most recent database
       ansible.builtin.import_tasks: position.yml

@@ -6,7 +6,7 @@ __restore_vm: "{{ restore_vm | string | trim }}"
 __restore_zone: "{{ restore_control_plane | bool or restore_cloud | bool }}"
 __restore_options: "{{ ['--whole'] if restore_cloud | bool else [] }}"
 
-__restore_lacking: >-
+__restore_not_ready: >-
   {{ __restore_frontends | reject('in', ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_installed.stat', 'defined')
   | selectattr('__restore_installed.stat.exists') | map(attribute='inventory_hostname') | list) | list }}
 __restore_reachable: >-

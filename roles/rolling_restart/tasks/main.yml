@@ -5,7 +5,7 @@
   register: __rolling_restart_last
   changed_when: false
   check_mode: false
-  # Exit status 1 means that another host goes last.
+  # Exit status 1 means that another host restarts last.
   failed_when: __rolling_restart_last.rc not in [0, 1]
   when: rolling_restart_last | length > 0
 

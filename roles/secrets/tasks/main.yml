@@ -1,6 +1,6 @@
 ---
 - name: Generate the cloud's secrets
-  ansible.builtin.include_tasks: make.yml
+  ansible.builtin.include_tasks: generate.yml
   when: secrets_of == 'make'
 
 - name: Add new passwords to the vault
@@ -8,5 +8,5 @@
   when: secrets_of == 'renew'
 
 - name: Delete old passwords from the vault
-  ansible.builtin.include_tasks: settle.yml
+  ansible.builtin.include_tasks: finish_rotation.yml
   when: secrets_of == 'settle'

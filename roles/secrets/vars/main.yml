@@ -2,9 +2,9 @@
 __secrets_password: "{{ lookup('ansible.builtin.file', secrets_password_file) }}"
 __secrets_stored: "{{ __secrets_plain | from_yaml | default({}, true) }}"
 __secrets_missing: "{{ (secrets_names + __secrets_ceph + __secrets_backup) | difference(__secrets_stored.keys()) }}"
-# Not in secrets_names, which passwords.yml rotates: the cluster's ID depends on it.
+# Ceph's secret is not in secrets_names, which passwords.yml rotates, because the cluster's ID depends on it.
 __secrets_ceph: "{{ ['one_ceph_secret'] if groups['ceph_hosts'] | default([]) else [] }}"
-# Not rotated either: it opens the existing backups.
+# The backup password is not rotated either, because it decrypts the existing backups.
 __secrets_backup: >-
   {{ ['one_backup_password'] if 'one_backup_repository' | nebula.ha.setting | default('') and one_backup_password is undefined else [] }}
 __secrets_ca_missing: "{{ ['one_ca_key', 'one_ca_certificate'] | intersect(__secrets_stored.keys()) | length == 0 }}"

@@ -21,6 +21,6 @@
       throttle: 5 # below sshd's MaxStartups and MaxSessions
       when: __shutdown_current in ['nodes', 'other hosts'] and __shutdown_frontends | length > 0 and not ansible_check_mode
   rescue:
-    - name: Report a host that stays up
+    - name: Report a host that has not powered off
       ansible.builtin.debug:
         msg: "{{ inventory_hostname }} may still be running: {{ ansible_failed_result.stderr | default(ansible_failed_result.msg) }}"

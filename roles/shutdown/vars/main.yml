@@ -10,7 +10,7 @@ __shutdown_reachable: >-
   {{ ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__shutdown_ping'))
   | selectattr('1.ping', 'defined') | map('first') | list }}
 __shutdown_frontends: "{{ __shutdown_reachable | select('in', groups['frontends']) | list }}"
-# A host in several groups goes with the last of them. A host outside the collection's groups has no stage.
+# A host in several groups is powered off in the last of their stages. A host outside the collection's groups has no stage.
 __shutdown_stage: >-
   {{ 'Ceph hosts' if 'ceph_hosts' in group_names
   else 'front-ends' if 'frontends' in group_names

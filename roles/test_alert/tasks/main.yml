@@ -1,5 +1,5 @@
 ---
-- name: Require a receiver of alerts
+- name: Require an alert receiver
   ansible.builtin.fail:
     msg: "No alert was sent: set one_alert_email or one_alert_webhook, and run nebula.ha.site."
   when: __test_alert_integrations | length == 0

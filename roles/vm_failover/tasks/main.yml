@@ -1,7 +1,7 @@
 ---
 - name: Install and start the VM failover services
   nebula.ha.service:
-    packages: "{{ vm_failover_packages if __vm_failover_leads_here and __vm_failover_boards.values() | select | list else [] }}"
+    packages: "{{ vm_failover_packages if __vm_failover_is_frontend and __vm_failover_bmcs.values() | select | list else [] }}"
     files: "{{ __vm_failover_code | combine(__vm_failover_files) if __vm_failover_started else {} }}"
     secret_files: "{{ {__vm_failover_config: __vm_failover_config_file} if __vm_failover_started else {} }}"
     obsolete:

@@ -6,7 +6,7 @@ __vm_failover_unit: nebula-vm-failover.service
 __vm_failover_guard: nebula-vm-guard.service
 __vm_failover_agent: nebula-vm-agent.service
 # The health agent creates this file while the front-end is the leader.
-__vm_failover_leads: /run/nebula-health-agent/leads
+__vm_failover_leader_marker: /run/nebula-health-agent/leads
 
 # YAML reads on and off as yes and no.
 __vm_failover_mode: >-
@@ -14,19 +14,19 @@ __vm_failover_mode: >-
   | default(__vm_failover_keyword) }}
 __vm_failover_keyword: "{{ vm_failover_mode | string | lower }}"
 __vm_failover_others: "{{ vm_failover_frontends | reject('equalto', inventory_hostname) | list }}"
-__vm_failover_leads_here: "{{ inventory_hostname in vm_failover_frontends }}"
+__vm_failover_is_frontend: "{{ inventory_hostname in vm_failover_frontends }}"
 # Front-ends run the HA manager. Nodes run the agent, and the guard if they can be blocklisted in Ceph.
-__vm_failover_runs: "{{ __vm_failover_leads_here and __vm_failover_mode != 'ignore' and vm_failover_nodes | length > 0 }}"
-__vm_failover_reports: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode != 'ignore' }}"
+__vm_failover_runs_manager: "{{ __vm_failover_is_frontend and __vm_failover_mode != 'ignore' and vm_failover_nodes | length > 0 }}"
+__vm_failover_runs_agent: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode != 'ignore' }}"
 __vm_failover_watchdog: "{{ vm_failover_watchdog | bool and __vm_failover_mode == 'act' and vm_failover_shared_storage | bool }}"
-__vm_failover_guards: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode == 'act' and vm_failover_ceph | length > 0 }}"
+__vm_failover_runs_guard: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode == 'act' and vm_failover_ceph | length > 0 }}"
 __vm_failover_started: >-
-  {{ ([__vm_failover_agent] if __vm_failover_reports else []) + ([__vm_failover_unit] if __vm_failover_runs else [])
-  + ([__vm_failover_guard] if __vm_failover_guards else []) }}
+  {{ ([__vm_failover_agent] if __vm_failover_runs_agent else []) + ([__vm_failover_unit] if __vm_failover_runs_manager else [])
+  + ([__vm_failover_guard] if __vm_failover_runs_guard else []) }}
 __vm_failover_units: >-
   {{ dict(__vm_failover_started
   | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_code | list + __vm_failover_files | list}])) }}
-__vm_failover_boards: >-
+__vm_failover_bmcs: >-
   {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('extract', hostvars, 'vm_failover_board') | map('default', {}))) }}
 
 __vm_failover_code: >-
