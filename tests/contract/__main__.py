@@ -38,7 +38,7 @@ def debs(lab: Lab, source: str) -> tuple[list[str], str, Timers]:
     """Return the package files, a description of them, and the timers that suit them."""
     if source == "standin":
         built = [deb.name for deb in build_all(lab.repository, [RELEASE])]
-        return built, f"the stand-in {VERSION}", STANDIN
+        return built, f"the test double {VERSION}", STANDIN
     found = []
     for name in dict.fromkeys((*FRONT_END, *NODE, *http_situations.PACKAGES)):
         paths = sorted(Path(source).glob(f"{name}_*.deb"))
@@ -154,7 +154,7 @@ def main(arguments: Sequence[str]) -> int:
                     situation(runner)
                 except (SituationError, DriverError) as error:
                     complete = False
-                    say(f"  LOST the situation '{title}': {error}")
+                    say(f"  FAILED to set up '{title}': {error}")
                     break
             good = report(recordings, runner.differences) and report_sent(runner.sent)
             if chosen.only is None:
@@ -165,7 +165,7 @@ def main(arguments: Sequence[str]) -> int:
     except (LabError, BuildError, DriverError) as error:
         print(error, file=sys.stderr)
         return 1
-    verdict = "the zone answers as recorded" if good and complete else "RED"
+    verdict = "the zone responds as recorded" if good and complete else "FAILED"
     say(f"{time.monotonic() - started:5.0f} s  {verdict}: {what}")
     return 0 if good and complete else 1
 

@@ -88,7 +88,7 @@ def _documents(method: str, want: str, have: str, zone: Zone) -> list[str]:
     for expected, actual in zip_longest(tokens(want), tokens(have)):
         if expected is None or actual is None:
             one = expected or actual
-            what = "is missing" if actual is None else "is too much"
+            what = "is missing" if actual is None else "is unexpected"
             differences.append(f"{one.path}: <{one.text}> {what}" if one else "")
             break
         if (expected.kind, expected.path) != (actual.kind, actual.path):
@@ -102,7 +102,7 @@ def _documents(method: str, want: str, have: str, zone: Zone) -> list[str]:
         mask = None if zone.exact else next((m for m in MASKS if m.covers(method, expected.path)), None)
         if mask is not None:
             if re.fullmatch(mask.form, actual.text) is None:
-                differences.append(f"{expected.path}: {actual.text!r} has not the form {mask.form}")
+                differences.append(f"{expected.path}: {actual.text!r} does not match {mask.form}")
         elif recorded_to_zone(expected.text, zone) != actual.text:
             differences.append(f"{expected.path}: {recorded_to_zone(expected.text, zone)!r} is {actual.text!r}")
     return differences
@@ -129,7 +129,7 @@ def _relations(want: str, have: str) -> list[str]:
 def compare(method: str, want: Answer, have: Answer, zone: Zone) -> list[str]:
     """Return the differences between a recorded and an actual response."""
     if want.failed or have.failed:
-        return [] if want.failed == have.failed else [f"{want.failed or 'an answer'} is {have.failed or have}"]
+        return [] if want.failed == have.failed else [f"{want.failed or 'a response'} is {have.failed or have}"]
     if want.fault or have.fault:
         return [] if want.fault == have.fault else [f"{want} is {have}"]
     kinds = [tuple(kind for kind, _ in answer.values) for answer in (want, have)]

@@ -35,7 +35,7 @@ LOGIN = 15.0  # the recorded logins took up to 2.1 s on a dedicated host
 BODIES = {
     "memcache: api-datastore-csrf-timeout": (
         r'\{"DATASTORE_POOL":\{"DATASTORE":\[\{"ID":"2","UID":"0",.*"NAME":"system".*',
-        "sizes are the disk's, and the recording holds the first 1500 characters",
+        "sizes depend on the disk, and the recording holds the first 1500 characters",
     ),
     "memcache: api-zone-0": (
         r'\{\n  "ZONE": \{\n    "ID": "0",\n    "NAME": "OpenNebula",\n    "STATE": "0",\n    "TEMPLATE": \{\n.*',
@@ -48,12 +48,15 @@ BODIES = {
     "memory: host at fe1": (r'\{"HOST_POOL":\{.*\}\}', "the recorded zone had a host by then"),
 }
 
-FIREEDGE = "FireEdge comes with the series 7.x"
+FIREEDGE = "FireEdge is used only with the series 7.x"
 LISTED = (
     (r"fireedge\..*", FIREEDGE),
-    (r"novnc\..*", "noVNC is a placeholder: consoles come with a later issue"),
-    (r"oned\.get\..*", "what oned says to a GET is no service of the web"),
-    (r"memcache: post-group-csrf-in-json", "nothing of ours writes through Sunstone; its refusal is compared"),
+    (r"novnc\..*", "the test double's noVNC is a placeholder"),
+    (r"oned\.get\..*", "oned's response to a GET is not a web service"),
+    (
+        r"memcache: post-group-csrf-in-json",
+        "the collection never writes through Sunstone; only a rejected write is compared",
+    ),
 )
 
 
@@ -178,10 +181,14 @@ def _content(exchange: Exchange, want: Reply, have: Reply, names: Names) -> list
     if want.page != have.page:
         return [f"page {want.page or 'none'!r} is {have.page or 'none'!r}"]
     if want.token and not names.bind(want.token, have.token):
-        return ["the page carries another token than before"]
+        return ["the page's CSRF token has changed"]
     form = BODIES.get(exchange.name)
     if form is not None:
-        return [] if re.fullmatch(form[0], have.body, re.DOTALL) else [f"body {have.body[:200]!r} has not its form"]
+        return (
+            []
+            if re.fullmatch(form[0], have.body, re.DOTALL)
+            else [f"body {have.body[:200]!r} does not match its pattern"]
+        )
     if want.length is not None:
         return [] if want.length == have.length else [f"length {want.length} is {have.length}"]
     return [] if want.body == have.body else [f"body {want.body!r} is {have.body[:200]!r}"]
@@ -193,8 +200,8 @@ def _cookie(want: str, have: str, names: Names) -> list[str]:
     if not (expected and actual) or (expected[1], expected[3]) != (actual[1], actual[3]):
         return [f"cookie {want!r} is {have!r}"]
     if re.fullmatch("[0-9a-f]{64}", actual[2]) is None:
-        return [f"session {actual[2]!r} has not the recorded form"]
-    return [] if names.bind(expected[2], actual[2]) else [f"session {expected[2]} is another one than recorded"]
+        return [f"session {actual[2]!r} does not have the recorded format"]
+    return [] if names.bind(expected[2], actual[2]) else [f"session {expected[2]} differs from the recorded one"]
 
 
 def _time(exchange: Exchange, want: float, have: float) -> list[str]:

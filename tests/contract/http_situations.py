@@ -117,7 +117,7 @@ class Web:
                 " sunstone-server.conf oneflow-server.conf onegate-server.conf;"
                 " systemctl restart opennebula-sunstone"
             )
-            self.await_(f"Sunstone on ob{server} answers", lambda server=server: self.answers(server))  # type: ignore[misc]
+            self.await_(f"Sunstone on ob{server} responds", lambda server=server: self.answers(server))  # type: ignore[misc]
 
     def cache(self, verb: str) -> None:
         self.number(3).run(f"systemctl {verb} memcached")
@@ -190,7 +190,7 @@ def memcache(web: Web) -> None:
         "root-after-logout": keys("after_logout"),
     }
     web.cache("restart")
-    web.await_("a login holds", lambda: web.holds(1))
+    web.await_("a login works", lambda: web.holds(1))
     web.cache("restart")
     web.situation("memcache", do)
 
@@ -228,7 +228,7 @@ def forwarded(web: Web) -> None:
 
 def stopped(web: Web) -> None:
     """Stop memcached, and restart it empty."""
-    web.await_("a login holds", lambda: web.holds(1) and web.holds(2))
+    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
     web.situation(
         "stopped",
         {
@@ -236,7 +236,7 @@ def stopped(web: Web) -> None:
             "memcached restarted empty: GET / with the session cookie": lambda: web.cache("start"),
         },
     )
-    web.await_("a login holds", lambda: web.holds(1) and web.holds(2))
+    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
 
 
 def unreachable(web: Web) -> None:
@@ -252,7 +252,7 @@ def unreachable(web: Web) -> None:
         web.situation("unreachable", {first: web.unreachable, "poll": back})
     finally:
         web.reachable()
-    web.await_("a login holds", lambda: web.holds(2))
+    web.await_("a login works", lambda: web.holds(2))
 
 
 def recovery(web: Web) -> None:
@@ -265,16 +265,16 @@ def recovery(web: Web) -> None:
         wrong = not low - EARLIER <= took <= high + LATER
         web.note(f"recovery: {name}", [f"took {took:.1f} s, recorded {low} to {high} s"] if wrong else [])
 
-    web.await_("a login holds", lambda: web.holds(1) and web.holds(2))
+    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
     web.cache("restart")
     within("restarted, nothing asked meanwhile", 1)
-    web.await_("a login holds", lambda: web.holds(2))
+    web.await_("a login works", lambda: web.holds(2))
     web.cache("stop")
     if web.holds(1) or web.holds(2):
         raise SituationError("a login works although memcached is stopped")
     web.cache("start")
     within("stopped, asked meanwhile", 2)
-    web.await_("a login holds", lambda: web.holds(1))
+    web.await_("a login works", lambda: web.holds(1))
     web.number(3).run("systemctl kill -s STOP memcached")
     if web.holds(1):
         raise SituationError("a login works although memcached is frozen")
@@ -314,7 +314,7 @@ def cloud(web: Web) -> None:
         machine.run("systemctl restart opennebula-flow opennebula-gate")
         for kind, port in (("flow", FLOW), ("gate", GATE)):
             with loopback(machine, port) as place:
-                web.await_(f"{kind} on ob{server} answers", lambda place=place: _listens(place))  # type: ignore[misc]
+                web.await_(f"{kind} on ob{server} responds", lambda place=place: _listens(place))  # type: ignore[misc]
                 for name, exchange in web.exchanges.items():
                     if name.startswith(f"{kind}.") and exchange.to == f"ob{server}":
                         web.check(name, place)
@@ -361,7 +361,7 @@ def report(web: Web) -> bool:
     for _, text in LISTED:
         web.say(f"  {sum(value == text for value in why.values()):4} listed: {text}")
     for name, (_, text) in BODIES.items():
-        web.say(f"       of {name} the body's form: {text}")
+        web.say(f"       {name}, body matched by pattern: {text}")
     for name in wrong:
         web.say(f"DIFFERS {name}: {'; '.join(web.differences[name])}")
     for name in lost:
@@ -378,7 +378,7 @@ def run(machines: Sequence[Machine], debs: Sequence[str], say: Callable[[str], N
         try:
             situation(web)
         except (SituationError, DriverError, OSError) as error:
-            say(f"  LOST the situation '{title}': {error}")
+            say(f"  FAILED to set up '{title}': {error}")
             report(web)
             return False
     return report(web)

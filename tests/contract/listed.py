@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-GUESTS = "virtual machines, images and templates, and nodes that carry some, come with the issue that recovers them"
-HOOKS = "the stand-in keeps no log of the hooks that it ran"
-BROKEN = "that a broken zone reads is compared with its users and zone; a host's state depends on its last look"
-OTHER = "this pool is not part of this issue's calls"
+GUESTS = "the contract test creates no VMs, images or templates"
+HOOKS = "the test double keeps no log of hook executions"
+BROKEN = "a host's state depends on its last probe; user and zone queries cover reads from a broken zone"
+OTHER = "the contract test does not cover these pools"
 
 # (method pattern, name pattern, reason)
 LISTED: tuple[tuple[str, str, str], ...] = (

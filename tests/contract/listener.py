@@ -93,7 +93,7 @@ def compare_call(recording: Recording, heard: Heard, bound: Mapping[str, str]) -
             if expected != actual:
                 differences.append(f"argument {position + 1}: {expected!r} is {actual!r}")
         elif re.fullmatch(r"-?\d+", actual) is None:
-            differences.append(f"argument {position + 1}: {actual!r} is no number")
+            differences.append(f"argument {position + 1}: {actual!r} is not a number")
         # The first server's ID is also 0, so a recorded sender ID of 0 is not significant.
         elif expected in {"0", "-1"} and position > 2 and actual != expected:
             differences.append(f"argument {position + 1}: {expected} is {actual}")

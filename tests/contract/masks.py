@@ -30,26 +30,26 @@ HOSTS = r"one\.host(pool)?\.(info|monitoring)"
 ERROR = r"\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4} : Error monitoring Host [\w.-]+ \(\d\): "
 
 MASKS = (
-    Mask(RAFT, "RAFT/(TERM|COMMIT|LOG_INDEX|LOG_TERM)", NUMBER, "count what a zone went through; relations are kept"),
-    Mask(RAFT, "RAFT/VOTEDFOR", "-1|[0-9]", "which of the followers was asked first is the election's luck"),
-    Mask("one\\.user(pool)?\\.info", ".*/TOKEN_PASSWORD", HASH, "drawn at random for every zone"),
+    Mask(RAFT, "RAFT/(TERM|COMMIT|LOG_INDEX|LOG_TERM)", NUMBER, "depend on the zone's history; see RELATIONS"),
+    Mask(RAFT, "RAFT/VOTEDFOR", "-1|[0-9]", "depends on which candidate requested the vote first"),
+    Mask("one\\.user(pool)?\\.info", ".*/TOKEN_PASSWORD", HASH, "random in every zone"),
     Mask(
         "one\\.userpool\\.info",
         r"USER_POOL/USER\[1\]/PASSWORD",
         HASH,
-        "serveradmin's password is drawn at random for every zone; oneadmin's is the recorded one and compared",
+        "serveradmin's password is random in every zone; oneadmin's is the recorded one, and is compared",
     ),
-    Mask("one\\.datastore(pool)?\\.info", ".*/(TOTAL|FREE|USED)_MB", NUMBER, "the disk is this machine's own"),
-    Mask(HOSTS, ".*/ERROR", ERROR, "says when it was"),
-    Mask(HOSTS, ".*/HOST_SHARE/(TOTAL|MAX)_(CPU|MEM)", NUMBER, "the node is this machine's size"),
-    Mask(HOSTS, ".*/DATASTORES/(FREE|MAX|USED)_DISK", NUMBER, "the node's disk is this machine's own"),
-    Mask(HOSTS, ".*/NUMA_NODES/.*", r"[\d:,-]+|NO", "the node's processors and memory are this machine's own"),
-    Mask(HOSTS, ".*/TEMPLATE/(KVM_.*|MODELNAME)", r"[\w().,@ -]+", "the node's processor is this machine's own"),
-    Mask(HOSTS, ".*/TEMPLATE/(CPUSPEED|CGROUPS_VERSION)", NUMBER, "the node's kernel is this machine's own"),
-    Mask(HOSTS, ".*MONITORING/(TIMESTAMP|CAPACITY/.*|NUMA_NODE/.*)", NUMBER, "measured anew every time"),
-    Mask(CONFIG, ".*/ONE_KEY", HASH, "drawn at random for every zone"),
-    Mask(CONFIG, ".*/DB/PASSWD", TEXT, "the database's password is this lab's own"),
-    Mask(CONFIG, ".*/RAFT_[A-Z]+_HOOK/ARGUMENTS", TEXT, "the recorded hooks moved an address of their own network"),
+    Mask("one\\.datastore(pool)?\\.info", ".*/(TOTAL|FREE|USED)_MB", NUMBER, "depends on the test host's disk"),
+    Mask(HOSTS, ".*/ERROR", ERROR, "contains a timestamp"),
+    Mask(HOSTS, ".*/HOST_SHARE/(TOTAL|MAX)_(CPU|MEM)", NUMBER, "depends on the test host's CPUs and memory"),
+    Mask(HOSTS, ".*/DATASTORES/(FREE|MAX|USED)_DISK", NUMBER, "depends on the test host's disk"),
+    Mask(HOSTS, ".*/NUMA_NODES/.*", r"[\d:,-]+|NO", "depends on the test host's NUMA topology"),
+    Mask(HOSTS, ".*/TEMPLATE/(KVM_.*|MODELNAME)", r"[\w().,@ -]+", "depends on the test host's CPU model"),
+    Mask(HOSTS, ".*/TEMPLATE/(CPUSPEED|CGROUPS_VERSION)", NUMBER, "depends on the test host's CPU and kernel"),
+    Mask(HOSTS, ".*MONITORING/(TIMESTAMP|CAPACITY/.*|NUMA_NODE/.*)", NUMBER, "changes with every measurement"),
+    Mask(CONFIG, ".*/ONE_KEY", HASH, "random in every zone"),
+    Mask(CONFIG, ".*/DB/PASSWD", TEXT, "the database password is random in every lab"),
+    Mask(CONFIG, ".*/RAFT_[A-Z]+_HOOK/ARGUMENTS", TEXT, "the recorded hooks moved a virtual IP in another network"),
     Mask(CONFIG, ".*/RAFT/[A-Z_]+_TIMEOUT_MS", NUMBER, "timers are staggered to choose the leader"),
 )
 
@@ -57,9 +57,9 @@ MASKS = (
 RELATIONS = (("COMMIT", "LOG_INDEX"), ("LOG_TERM", "TERM"))
 
 # Descriptions of the substitutions made before comparing. No value is blanked.
-ADDRESSES = "addresses and names of the recorded front-ends stand for those of the zone's, in their order"
-IDENTIFIERS = "ids, terms and indexes that an earlier call of the situation gave: the recorded number stands for it"
-REPEATED = "cores, huge pages, NUMA nodes, measurements: where one machine has more of them, the first counts"
+ADDRESSES = "addresses and names of the recorded front-ends are translated to those of the zone under test"
+IDENTIFIERS = "recorded IDs, terms and indexes are translated to those that earlier calls returned in this run"
+REPEATED = "if the number of cores, huge pages, NUMA nodes or measurements differs, only the first is compared"
 # The elements that REPEATED describes, innermost first.
 REPEATED_ELEMENTS = ("CORE", "HUGEPAGE", "NODE", "NUMA_NODE", "MONITORING")
-HEADERS = "HTTP headers and durations are not part of an answer: dates, lengths and the machine's speed"
+HEADERS = "HTTP headers and durations are not compared: they depend on the date and the test host's speed"

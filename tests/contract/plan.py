@@ -171,7 +171,7 @@ class Runner:
         leader = self.await_leader(servers)
         if not same():
             self.write(leader)
-        self.await_(f"{servers} are level", same, self.timers.leader())
+        self.await_(f"{servers} have the same log", same, self.timers.leader())
 
     def write(self, server: int) -> None:
         """Create and delete a document, which advances the log and leaves nothing behind."""
@@ -216,7 +216,7 @@ class Runner:
             found = [self.raft(server) for server in servers]
             return all(raft is not None and raft.commit == raft.index for raft in found)
 
-        self.await_(f"{servers} have committed what they hold", heard, self.timers.leader())
+        self.await_(f"{servers} have committed their logs", heard, self.timers.leader())
 
     def new_term(self, leader: int, servers: Sequence[int]) -> None:
         """Make `leader` win a new election without a later write, so that its log ends in an older term."""
@@ -536,7 +536,7 @@ def cut_leader(z: Runner) -> None:
     with away(z, 1):
         for thread in threads:
             thread.start()
-        z.await_("the cut leader holds a record of its own", lambda: pending_record(z, 1), 10)
+        z.await_("the partitioned leader has an uncommitted record", lambda: pending_record(z, 1), 10)
         z.await_leader([2, 3])
         z.lead(2, [2, 3])
         z.check("ha3-cut.raftstatus.cut.ex-leader", 1)
@@ -595,7 +595,7 @@ def out_of_window(z: Runner) -> None:
     z.elect([1, 2])
     z.number(3).start()
     z.await_leader([1, 2, 3])
-    z.await_("ob3 has committed what it holds", lambda: committed(z, 3), z.timers.leader())
+    z.await_("ob3 has committed its log", lambda: committed(z, 3), z.timers.leader())
     new_id(z, "ha3-out-of-window.write-via-stale")
     z.check("ha3-out-of-window.raftstatus.follower")
     join(z, 3, 2, z.number(2).dump())
@@ -611,7 +611,7 @@ def deleted(z: Runner) -> None:
     """A server is removed through a follower and re-added. Then the leader removes itself and rejoins with a new ID."""
     z.new_term(2, [1, 2, 3])
     z.check("ha3.zone.delserver.via-follower")
-    z.await_("ob1 knows", lambda: "ob3" not in z.must(1, "zone.info", ("int", "0"), ("boolean", "0")), 10)
+    z.await_("ob1 no longer lists ob3", lambda: "ob3" not in z.must(1, "zone.info", ("int", "0"), ("boolean", "0")), 10)
     z.check("ha3-deleted.raftstatus.removed-server")
     z.check("ha3-deleted.zone.info.leader")
     z.check("ha3-deleted.zone.info.removed-server")
@@ -742,9 +742,9 @@ def requests(z: Runner) -> None:
 
         def hear(name: str, statement: str | None = None, bound: Mapping[str, str] | None = None) -> None:
             recording = z.recordings[name]
-            z.await_(f"{name} is heard", lambda: ear.first(recording, statement) is not None, z.timers.leader())
+            z.await_(f"{name} is received", lambda: ear.first(recording, statement) is not None, z.timers.leader())
             call = ear.first(recording, statement)
-            found = compare_call(recording, call, bound or {}) if call else ["was not heard"]
+            found = compare_call(recording, call, bound or {}) if call else ["was not received"]
             z.sent[name] = found
             z.say(f"  {'differs' if found else 'equal  '}  sent {name}")
             for difference in found:
@@ -927,7 +927,7 @@ def a_node(z: Runner) -> None:
 
 SITUATIONS: tuple[tuple[str, Callable[[Runner], None]], ...] = (
     ("one server, solo", solo),
-    ("one server, leader of itself", one),
+    ("one server as leader", one),
     ("two servers", two),
     ("three servers", three),
     ("users, groups, documents", calls),
@@ -936,13 +936,13 @@ SITUATIONS: tuple[tuple[str, Callable[[Runner], None]], ...] = (
     ("other credentials on a follower", wrong_credentials),
     ("the leader cut off", cut_leader),
     ("a follower cut off", lag),
-    ("a follower out of the log", out_of_window),
+    ("a follower behind the purged log", out_of_window),
     ("servers deleted and added", deleted),
     ("the zone disabled and renamed", administration),
     ("calls between servers", wire),
-    ("what servers send", requests),
+    ("requests that servers send", requests),
     ("a new zone with its datastores", datastores),
     ("hooks", hooks),
-    ("hosts that cannot be found", lost_hosts),
+    ("hosts with unresolvable names", lost_hosts),
     ("a node", a_node),
 )

@@ -128,7 +128,7 @@ def raft(name: str, **fields: int) -> list[str]:
     return differences(name, with_value(answer, 1, "string", payload))
 
 
-def test_raft_numbers_may_differ_but_not_their_relations() -> None:
+def test_raft_terms_and_indexes_may_differ_but_their_order_must_match() -> None:
     leader = "ha3.zone.raftstatus.leader-ob1"
     assert raft(leader, TERM=9, LOG_TERM=9, COMMIT=500, LOG_INDEX=500) == []
     assert raft(leader, COMMIT=11) == ["COMMIT was equal to LOG_INDEX and is below it"]
@@ -214,7 +214,7 @@ def test_xml_rpc_parsing_keeps_types_and_escaping() -> None:
     assert b"<value><string>a&amp;b</string></value>" in request("m", "s", (("string", "a&b"),))
 
 
-def test_tokens_carry_their_element_path() -> None:
+def test_xml_tokens_carry_their_element_path() -> None:
     found = tokens("<A_POOL><B><C>1</C></B><B><C><![CDATA[<x>]]></C></B></A_POOL>")
     assert [(t.kind, t.text, t.path) for t in found if t.kind in {"text", "cdata"}] == [
         ("text", "1", "A_POOL/B[1]/C"),
@@ -232,7 +232,7 @@ def heard(name: str, **changes: str) -> Heard:
     return Heard(recording.method, tuple(arguments))
 
 
-def test_request_numbers_may_differ_but_not_types_sentinels_or_sql() -> None:
+def test_raft_request_may_differ_in_numbers_but_not_in_types_sentinels_or_sql() -> None:
     assert compare_call(COMPARED[RECORD], heard(RECORD, a1="7", a2="3", a3="9"), {}) == []
     assert compare_call(COMPARED[RECORD], heard(RECORD, a7="0"), {}) == ["argument 8: -1 is 0"]
     assert compare_call(COMPARED[RECORD], heard(RECORD, a8="DO 0"), {})

@@ -43,7 +43,7 @@ def differences(name: str, have: Reply, proxied: bool = False) -> list[str]:
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_recording_equals_itself_and_changed_status_is_detected(name: str) -> None:
+def test_recorded_exchange_equals_itself_and_a_changed_status_is_detected(name: str) -> None:
     have = answer(name)
     assert differences(name, have) == []
     assert differences(name, replace(have, status=have.status + 1))
@@ -85,7 +85,7 @@ def test_cookie_name_session_expiry_and_flags_are_compared() -> None:
     assert cookie("memcache: login-ok-remember", "; expires=MONTH", "")
 
 
-def test_placeholders_and_values_bind_one_to_one() -> None:
+def test_session_placeholders_and_live_values_bind_one_to_one() -> None:
     names = Names()
     assert names.bind("SESSIONID-1", "a")
     assert names.bind("SESSIONID-1", "a")

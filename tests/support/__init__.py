@@ -1,1 +1,1 @@
-"""What the tests and scenarios share: clients, fault injection, simulators and test doubles."""
+"""Shared code of the tests and scenarios: clients, fault injection, simulators and test doubles."""

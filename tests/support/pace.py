@@ -1,4 +1,4 @@
-"""Timeouts and time limits that also hold on a slow or busy machine."""
+"""Timeouts and time limits that also hold on a slow or busy test host."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """An SSH server on the lab's own address, as a backup server outside the cloud.
 
-It runs in a mount namespace with its own users and directories, so it changes nothing on this machine.
+It runs in a mount namespace with its own users and directories, so it changes nothing on the test host.
 """
 
 from __future__ import annotations

@@ -60,7 +60,7 @@ def kill_when(moment: Callable[[], object], playbook: str, inventory: Path, *var
 
 
 def ask(guest: Guest, what: str) -> str:
-    """Have a VM write a record ("record"), or read all from its disk ("records")."""
+    """Make a VM write a record ("record"), or return all records on its disk ("records")."""
     answer = wait_for(lambda: client.ask(guest.address, what, 10), bool, 180)
     assert answer, f"{guest} does not respond"
     return answer

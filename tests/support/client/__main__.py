@@ -10,7 +10,7 @@ from tests.support.client.run import Client, Plan
 
 
 def main() -> int:
-    """Parse the arguments and run the client."""
+    """Parse the arguments and run the load client."""
     parser = argparse.ArgumentParser(prog="python -m tests.support.client", description=__doc__)
     parser.add_argument("--server", required=True, metavar="URL", help="endpoint of the API")
     parser.add_argument("--auth-file", type=Path, required=True, help="file with user:password (never an argument)")

@@ -12,7 +12,7 @@ from tests.support.client.calls import Call, Kind, Outcome
 
 @dataclasses.dataclass(frozen=True)
 class Fault:
-    """Two times on the controller's clock: just before the fault was triggered, and just after it took effect."""
+    """The times just before a fault was triggered and just after it took effect, on the controller's clock."""
 
     ordered: float
     hit: float

@@ -50,7 +50,7 @@ def must_be_next_door(host: str) -> None:
         probe.connect((host, 9))  # sends nothing: the kernel only selects a route
         own = probe.getsockname()[0]
     if ipaddress.ip_address(socket.gethostbyname(host)) not in ipaddress.ip_network(f"{own}/24", strict=False):
-        raise NotReachedError(f"no link of this machine leads to {host}: the lab is gone")
+        raise NotReachedError(f"{host} is not on a local link: the lab is gone")
 
 
 class Connection(http.client.HTTPConnection):

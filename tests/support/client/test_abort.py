@@ -37,7 +37,7 @@ def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
                 try:
                     while connection.recv(65536):
                         pass
-                    ends.append("a farewell")
+                    ends.append("a graceful close")
                 except ConnectionResetError:
                     ends.append("a reset")
 

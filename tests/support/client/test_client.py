@@ -157,7 +157,7 @@ def test_rejected_call_fails_with_oneds_message() -> None:
     assert "election mode" in answer.reason
 
 
-def test_run_ends_by_stop_file_or_time_limit(tmp_path: Path) -> None:
+def test_client_stops_at_the_time_in_the_stop_file_or_at_its_time_limit(tmp_path: Path) -> None:
     """The test that injects the fault sets the stop time. Without it, the time limit applies."""
     stop = tmp_path / "stop"
     stop.write_text(f"{time.time() + 0.5}")
@@ -192,7 +192,7 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
 @pytest.mark.parametrize(
     "broken", [{"seconds": 0}, {"seconds": 1801}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
 )
-def test_unbounded_plan_is_rejected(broken: dict[str, object]) -> None:
+def test_load_plan_without_a_server_or_outside_the_limits_is_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""
     with pytest.raises(ValueError, match="needs a server"):
         Plan(**{"server": "x", "session": "s", "prefix": "p-", **broken})  # type: ignore[arg-type]

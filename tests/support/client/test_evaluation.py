@@ -27,7 +27,7 @@ TRIAL = [
 ]
 
 
-def test_outage_runs_from_trigger_to_first_success_sent_after_the_fault() -> None:
+def test_outage_is_measured_from_the_trigger_to_the_first_success_sent_after_the_fault() -> None:
     """A success before the fault takes effect does not count: it came from the server that was about to fail."""
     service = judge_service(TRIAL, "write", FAULT)
     assert service.outage == pytest.approx(5.5)
@@ -69,7 +69,7 @@ def test_empty_log_is_not_a_success() -> None:
     assert (service.outage, service.watched, service.before) == (None, 0.0, 0)
 
 
-def test_pause_runs_from_first_failure_to_next_success() -> None:
+def test_pause_is_measured_from_the_first_failed_call_to_the_next_success() -> None:
     """Neither the successes between the trigger and the first failure nor failures before the trigger count."""
     calls = [make("write", 8.0, "failed"), make("write", 10.1, "acknowledged"), make("write", 10.2, "unknown", 1.5)]
     calls += [make("write", 10.3, "failed"), make("write", 12.4, "acknowledged"), make("write", 13.0, "acknowledged")]
@@ -103,7 +103,7 @@ def test_late_call_at_the_end_of_the_log_is_not_an_outage() -> None:
 HELD = ["p-9", "p-9.8", "p-10.2", "p-15", "p-40.5", "somebody-elses", "somebody-elses"]
 
 
-def test_ledger_is_sound_if_every_database_has_each_acknowledged_write_once() -> None:
+def test_write_check_passes_if_every_database_has_each_acknowledged_write_once() -> None:
     """Documents with another prefix are ignored, even if duplicated."""
     ledger = judge_ledger(TRIAL, {"fe1": HELD, "fe2": HELD}, "p-")
     assert ledger.sound
@@ -131,7 +131,7 @@ def test_applied_write_with_unknown_outcome_is_allowed_and_counted() -> None:
     assert ledger.applied_unacknowledged == {"p-10.4"}
 
 
-def test_name_that_the_client_never_wrote_makes_the_ledger_unsound() -> None:
+def test_write_check_fails_on_a_document_that_the_client_never_wrote() -> None:
     """Another writer used the client's prefix, so the ledger cannot be trusted."""
     assert not judge_ledger(TRIAL, {"fe1": [*HELD, "p-999"]}, "p-").sound
 
@@ -153,9 +153,9 @@ def test_long_timeout_client_may_lose_only_calls_on_the_failed_server() -> None:
     """The client must not lose a call that reached no server, or one sent after the balancers detected the failure."""
     calls = [
         make("write", 9.0, "acknowledged"),
-        make("write", 10.4, "unknown", took=1.0, name="had"),
-        dataclasses.replace(make("write", 10.6, "unknown", name="told"), reason="incomplete response: HTTP 503, x"),
+        make("write", 10.4, "unknown", took=1.0, name="in flight"),
+        dataclasses.replace(make("write", 10.6, "unknown", name="503"), reason="incomplete response: HTTP 503, x"),
         make("write", 13.0, "unknown", name="late"),
     ]
-    assert [call.name for call in judge_patience(calls, FAULT)] == ["told", "late"]
-    assert [call.name for call in judge_patience(calls)] == ["had", "told", "late"]
+    assert [call.name for call in judge_patience(calls, FAULT)] == ["503", "late"]
+    assert [call.name for call in judge_patience(calls)] == ["in flight", "503", "late"]

@@ -105,7 +105,7 @@ def test_sessions_lost_after_the_fault_are_counted(pages: list[Call], expected: 
     assert found.holds_after == pytest.approx(expected.holds_after)
 
 
-def test_turns_distinguish_a_failover_from_alternating_balancers() -> None:
+def test_balancer_periods_distinguish_a_failover_from_alternating_balancers() -> None:
     """A failover gives two turns, and alternation three or more. Responses without the header are ignored."""
     moved = [page(1), page(2), page(3, "failed", ""), page(4, balancer="lb2")]
     assert [turn.balancer for turn in turns(moved)] == ["lb1", "lb2"]

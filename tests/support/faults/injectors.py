@@ -40,7 +40,7 @@ def kill_machine(lab: Lab, host: Host) -> Strike:
 
     def prove() -> str:
         unreachable(host)
-        return f"nothing answers at {host.address}"
+        return f"{host.address} is unreachable"
 
     return Strike(lambda: machines.power_cut(host), prove, lambda: machines.power_on(lab, host))
 
@@ -67,7 +67,7 @@ def freeze_machine(host: Host) -> Strike:
             connection.settimeout(0.5)
             with pytest.raises(TimeoutError):
                 connection.recv(1)
-        return f"{host.name} takes connections and says nothing"
+        return f"{host.name} accepts connections but does not respond"
 
     return Strike(lambda: ways.freeze(host), prove, lambda: ways.freeze(host, thaw=True))
 

@@ -85,7 +85,7 @@ def test_units_are_classified_as_all_running_or_all_stopped() -> None:
     assert [evaluation.none_runs(units) for units in (UP, PART, DOWN, None, {})] == [False, False, True, False, False]
 
 
-def test_holds_since_returns_the_start_of_the_final_true_run() -> None:
+def test_holds_since_returns_the_time_from_which_the_condition_stayed_true() -> None:
     """An early success that did not last is ignored. A condition that is false at the end never held."""
     assert evaluation.holds_since(looks(DOWN, UP, PART, UP, UP), evaluation.all_run) == 103.0
     assert evaluation.holds_since(looks(UP, UP), evaluation.all_run) == 100.0
@@ -115,7 +115,7 @@ def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
     assert "no trial" in evaluation.broken([RECORD], "default", {FROZEN: 1.5})[0]
 
 
-def test_trial_selection_from_profiles_and_environment() -> None:
+def test_drill_trials_are_selected_by_profiles_and_environment_variables() -> None:
     """Each fault runs as often as its profile says, and one trial is thorough. The default is each fault once."""
     found = cases("default:2,upstream", 3)
     assert [case.profile for case in found].count("default") == 2 * len(FAULTS)

@@ -1,4 +1,4 @@
-"""The load balancer of the example in docs/vm-ha.md, on this machine."""
+"""The load balancer of the example in docs/vm-ha.md, on the test host."""
 
 from __future__ import annotations
 

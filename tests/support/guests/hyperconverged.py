@@ -1,4 +1,4 @@
-"""Faults of hosts that run everything, seen by a client of each VM and by a client of the API."""
+"""Inject faults into hyperconverged hosts, with a client for each VM and a client for the API."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.support.guests.cloud import Guest, Site
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
-# Three emulated VMs share two cores with the cloud, so their clients ask less often than in other scenarios.
+# Three emulated VMs share two cores with the cloud, so their clients poll less often than in other scenarios.
 INTERVAL_S, HEALING_INTERVAL_S = 0.4, 2.0
 # A request's timeout, by whether the VM's host fails. Abandoned requests keep a slow VM too busy to respond.
 TIMEOUT_S = {False: 60.0, True: 4.0}
@@ -34,7 +34,7 @@ FAULTS: dict[str, Callable[[Host], None]] = {"power": trial.off, "link": lambda 
 
 @dataclasses.dataclass(frozen=True)
 class Outage:
-    """What the clients saw. Times are in seconds."""
+    """The outage that the clients measured. Times are in seconds."""
 
     fault: str
     # The longest pause of a VM on a surviving host, and the time until the last of the other VMs responded again.

@@ -1,4 +1,4 @@
-"""The qemu processes of VMs, read from this machine's /proc: independent of OpenNebula, libvirt and a node's sshd."""
+"""The qemu processes of VMs, read from the test host's /proc: independent of OpenNebula, libvirt and a node's sshd."""
 
 from __future__ import annotations
 

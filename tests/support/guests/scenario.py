@@ -1,4 +1,4 @@
-"""What the tests of the scenario `vm-failover` share: their selection, the template, and playbooks."""
+"""Shared code of the scenario `vm-failover`: fault selection, the VM template, and playbook runs."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ real_only = pytest.mark.usefixtures("real_opennebula")
 
 
 def faults(known: Iterable[str], once: Iterable[str]) -> list[Any]:
-    """Return the faults of one test as parameters. Those that `once` lacks are marked as soak."""
+    """Return the faults of one test as parameters. Faults that are not in `once` get the marker `soak`."""
     names = list(known)
     chosen = [fault for fault in bench.faults("guests", names) if fault in names]
     return [pytest.param(fault, marks=() if fault in once else pytest.mark.soak) for fault in chosen]
@@ -111,7 +111,7 @@ class Health:
     problems: list[dict[str, Any]]
 
     def severity(self, code: str, naming: str = "") -> str:
-        """Return the severity of a problem that has to be reported, and whose sentence has to contain `naming`."""
+        """Return the severity of a problem that has to be reported, and whose message has to contain `naming`."""
         found = [one for one in self.problems if one["code"] == code and naming in one["sentence"]]
         assert found, f"no {code} that names {naming!r} in {self.problems}"
         return str(found[0]["severity"])

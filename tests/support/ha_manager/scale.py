@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measure the HA manager with 50 nodes and 2,000 VMs (make bench ROUNDS=scale).
 
-The manager is a process of its own. This process is its oned, with recorded documents, and all of its agents.
+The manager runs in its own process. This process simulates oned, with recorded documents, and all node agents.
 """
 
 from __future__ import annotations

@@ -40,7 +40,7 @@ case $action in off | on) echo "$action" >"$state" ;; status) grep -q on "$state
 
 @dataclass
 class Cloud(Pools):
-    """Two nodes, and the state and node of each VM."""
+    """An oned test double with two nodes, which tracks each VM's state and node."""
 
     nodes: list[Node] = field(default_factory=lambda: [Node(0, "node0"), Node(1, "node1")])
     guests: dict[int, tuple[tuple[int, int], int]] = field(default_factory=lambda: {7: (RUNNING, 0), 8: (RUNNING, 1)})

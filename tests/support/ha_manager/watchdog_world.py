@@ -68,7 +68,7 @@ class Device:
 
 
 class Executor:
-    """Runs calls at once. Those for the storage hang while it is down, and finish late."""
+    """A synchronous executor. Storage calls hang while the storage is down, and finish when it returns."""
 
     def __init__(self, world):
         self.world = world
@@ -87,7 +87,7 @@ class Executor:
 
 
 class Frontend:
-    """A oned, and the part of the HA manager that drives Leases as fencing.py does."""
+    """A simulated oned, and the part of the HA manager that drives Leases as fencing.py does."""
 
     def __init__(self, world, name):
         self.world, self.name = world, name
@@ -157,7 +157,7 @@ class Frontend:
 
 
 class World:
-    """Time passes in steps of one second."""
+    """The simulated node, front-ends and storage. Time passes in steps of one second."""
 
     def __init__(self, directory: Path, monkeypatch):
         self.now = 1000.0

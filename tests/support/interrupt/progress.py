@@ -39,7 +39,7 @@ def reached(events: Sequence[Event], task: str, results: int) -> float | None:
 
 
 def due(events: Sequence[Event], task: str, results: int, delay: float) -> float | None:
-    """Return the time `delay` after that point, or the start of the next task if that comes first."""
+    """Return the time `delay` after the task had this many results, at the latest the start of the next task."""
     at = reached(events, task, results)
     if at is None:
         return None

@@ -30,7 +30,7 @@ class Killed(NamedTuple):
     def __str__(self) -> str:
         """Describe the kill in one line."""
         remote = ", ".join(sorted({process.command for process in self.processes if process.remote})) or "nothing"
-        return f"killed at {self.moment}, after {self.seconds:.0f} s; on the machines died {remote}"
+        return f"killed at {self.moment}, after {self.seconds:.0f} s; killed on the hosts: {remote}"
 
 
 def telling(log: Path) -> dict[str, str]:

@@ -62,12 +62,12 @@ def test_kill_delay_is_capped_at_the_end_of_its_task() -> None:
     assert due(EVENTS[:2], "one : first", 2, 0.5) is None
 
 
-def test_steps_list_each_task_once_with_its_duration() -> None:
+def test_progress_log_gives_each_task_once_with_its_duration() -> None:
     assert steps(EVENTS) == [Step("one : first", 2.5, True), Step("one : second", 1.0, False)]
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_short_selection_kills_one_deployment_at_each_critical_step(seed: int) -> None:
+def test_default_trial_kills_one_deployment_at_each_critical_step(seed: int) -> None:
     """The kill points are in run order, and a host loses power at exactly one of them."""
     (trial,) = few(seed, MACHINES)
     assert [moment.task for moment in trial.moments] == [stretch.task for stretch in DELICATE[DEPLOYMENT]]
@@ -77,7 +77,7 @@ def test_short_selection_kills_one_deployment_at_each_critical_step(seed: int) -
 
 @pytest.mark.parametrize("seed", range(20))
 def test_kill_point_follows_the_addition_of_a_second_server(seed: int) -> None:
-    """The first result is the seed. With it alone, the next run copies no database and misses its kill point."""
+    """The first result adds the first server. With no other, the next run would skip the database copy."""
     (trial,) = few(seed, MACHINES)
     results = {moment.task: moment.results for moment in trial.moments}
     assert results["frontend : Add the front-ends to the new zone"] > 1
@@ -88,7 +88,7 @@ def test_different_seeds_give_different_trials() -> None:
 
 
 @pytest.mark.parametrize("count", [8, 20, 33])
-def test_long_selection_covers_critical_and_changing_steps(count: int) -> None:
+def test_random_trials_cover_the_critical_steps_and_steps_that_change_something(count: int) -> None:
     """Deployment and join get equal shares, no step repeats, and a host loses power in a third of the trials."""
     trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
     assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)

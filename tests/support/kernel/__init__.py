@@ -1,1 +1,1 @@
-"""What the scenarios with hosts that have their own kernel share."""
+"""Shared code of the scenarios whose hosts have their own kernel."""

@@ -5,7 +5,7 @@ import os
 NODE = "node4"
 # Skips site.yml, for a lab that an earlier run has deployed.
 DEPLOYED = bool(os.environ.get("KERNEL_DEPLOYED"))
-# The other nodes are containers, which must not use this machine's watchdog.
+# The other nodes are containers, which must not use the test host's watchdog.
 WATCHDOG_VARIABLES = {
     "vm_failover_mode": "act",
     "vm_failover_watchdog": f"{{{{ inventory_hostname == '{NODE}' or inventory_hostname not in groups['nodes'] }}}}",

@@ -1,4 +1,4 @@
-"""Manual changes to front-ends, and a zone built with the study's commands, without the collection."""
+"""Manual changes to front-ends, and a zone built with OpenNebula's own commands, without the collection."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def secrets(inventory: Path) -> dict[str, str]:
 
 
 def install(frontend: Frontend, passwords: dict[str, str]) -> None:
-    """Install the packages, create the study's MariaDB user, configure oned for it, and enable OneFlow and OneGate."""
+    """Install the packages, create a MariaDB user, configure oned for it, and enable OneFlow and OneGate."""
     root, secret = frontend.host.root, passwords["one_db_password"]
     (root / "etc/apt/sources.list.d/by-hand.list").write_text(SOURCE)
     (root / "etc/apt/preferences.d/by-hand").write_text(PIN)

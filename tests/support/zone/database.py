@@ -10,10 +10,10 @@ from testinfra.host import Host
 
 # Tables that legitimately differ between servers. All others must be equal.
 OWN = {
-    "logdb": "times, purge and the applied mark are each server's own; the log itself is compared by LOG",
-    "system_attributes": "the server's own vote and term; RAFT_STATE is in here",
-    "host_monitoring": "figures of nodes, which whoever leads writes past the log",
-    "vm_monitoring": "figures of their virtual machines, likewise",
+    "logdb": "timestamps, purging and the applied flag differ per server; the query LOG compares the records",
+    "system_attributes": "RAFT_STATE holds the server's own vote and term",
+    "host_monitoring": "the leader writes node metrics without replicating them",
+    "vm_monitoring": "the leader writes VM metrics without replicating them",
 }
 LOG = "SELECT log_index, term, MD5(sqlcmd), fed_index FROM logdb WHERE log_index >= 0 ORDER BY log_index"
 # Unapplied records below the newest applied one. A server that has any has silently diverged.

@@ -42,7 +42,7 @@ def test_healthy_zone_has_one_leader_and_no_problems() -> None:
         ({"b": {"ids": {**IDS, ENDPOINTS[2]: 0}}}, "two servers with the same ID"),
     ],
 )
-def test_each_defect_is_reported(broken: dict[str, dict[str, object] | None], words: str) -> None:
+def test_each_raft_inconsistency_is_reported(broken: dict[str, dict[str, object] | None], words: str) -> None:
     assert any(words in problem for problem in problems(zone(**broken)))
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hosts and oned, as OpenNebula 7.4 behaves. Shares no logic with the HA manager."""
+"""A model of the nodes and of oned in OpenNebula 7.4, which shares no logic with the HA manager."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class Host:
         return f"node{self.id}"
 
     def end(self, vm: int, outcome: str) -> None:
-        """End a domain. The agent counts every end during the host's shutdown as a failure."""
+        """End a libvirt domain. During a host shutdown, the agent reports every VM that ends as failed."""
         if vm in self.domains:
             self.domains.remove(vm)
             self.outcomes[vm] = "failed" if self.reboots_at and outcome == "stopped" else outcome
@@ -172,7 +172,7 @@ class Cloud:
         self._enter(vm, {RUNNING: MIGRATE, OFF: MOVE_OFF, UNKNOWN: MOVE_UNKNOWN}[vm.state])
 
     def back_up(self, vm: Vm) -> None:
-        """Overwrite the last record, and add a copy that has its action but no user."""
+        """Record a backup as oned does: overwrite the last history record, and append a copy without a user."""
         last = vm.last
         vm.record(action=BACKED_UP, user=USER, run_ended=last.run_ended or self.now)
         ended = self.now if last.run_ended else 0
@@ -263,7 +263,7 @@ class Cloud:
                 self._fail(vm)
 
     def kill_drivers(self) -> None:
-        """Lose the leader. No other leader continues its operations."""
+        """Abort all driver operations, as a leader failure does. The next leader does not continue them."""
         for vm in self.vms:
             vm.due = vm.result = None
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The service around `decide`: what one leader observes and remembers, and what its steps do."""
+"""A model of the HA manager's service around `decide`: one leader's observations, memory and actions."""
 
 from __future__ import annotations
 

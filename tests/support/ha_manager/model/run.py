@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One run of the model: random faults and commands, then calm, with the invariants checked at every tick."""
+"""One run of the model: random faults and commands, then recovery, with the invariants checked at every tick."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .leader import BOOT_S, WATCHDOG_S, Leader
 
 POLICY = Policy(reports=False)
 FENCING = (("bmc",), ("ceph",), ("watchdog",), ("bmc", "ceph"), ("bmc", "watchdog"))
-# A link cuts a host off from all front-ends, and a route from the leader only.
+# The fault "link" cuts a host off from all front-ends, and "route" from the leader only.
 HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "agent")
 EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "crash", "shutdown", "poweroff"] * 2)
 EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
@@ -44,7 +44,7 @@ class Run:
     def play(self) -> None:
         """Inject faults, end them except perhaps one power loss, and wait for the VMs."""
         cloud, random = self.cloud, self.random
-        # A few kinds of events per run meet each other more often than all kinds would.
+        # Each run uses only some kinds of events, so that the same kinds coincide more often.
         events, rate = random.sample(EVENTS, random.randint(4, 14)), random.choice((0.1, 0.25, 0.5))
         for _tick in range(random.randint(10, FAULT_TICKS)):
             while random.random() < rate:
@@ -54,7 +54,7 @@ class Run:
         for host in cloud.hosts.values():
             host.faults.clear()
             if host is dead:
-                cloud.note(f"{host.name} dies for good")
+                cloud.note(f"{host.name} fails permanently")
                 host.faults["power"] = 2 * cloud.now
             if host is dead or host.disk_failed:
                 host.power_off()
@@ -130,7 +130,7 @@ class Run:
             vm.want(stopped=False)
             cloud.resume(vm, USER)
         elif event == "backup" and vm.state in (OFF, RUNNING):
-            # The manager notes only a claim that it has seen waiting.
+            # The manager stores the desired state only for a VM that it has seen waiting for a restart.
             vm.may_stay_off |= vm.state == OFF and vm.id not in self._waited
             cloud.back_up(vm)
         elif event == "migrate" and vm.state == RUNNING and not target.error:
@@ -180,12 +180,12 @@ class Run:
             assert len(cloud.writers(vm) if "ceph" in self.fencing else copies) < 2, f"vm{vm.id} runs twice"
 
     def _excuse(self, vm: Vm) -> None:
-        """Exempt a VM whose fate only an unreachable node knows: neither the zone nor the leader has recorded it."""
+        """Exempt a VM from the invariants if only an unreachable node knows how it ended."""
         host = vm.stopped_on or self.cloud.host(vm)
         if host.name in self.leader.reports:
             runs = vm.id in self.leader.reports[host.name].running and vm.state in UP
             if vm.stop_failed and runs and host.mark in ("", "on"):
-                # The VM has outlived its stop. The leader may need another report to be sure.
+                # The VM still runs after its failed stop. The leader may need another report to confirm that.
                 vm.want(stopped=False)
                 vm.may_stay_off = True
             return

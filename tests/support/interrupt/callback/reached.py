@@ -13,9 +13,9 @@ from ansible.plugins.callback import CallbackBase
 DOCUMENTATION = """
 name: reached
 type: aggregate
-short_description: Writes when each task begins and has its results
+short_description: Log the start and the results of each task
 description:
-  - A line for each, to the file that the environment variable C(REACHED_LOG) names.
+  - Writes one line per event to the file that the environment variable C(REACHED_LOG) names.
 """
 
 

@@ -1,4 +1,4 @@
-"""OpenNebula's documents, reduced to what backups read."""
+"""Builders for OpenNebula's VM and image documents, with only the elements that the backup code reads."""
 
 import xml.etree.ElementTree as ET
 

@@ -110,7 +110,7 @@ def last_id(database, table):
     return database.query("SELECT last_oid FROM {db}.pool_control WHERE tablename = %s", table)[0]["last_oid"]
 
 
-def test_a_backup_counts_only_if_it_can_be_read_back(saved, repository):
+def test_backup_is_listed_only_if_its_dump_can_be_read_back(saved, repository):
     add(saved, "user", 5, "Jörg 😀", "<TEMPLATE><APP:TIER>x</APP:TIER></TEMPLATE>")
     control_plane.save_database(saved, repository, ["cloud=a"])
     add(saved, "user", 6, "damaged", "<TEMPLATE>")
@@ -123,7 +123,7 @@ def test_a_backup_counts_only_if_it_can_be_read_back(saved, repository):
     assert not copy.tables()
 
 
-def test_a_database_is_copied_after_the_clock_was_stepped_back(saved, tmp_path, monkeypatch):
+def test_database_copy_needs_no_tls_which_fails_after_a_clock_step(saved, tmp_path, monkeypatch):
     reject_tls(tmp_path)
     monkeypatch.setattr(system, "PATH", f"{tmp_path}:{system.PATH}")
     with saved.scratch_copy("copy", saved.dump(), 1) as copy:
@@ -140,7 +140,7 @@ def test_scratch_database_is_refused_without_enough_disk_space(saved):
         pass
 
 
-def test_a_failing_producer_fails_the_pipeline():
+def test_pipeline_fails_if_any_of_its_commands_fails():
     with pytest.raises(BackupError, match="sh failed: disk error"):
         run(Command(["sh", "-c", "echo half; echo disk error >&2; exit 1"]), Command(["cat"]))
     with pytest.raises(BackupError, match="false failed"):
@@ -166,7 +166,7 @@ def test_restore_keeps_the_current_vm_records_and_the_resources_they_use(saved, 
     assert list(report.compare(saved, current)) == ["Users that are lost: idle (6).", "Users that return: deleted (4)."]
 
 
-def test_vm_states_come_from_the_nodes_without_a_current_database(saved):
+def test_restore_without_a_current_database_reads_vm_states_from_the_nodes(saved):
     add_vms(saved, vm(1), vm(2), vm(3), vm(4, node="", state=(1, 0)), vm(5, "other9"), vm(6, node="", state=(2, 0)))
     saved.write("schedaction_pool", {"oid": 0, "body": "<X><REPEAT>-1</REPEAT></X>", "time": 1, "done": -1})
     running = {1: "node2", 4: "node1", 7: "node3", 9000: "node1"}
@@ -200,13 +200,13 @@ def test_full_restore_marks_vms_without_disks_for_recreation(saved, current):
     assert marks == {1: "abcd start", 2: "abcd hold", 3: None}
 
 
-def test_a_vm_on_two_nodes_stops_the_restore():
+def test_restore_is_aborted_if_a_vm_runs_on_two_nodes():
     survey = observe({1: "node1"})
     with pytest.raises(BackupError, match="both node1 and node2"):
         survey.add_node("node2", f"domain {'0' * 36} one-1")
 
 
-def test_the_restored_zone_starts_paused_in_a_new_term(saved, current):
+def test_restored_zone_starts_with_ha_paused_and_a_higher_raft_term(saved, current):
     for index, applied in ((1, True), (2, False)):
         saved.write("logdb", {"log_index": index, "applied": applied})
     current.write("system_attributes", {"name": "RAFT_STATE", "body": "<TEMPLATE><TERM>50000</TERM></TEMPLATE>"})

@@ -1,4 +1,4 @@
-"""The corrections of OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
+"""The patches for OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
 
 import json
 import os
@@ -33,7 +33,7 @@ def test_backup_driver_is_chosen_by_disk_type_and_gets_the_vm_record(tmp_path, d
     assert (done.returncode, done.stdout) == ((0, driver + disks + record) if driver else (1, ""))
 
 
-def test_a_logged_script_has_no_credentials():
+def test_credentials_are_redacted_from_scripts_that_a_driver_logs():
     logged = ruby("""
         module OpenNebula; module DriverLogger
             def self.report(message) = puts(message)
@@ -47,7 +47,7 @@ def test_a_logged_script_has_no_credentials():
     assert "restic backup" in logged
 
 
-def test_a_full_backup_reads_from_libvirts_job_and_always_ends_it():
+def test_live_full_backup_thaws_the_vm_and_stops_libvirts_job_after_an_error():
     steps = ruby("""
         require 'rexml/document'
         class KVMDomain
@@ -63,7 +63,7 @@ def test_a_full_backup_reads_from_libvirts_job_and_always_ends_it():
     assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
 
 
-def test_an_increment_has_the_changed_and_the_discarded_extents_and_no_others(tmp_path):
+def test_ceph_increment_contains_only_changed_and_discarded_extents(tmp_path):
     old, new, increment, merged = (tmp_path / name for name in ("old", "new", "increment", "merged"))
     data = bytearray(b"o" * 40 * MIB)
     old.write_bytes(data)
@@ -82,7 +82,7 @@ def test_an_increment_has_the_changed_and_the_discarded_extents_and_no_others(tm
     assert (merged.read_bytes() == data) is True
 
 
-def test_a_failed_export_fails_the_driver(tmp_path):
+def test_backup_driver_fails_if_qemu_img_cannot_export_the_disk(tmp_path):
     (tmp_path / "qemu-img").write_text('#!/bin/sh\necho "no space for $6" >&2; exit 1')
     (tmp_path / "qemu-img").chmod(0o755)
     (tmp_path / "backup_rbd.rb").write_text("require 'nebula_ceph_export'")

@@ -27,8 +27,8 @@ SUPPORT = vm_plan.Support(volatile=False, ceph_on_files=True)
     [
         pytest.param(DONE, "", Due(False, False), id="done"),
         pytest.param(DONE, "new", Due(True, True, True), id="requested"),
-        pytest.param(replace(DONE, request="old"), "old", Due(False, False), id="served"),
-        pytest.param(State(since=START + 1), "", Due(False, False), id="enabled after the start"),
+        pytest.param(replace(DONE, request="old"), "old", Due(False, False), id="request already served"),
+        pytest.param(State(since=START + 1), "", Due(False, False), id="enabled after the scheduled time"),
         pytest.param(State(since=START - 1), "", Due(True, True), id="first, or interrupted"),
         pytest.param(replace(DONE, control_run=0), "", Due(False, True), id="only the control plane failed"),
         pytest.param(replace(DONE, vms_run=0, finished=NOW - 60), "", Due(False, False), id="failed just now"),
@@ -39,14 +39,14 @@ def test_due_backups_follow_from_state_and_schedule(state, asked, due):
     assert find_due(state, asked, ["02:00"], NOW) == due
 
 
-def test_last_scheduled_start_may_be_on_the_previous_day():
+def test_last_scheduled_backup_time_may_be_on_the_previous_day():
     assert last_start(["02:00", "22:30"], START - 1) == START - 3.5 * HOUR
     assert last_start(["02:00", "22:30"], START) == START
 
 
 @settings(max_examples=100)
 @given(st.text(max_size=200), st.integers(0, 2**40))
-def test_serialized_state_round_trips_and_is_safe_for_oned(error, moment):
+def test_backup_state_round_trips_without_characters_that_oned_interprets(error, moment):
     state = State(saved=moment, vms_error=error)
     assert State.parse(state.serialize()) == state
     assert not set('"\\\n<$') & set(state.serialize())
@@ -57,7 +57,7 @@ def snapshot(name, days, *tags):
     return Snapshot(name, NOW - days * DAY, ("cloud=a", *tags))
 
 
-def test_only_unused_old_snapshots_expire():
+def test_only_old_snapshots_that_no_kept_backup_uses_expire():
     snapshots = [
         snapshot("image", 40),
         snapshot("deleted-image", 40),
@@ -94,7 +94,7 @@ def test_repository_of_another_cloud_is_refused():
         (vm(1, state=(9, 0)), "not running or powered off"),
     ],
 )
-def test_obstacles_to_a_vm_backup_are_detected(document, obstacle):
+def test_vm_that_cannot_be_backed_up_is_reported_with_the_reason(document, obstacle):
     found = vm_plan.find_obstacle(Vm.parse(document), SUPPORT)
     assert obstacle in found
     assert bool(found) == bool(obstacle)
@@ -113,7 +113,7 @@ def test_vm_attribute_selects_the_backup_mode(value, default, mode):
     assert "".join(vm_plan.settings_of(one, True)[0] for one in vm_plan.select_members([parsed], [], SUPPORT)) == mode
 
 
-def test_vm_stays_in_an_operators_backup_job():
+def test_vm_in_an_operators_backup_job_is_not_added_to_the_managed_job():
     vms = [replace(Vm.parse(vm(job)), job=job) for job in (3, 4)]
     assert [one.job for one in vm_plan.select_members(vms, [3], SUPPORT)] == [3]
 
@@ -128,12 +128,12 @@ def test_vm_stays_in_an_operators_backup_job():
         (backup(8, 1, NOW - DAY), 0, False),
     ],
 )
-def test_new_chain_starts_weekly_in_a_new_repository_and_after_a_restore(head, not_before, continues):
+def test_new_backup_chain_starts_after_a_week_a_repository_change_or_a_restore(head, not_before, continues):
     guest = replace(Vm.parse(vm(1)), chain=7)
     assert vm_plan.continues_chain(guest, [Image.parse(head)], 100, not_before, NOW) == continues
 
 
-def test_deleted_vms_last_chain_is_kept_for_the_retention_period():
+def test_last_backup_chain_of_a_deleted_vm_is_kept_for_the_retention_period():
     old, older = NOW - 50 * DAY, NOW - 60 * DAY
     chains = [
         backup(1, 1, older),
@@ -154,7 +154,7 @@ def test_chains_referenced_by_a_kept_control_plane_backup_are_kept():
     assert vm_plan.find_needed(images, ended, [35, 45]) == {2, 3}
 
 
-def test_only_old_unknown_snapshots_are_orphans():
+def test_only_old_snapshots_without_a_backup_image_are_orphans():
     snapshots = [snapshot("s1-0", 99), snapshot("lost", 22), snapshot("recent", 20)]
     assert vm_plan.find_orphans(snapshots, [Image.parse(backup(1, 1, 5))], 14, NOW) == {"lost"}
 

@@ -39,7 +39,7 @@ class EmptyBucket(BaseHTTPRequestHandler):
 
 
 class MissingBucket(BaseHTTPRequestHandler):
-    """Has no bucket, and records the request to create one."""
+    """An S3 test double without a bucket, which records the request to create one."""
 
     def do_GET(self, status=404, code="NoSuchBucket"):
         body = f"<Error><Code>{code}</Code><Message>The specified bucket does not exist</Message></Error>".encode()
@@ -67,7 +67,7 @@ def server(monkeypatch):
         bucket.shutdown()
 
 
-def test_region_comes_from_the_server_by_default(server):
+def test_s3_region_is_discovered_from_the_server_by_default(server):
     config = replace(server.config, s3_region=read("one_backup_s3_region", None))
     with pytest.raises(system.BackupError, match="does not exist"):
         open_repository(config, create=False)
@@ -85,7 +85,7 @@ def list_open_errors(config, create, monkeypatch):
         yield str(caught.value)
 
 
-def test_wrong_region_names_the_variable(server, monkeypatch):
+def test_error_for_a_wrong_s3_region_names_the_variable(server, monkeypatch):
     errors = list_open_errors(replace(server.config, s3_region="us-east-1"), False, monkeypatch)
     assert any(re.search(r"400 Bad Request.*one_backup_s3_region", error) for error in errors)
 
@@ -97,7 +97,7 @@ def test_missing_bucket_is_created(server, monkeypatch):
     assert server.created.rstrip("/") == "/backups"
 
 
-def test_timeout_keeps_the_commands_last_error():
+def test_timeout_error_includes_the_commands_last_error_message():
     for seconds in growing_timeouts(1):
         with pytest.raises(system.UnresponsiveError, match=f"timed out after {seconds} s") as caught:
             system.run(system.Command(["sh", "-c", "echo 400 Bad Request >&2; exec sleep 600"]), timeout=seconds)
@@ -115,7 +115,7 @@ def test_unreachable_server_is_reported_without_restics_retries():
             open_repository(config, create=True)
 
 
-def test_server_that_only_the_proxy_reaches_is_used(server, tmp_path, monkeypatch):
+def test_s3_server_is_reached_through_the_proxy_without_a_direct_connection(server, tmp_path, monkeypatch):
     runner = tmp_path / "with-proxy"
     runner.write_text(f'#!/bin/sh\nhttp_proxy=http://127.0.0.1:{server.server_port} exec "$@"\n')
     runner.chmod(0o755)
@@ -127,6 +127,6 @@ def test_server_that_only_the_proxy_reaches_is_used(server, tmp_path, monkeypatc
     assert server.regions == {REGION}
 
 
-def test_error_hints_at_a_bucket_in_an_unknown_providers_host_name():
+def test_s3_error_shows_the_url_format_if_the_host_name_may_contain_the_bucket():
     config = replace(CONFIG, repository="s3:https://backups.s3.example.org/nebula")
     assert explain(config, "The specified key does not exist").endswith("s3:https://ENDPOINT/BUCKET/PREFIX")

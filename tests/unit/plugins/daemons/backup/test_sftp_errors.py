@@ -47,11 +47,11 @@ def fail_to_open():
     return str(caught.value)
 
 
-def test_a_rejected_key_is_shown_with_where_to_add_it(server):
+def test_rejected_ssh_key_error_shows_the_key_and_the_authorized_keys_path(server):
     assert fail_to_open().endswith("~backup/.ssh/authorized_keys there: the-public-key")
 
 
-def test_a_stopped_server_is_tried_and_reported_once(server, tmp_path, monkeypatch):
+def test_unreachable_sftp_server_is_contacted_once_and_reported_once(server, tmp_path, monkeypatch):
     server.stop()
     monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
     with pytest.raises(BackupError) as caught:
@@ -60,12 +60,12 @@ def test_a_stopped_server_is_tried_and_reported_once(server, tmp_path, monkeypat
     assert (tmp_path / "calls").read_text() == "ssh\n"
 
 
-def test_restics_error_is_kept_if_sftp_works(server, tmp_path):
+def test_restic_error_is_reported_unchanged_if_the_sftp_login_works(server, tmp_path):
     server.authorize((tmp_path / "key.pub").read_text())
     assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"
 
 
-def test_server_that_sends_no_exit_status_is_usable(tmp_path, monkeypatch):
+def test_missing_ssh_exit_status_is_not_reported_as_an_sftp_error(tmp_path, monkeypatch):
     # RFC 4254 only recommends the status. Without it, OpenSSH's client exits with 255 and prints nothing.
     (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
     (tmp_path / "ssh").chmod(0o700)

@@ -1,4 +1,4 @@
-"""A restored VM gets the original's hardware, and nothing that its owner could not have."""
+"""The template of a restored VM has the original's hardware, and grants its owner no additional access."""
 
 import xml.etree.ElementTree as ET
 
@@ -14,7 +14,7 @@ def children(element):
     return {child.tag: child.text for child in element}
 
 
-def test_disks_are_replaced_and_the_boot_order_follows():
+def test_restored_template_uses_the_new_images_and_renumbers_the_boot_order():
     cd = "<TYPE>CDROM</TYPE><IMAGE_ID>{}</IMAGE_ID>".format
     disks = [cd(8), f"{RBD}<TARGET>vda</TARGET>", "<TYPE>swap</TYPE>", "<TYPE>fs</TYPE>", cd(9)]
     record = vm(1, disks=disks, template="<OS><BOOT>disk0,disk1,nic0</BOOT></OS>")
@@ -29,7 +29,7 @@ def test_disks_are_replaced_and_the_boot_order_follows():
     assert [note.split(" is ")[0] for note in notes] == ["Its disk 0", "Its volatile disk 3"]
 
 
-def test_nic_keeps_its_network_but_a_copy_loses_its_addresses():
+def test_restored_nic_keeps_its_network_and_keeps_its_ip_unless_the_vm_is_a_copy():
     kept, copy = (vm_template.build(vm(1, template=NIC), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
     assert children(kept) == {"NETWORK_ID": "4", "IP": "192.0.2.7"}
     assert children(copy) == {"NETWORK_ID": "4"}
@@ -42,7 +42,7 @@ def test_dummy_nic_is_preserved():
     assert children(kept) == {**children(copy), "MAC": "m"}
 
 
-def test_the_owners_attributes_do_not_reach_the_template():
+def test_user_template_attributes_are_not_copied_into_the_vm_template():
     record = vm(1, user="<DISK><IMAGE_ID>77</IMAGE_ID></DISK><LABELS>web</LABELS><ERROR>old</ERROR>")
     assert "77" not in ET.tostring(vm_template.build(record, {0: 5}, [], True)[0], encoding="unicode")
     assert [child.tag for child in vm_template.build_user_template(record, "1 2.0", "tpm")] == [
@@ -53,7 +53,7 @@ def test_the_owners_attributes_do_not_reach_the_template():
     ]
 
 
-def test_the_context_is_not_expanded_again():
+def test_context_variables_are_not_expanded_a_second_time():
     context = (
         "<CONTEXT><A>$USER[TEMPLATE]</A><B>b</B><ETH0_IP>x</ETH0_IP><FILES_DS>/ds/2/f:'init.sh' </FILES_DS></CONTEXT>"
     )

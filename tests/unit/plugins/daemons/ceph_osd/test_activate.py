@@ -51,7 +51,9 @@ def test_osd_activation_fails_instead_of_using_another_disk(
         pytest.param(bytes(4096), "", True, id="OSD in creation"),
     ],
 )
-def test_an_osd_without_a_free_disk_keeps_no_link_to_another(tmp_path, commands, contents, uuid, stays):
+def test_failed_activation_removes_a_block_link_that_points_to_a_foreign_disk(
+    tmp_path, commands, contents, uuid, stays
+):
     disk, link = tmp_path / "disk", tmp_path / "block"
     if contents:
         disk.write_bytes(contents)
@@ -61,7 +63,7 @@ def test_an_osd_without_a_free_disk_keeps_no_link_to_another(tmp_path, commands,
     assert (activate.main([str(tmp_path)]), link.is_symlink(), commands) == (1, stays, [])
 
 
-def test_a_file_that_holds_an_osds_data_is_never_deleted(tmp_path, commands):
+def test_failed_activation_never_deletes_a_regular_block_file(tmp_path, commands):
     (tmp_path / "block").unlink()
     (tmp_path / "block").write_bytes(b"data behind a damaged label")
     (tmp_path / "fsid").write_text(UUID)

@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.daemons.cephfs import supervisor
     ("response", "parsed"),
     [(struct.pack(">I", 8) + b'{"a": 1}', {"a": 1}), (struct.pack(">I", 8) + b'{"a"', {}), (b"", {})],
 )
-def test_the_admin_socket_is_queried(
+def test_admin_socket_query_returns_the_response_or_nothing_if_it_is_incomplete(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, response: bytes, parsed: Any
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -48,7 +48,7 @@ def test_the_admin_socket_is_queried(
         ({"blocklisted": True}, "", True),
     ],
 )
-def test_only_an_evicted_client_is_killed(
+def test_cephfs_client_is_killed_only_after_eviction(
     monkeypatch: pytest.MonkeyPatch, status: Any, session: str, evicted: bool
 ) -> None:
     responses = {"status": status, "mds_sessions": {"sessions": [{"state": session}]} if session else {}}

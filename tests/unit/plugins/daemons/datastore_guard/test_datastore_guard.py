@@ -72,11 +72,11 @@ def test_backup_is_copied_only_after_an_authorized_restore(restoring):
     ],
     ids=["other user", "without FROM_BACKUP_DS", "other snapshot", "other datastore", "no backup datastore"],
 )
-def test_restore_admits_no_other_copy(restoring, text):
+def test_restore_grant_does_not_cover_another_user_snapshot_or_datastore(restoring, text):
     assert not admits(restoring, "CP", text)
 
 
-def test_rsync_backup_has_shorter_ids():
+def test_short_snapshot_ids_of_rsync_backups_are_accepted():
     assert admits(Policy(), "STAT", stat("rsync://100//0:0a1b2c/disk.0.0", "rsync"))
 
 
@@ -89,20 +89,20 @@ def test_administrator_copies_a_backup_without_a_restore_grant():
 
 
 @pytest.mark.parametrize("path", ["https://images.invalid/a b.qcow2?x=1&y=%272%27", "/srv/größe.iso"])
-def test_ordinary_image_is_admitted(path):
+def test_image_from_an_ordinary_url_or_path_is_accepted(path):
     assert admits(Policy(), "STAT", stat(path, "fs"))
     assert admits(Policy(), "CP", copy(path, template=""))
 
 
 @pytest.mark.parametrize("path", ["https://images.invalid/a#'b", r"https://images.invalid/a#\x27b", "/srv/a'b"])
-def test_path_cannot_end_the_quotes_of_the_copy_command(path):
+def test_image_path_with_a_single_quote_is_refused(path):
     assert not admits(Policy(), "STAT", stat(path, "fs"))
     assert not admits(Policy(), "CP", copy(path, template=""))
 
 
 @pytest.mark.parametrize("name", ["MD5", "SHA1"])
 @pytest.mark.parametrize(("value", "admitted"), [("0a1B" * 8, True), ("0a;b", False), (f"0a {URL}", False)])
-def test_checksum_must_be_one_word(name, value, admitted):
+def test_checksum_with_spaces_or_shell_characters_is_refused(name, value, admitted):
     text = copy("https://images.invalid/a", template=f"<{name}><![CDATA[{value}]]></{name}>")
     assert admits(Policy(), "CP", text) == admitted
 
@@ -111,7 +111,7 @@ def test_checksum_must_be_one_word(name, value, admitted):
     ("image_format", "file_system", "admitted"),
     [("qcow2", "ext4", True), ("save_as", "", True), ("raw", "ext4;b", False), ("raw 1;b", "", False)],
 )
-def test_format_and_file_system_of_an_empty_image_must_be_one_word(image_format, file_system, admitted):
+def test_image_format_or_file_system_with_shell_characters_is_refused(image_format, file_system, admitted):
     text = request(f"<FORMAT><![CDATA[{image_format}]]></FORMAT><FS><![CDATA[{file_system}]]></FS>", "fs")
     assert admits(Policy(), "MKFS", text) == admitted
 
@@ -128,7 +128,7 @@ def test_format_and_file_system_of_an_empty_image_must_be_one_word(image_format,
         ("ssh://node:/file\nhttp://images.invalid/", "fs"),
     ],
 )
-def test_malformed_path_is_refused_before_the_driver_measures_it(path, driver):
+def test_stat_request_with_a_malformed_path_is_refused(path, driver):
     assert not admits(Policy(), "STAT", stat(path, driver))
 
 
@@ -144,7 +144,7 @@ def test_markup_in_restore_options_is_refused(markup):
 
 
 @pytest.mark.parametrize("action", ["CP", "MKFS", "CLONE", "RM", "SNAP_DELETE"])
-def test_attribute_cannot_add_a_datastore_to_the_request(action):
+def test_image_attribute_that_injects_a_datastore_element_is_refused(action):
     markup = "]]></NOTE></TEMPLATE></IMAGE><DATASTORE><ID>2</ID></DATASTORE><IMAGE><TEMPLATE><NOTE><![CDATA["
     assert not admits(Policy(), action, copy("/srv/a", template=f"<NOTE><![CDATA[{markup}]]></NOTE>"))
     assert admits(Policy(), action, copy("/srv/a", template="<NOTE><![CDATA[<DATASTORE/>]]></NOTE>"))
@@ -156,13 +156,13 @@ def test_no_shell_character_reaches_the_restic_driver(position, character):
 
 
 @given(st.sampled_from([b"CP", b"STAT", b"RESTORE"]), st.binary(min_size=1))
-def test_unreadable_request_is_refused_in_one_line(action, payload):
+def test_unparsable_request_gets_a_one_line_failure_response(action, payload):
     response = refuse(Policy(), b"%s  7 %s\n" % (action, base64.b64encode(payload)))
     assert response.startswith(action + b" FAILURE 7 ")
     assert response.count(b"\n") == 1
 
 
-def test_relay_forwards_admitted_requests_and_ends_with_the_driver(tmp_path):
+def test_relay_forwards_accepted_requests_and_exits_with_the_drivers_status(tmp_path):
     driver = tmp_path / "driver"
     driver.write_text("""#!/bin/sh
         while read -r action id _; do

@@ -1,4 +1,4 @@
-"""The drill fences a node only when that harms no user's VM, and leaves the node as it found it."""
+"""The drill fences a node only when that harms no user's VM, and restores the node's settings afterwards."""
 
 import contextlib
 import json
@@ -63,7 +63,7 @@ def cloud(monkeypatch):
     return cloud
 
 
-def test_the_operators_reservation_survives_a_repeated_drill(cloud):
+def test_operators_cpu_reservation_is_restored_after_a_repeated_drill(cloud):
     node.reserve(None, "node1")
     node.reserve(None, "node1")
     assert cloud.attributes["RESERVED_CPU"] == "100%"

@@ -26,11 +26,11 @@ def measure(clock, down):
     return outage.measure(lambda: not down(clock.now), lambda: None, lambda: clock.now > 10, 60)
 
 
-def test_the_longest_gap_counts_even_if_the_fault_comes_late(clock):
+def test_outage_is_the_longest_gap_even_if_the_fault_takes_effect_late(clock):
     assert measure(clock, lambda now: 9 < now < 14 or 15 < now < 16) == pytest.approx(5, abs=0.5)
 
 
-def test_a_cloud_that_flaps_has_not_recovered(clock):
+def test_flapping_service_does_not_count_as_recovered(clock):
     flaps = itertools.cycle([False] * 9 + [True])
     with pytest.raises(BackupError, match="did not recover within 60 s"):
         measure(clock, lambda _now: next(flaps))

@@ -41,9 +41,9 @@ class Cost:
 
     def __str__(self) -> str:
         return (
-            f"{self.core:.2%} of a core, {self.megabytes:.1f} MB, {self.oned:.1f} questions to oned a second "
+            f"{self.core:.2%} of a core, {self.megabytes:.1f} MB, {self.oned:.1f} requests to oned per second "
             f"({self.logged:.2f} of them logged), "
-            f"answers in {self.median * 1000:.1f} ms (median), {self.slowest * 1000:.1f} ms (slowest)"
+            f"responds in {self.median * 1000:.1f} ms (median), {self.slowest * 1000:.1f} ms (slowest)"
         )
 
 

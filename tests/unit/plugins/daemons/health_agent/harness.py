@@ -296,7 +296,7 @@ class Watch:
         ]
         self._process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         assert self._process.stdout is not None
-        assert self._process.stdout.readline() == "asks\n"
+        assert self._process.stdout.readline() == "ready\n"
         return self
 
     def __exit__(self, *_what: object) -> None:

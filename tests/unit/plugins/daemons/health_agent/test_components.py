@@ -214,7 +214,7 @@ def test_client_that_does_not_read_is_disconnected(served: Served) -> None:
 
 
 def test_oldest_connection_is_closed_at_per_client_limit(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
-    # Otherwise all connections would time out by themselves.
+    # Raise the request timeout, so that only the connection limit closes a connection.
     monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.REQUEST_SECONDS", 2 * PATIENCE)
     lines = [served.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
     try:
@@ -277,7 +277,9 @@ def test_long_poll_ends_after_requested_or_maximum_wait(served: Served, wait: st
 @pytest.mark.parametrize(
     "request_", [patient(state="UP"), patient(state="UP 1/2"), patient("0"), patient("-5"), patient("²"), patient("")]
 )
-def test_balancer_that_has_the_server_up_gets_503_immediately(served: Served, long: None, request_: bytes) -> None:
+def test_long_poll_returns_503_at_once_if_the_balancer_considers_the_server_up(
+    served: Served, long: None, request_: bytes
+) -> None:
     """A balancer that sends no valid wait time also gets the 503 immediately."""
     with served.open() as line:
         line.settimeout(AT_ONCE)
@@ -286,7 +288,7 @@ def test_balancer_that_has_the_server_up_gets_503_immediately(served: Served, lo
 
 
 def test_pipelined_request_ends_a_long_poll(served: Served, long: None) -> None:
-    """Otherwise the client's requests would pile up. A client that disconnects is removed from the waiting list."""
+    """Requests must not pile up behind a long poll. A client that disconnects leaves the waiting list."""
     with served.open() as line:
         line.sendall(patient())
         assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n")
@@ -339,7 +341,7 @@ def test_open_call_count_ignores_unrelated_and_agent_connections(
     assert count(kernel_table([*rest_, *ends]), port, agent) == users
 
 
-def test_open_calls_are_read_from_the_kernel() -> None:
+def test_open_api_connections_are_counted_from_the_kernels_tcp_table() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
         assert calls(port, except_uid=-1) == 0
@@ -444,11 +446,11 @@ def test_last_raft_status_is_kept_when_peers_oned_fails() -> None:
     assert failed.answer.raft is None
 
 
-def test_responsive_since_resets_after_a_gap() -> None:
+def test_peers_responsive_period_restarts_after_a_gap_in_its_responses() -> None:
     first = told()
     second = told(first, 101.0)
     assert (second.heard, second.since) == (101.0, 100.0)
-    # A single lost request is not a gap.
+    # A single lost request does not interrupt the peer's responsive period.
     assert told(dataclasses.replace(second, machine=None), 102.0).since == 100.0
     assert told(second, 103.0).since == 103.0
 
@@ -522,7 +524,7 @@ def test_restarted_agent_adopts_the_leader_file(tmp_path: Path) -> None:
 
 
 def test_oned_start_id_is_not_cached(tmp_path: Path) -> None:
-    """Otherwise the next oned would be stopped in place of the previous one."""
+    """With a cached start ID, the next oned would be stopped in place of the previous one."""
     link = tmp_path / "start"
     agent = AgentState(parse(settings(start_link=str(link)), ""), 0.0)
     assert agent.start == ""
@@ -568,7 +570,7 @@ def settings(**changes: Any) -> str:
     return json.dumps(values | changes)
 
 
-def test_settings_are_parsed() -> None:
+def test_configured_intervals_and_limits_override_the_defaults() -> None:
     config = parse(settings(intervals={"oned": 0.5}, limits={"services": 7}), "/cred/one_auth")
     assert (config.intervals.oned, config.intervals.peers, config.limits.services) == (0.5, 0.25, 7)
     assert config.session_file == "/cred/one_auth"
@@ -619,7 +621,7 @@ def test_credential_digest_depends_on_password_and_zone(monkeypatch: pytest.Monk
 
 
 def test_credential_digest_is_updated_after_zone_rename(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Otherwise an agent started after the rename would report other credentials than those already running."""
+    """With a stale digest, running agents would disagree with an agent that starts after the rename."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     oned = FakeOned("one1", 0, free_port())
     answer = oned.answer
@@ -678,7 +680,7 @@ def log(databases: list[Database], folder: Path) -> Iterator[Log]:
 def test_raft_status_is_requested_only_when_it_may_have_changed(
     databases: list[Database], log: Log, tmp_path: Path
 ) -> None:
-    """At other times the agent only checks that oned responds, which adds no line to oned's log."""
+    """Between status requests the agent only checks that oned responds, which adds no line to oned's log."""
     log.sql("CREATE TABLE system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)")
     oned = FakeOned("one1", 0, free_port())
     text = settings(
@@ -750,7 +752,7 @@ def test_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
     assert swept(sweep) == LogFacts(0, 0, 0, terms=((0, 0),))
 
 
-def test_unapplied_tail_does_not_count_as_skipped(log: Log) -> None:
+def test_unapplied_records_at_the_end_of_the_log_do_not_count_as_skipped(log: Log) -> None:
     log.records(0, 60, "30, 58, 59, 60")
     assert swept(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
 
@@ -772,7 +774,7 @@ def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> N
     assert len(pieces) >= 40_000 // agent_database.CHUNK_MAX
 
 
-def test_record_replaced_after_the_scan_is_found(log: Log) -> None:
+def test_log_is_rescanned_for_replaced_records_in_a_new_term(log: Log) -> None:
     log.records(1, 20_000)
     sweep = LogScanner(log.query)
     assert swept(sweep) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
@@ -787,7 +789,7 @@ def test_record_replaced_after_the_scan_is_found(log: Log) -> None:
     assert found.skipped == (100, 19_000)
 
 
-def test_committed_but_unapplied_tail_counts_as_skipped(log: Log) -> None:
+def test_committed_records_that_stay_unapplied_count_as_skipped(log: Log) -> None:
     log.records(1, 60, "59, 60")
     sweep = LogScanner(log.query)
     sweep.refresh(5, 60)
@@ -866,7 +868,7 @@ def test_old_skipped_record_is_forgotten_after_database_replacement(log: Log) ->
     assert skipped(sweep) == (60,)
 
 
-def test_chunk_that_times_out_is_retried_smaller(log: Log) -> None:
+def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -> None:
     log.records(1, 30_000, "3, 20000")
 
     def query(text: str) -> Sequence[Sequence[Any]]:
@@ -917,7 +919,7 @@ def test_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytes
 
 
 def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
-    """Otherwise committed records would be mistaken for a rejoining server's uncommitted ones."""
+    """Without the applied index, committed records would look like a rejoining server's uncommitted ones."""
     log.records(1, 10)
 
     def query(text: str) -> Sequence[Sequence[Any]]:

@@ -114,11 +114,11 @@ def test_uncommitted_records_are_removed_before_oned_starts(folder: Path, databa
         said = Guard(one).said()
         assert "Removing uncommitted records 4 to 5 of term 5: not in the log of one2 from term 6" in said
         assert records(one) == [4, 5, 5]
-        # A second run finds nothing to verify.
+        # A second run of the guard finds no unapplied records.
         assert Guard(one).said() == ""
 
 
-def test_guard_with_fully_applied_log_needs_no_peers_and_little_cpu(folder: Path, databases: list[Database]) -> None:
+def test_start_guard_passes_without_peers_if_the_log_is_fully_applied(folder: Path, databases: list[Database]) -> None:
     with zone(folder, databases) as agents:
         one = agents[0]
         fill(one, [4, 5, 5], applied=3)
@@ -177,7 +177,7 @@ def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: li
         fill(three, [4, 5, 5], applied=3)
         two.oned.state, two.oned.term, two.oned.index = "candidate", 7, 3
         wait_for("the logs", lambda: all(log_of(agent).get("newest") == 3 for agent in (two, three)))
-        # Otherwise the guard would still see one2 as the leader.
+        # Wait for one2's agent to report the new state, or the guard would still see one2 as the leader.
         wait_for("the candidate", lambda: two.get("/status").value["raft"]["state"] == "candidate")
         guard = Guard(one)
         assert wait_for_held(one)["awaited"] == "leader"
@@ -188,7 +188,7 @@ def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: li
         assert records(one) == [4, 5, 5]
 
 
-def test_all_servers_pass_their_guards_after_a_power_failure(folder: Path, databases: list[Database]) -> None:
+def test_start_guard_passes_on_all_servers_after_a_power_failure(folder: Path, databases: list[Database]) -> None:
     """No oned is running. A host counts as present even if its agent is down too."""
     with zone(folder, databases) as agents:
         for agent in agents:
@@ -250,17 +250,19 @@ def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, datab
         cut(agents, one)
         # The peers' agents are unreachable, but their oneds still follow, so the leader is healthy.
         holds(lambda: not one.outlived.exists(), 2.5 * OUTLIVED)
-        # Both peers were following at the last poll, at most half the limit ago.
+        # Both peers were following at the last poll, at most OUTLIVED / 2 seconds ago.
         two.oned.silent.set()
         three.oned.silent.set()
         assert wait_for("the stop marker", one.outlived.exists) > OUTLIVED / 4
-        # Once systemd has stopped oned, the marker must go, or it would stop the next oned too.
+        # Once systemd has stopped oned, the agent must remove the marker, or systemd would stop the next oned too.
         one.oned.stop()
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
 @pytest.mark.parametrize("why", ["no unapplied records", "the follower state"])
-def test_follower_or_fully_applied_leader_is_not_stopped(folder: Path, databases: list[Database], why: str) -> None:
+def test_quorum_loss_does_not_stop_a_follower_or_a_leader_without_unapplied_records(
+    folder: Path, databases: list[Database], why: str
+) -> None:
     with zone(folder, databases, limits={"outlived": 0.5}) as agents:
         one, two, three = agents
         if why == "the follower state":
@@ -297,7 +299,7 @@ def test_frozen_leader_stays_fenced_until_its_oned_restarts(folder: Path, databa
         known(agents, "one1")
         one.freeze()
         try:
-            # The fences go up before an election, which takes longer than the limit.
+            # The peers fence the leader before the election, which takes longer than the `outlived` limit.
             wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
             two.oned.state, two.oned.term, three.oned.term = "leader", one.oned.term + 1, one.oned.term + 1
             wait_for("the new leader", lambda: two.says("/leader") == 200)

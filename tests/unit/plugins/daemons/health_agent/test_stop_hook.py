@@ -36,14 +36,14 @@ def tried(place):
 oned, balancer = socket.create_server(OWN), socket.create_server(FLOATING)
 stands = socket.create_connection(OWN)
 subprocess.run(["nft", "-f", "long"], check=True)
-stands.sendall(b"goes on")
+stands.sendall(b"continues")
 print(oned.accept()[0].recv(9).decode(), tried(OWN), tried(FLOATING))
 subprocess.run(["nft", "-f", "short"], check=True)
 wait_for("connections to be accepted", lambda: tried(OWN) == "open")
 """
 
 
-def test_new_connections_are_refused_briefly_and_open_ones_continue(tmp_path: Path) -> None:
+def test_draining_refuses_new_connections_briefly_and_keeps_open_ones(tmp_path: Path) -> None:
     for name, milliseconds in (("long", 60_000), ("short", 100)):
         (tmp_path / name).write_text(rules("192.0.2.1", 2633, milliseconds))
     script = 'ip link set lo up; ip address add 192.0.2.1 dev lo; ip address add 192.0.2.2 dev lo; exec "$0" -c "$1"'
@@ -55,7 +55,7 @@ def test_new_connections_are_refused_briefly_and_open_ones_continue(tmp_path: Pa
         text=True,
         check=False,
     )
-    assert (done.stdout.splitlines(), done.stderr, done.returncode) == (["goes on refused open"], "", 0)
+    assert (done.stdout.splitlines(), done.stderr, done.returncode) == (["continues refused open"], "", 0)
 
 
 @pytest.fixture
@@ -99,7 +99,7 @@ def part(tmp_path: Path, settings: dict[str, Any]) -> tuple[int, float]:
     return main([str(tmp_path / "config")]), time.monotonic() - began
 
 
-def test_leader_waits_until_followers_have_equal_logs(
+def test_stopping_leader_waits_until_its_followers_have_equal_logs(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
@@ -123,7 +123,7 @@ def test_wait_for_followers_times_out(
     assert MAX_DRAIN_SECONDS <= seconds < 10
 
 
-def test_unresponsive_follower_is_not_awaited(
+def test_stopping_leader_does_not_wait_for_an_unresponsive_follower(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
@@ -131,7 +131,7 @@ def test_unresponsive_follower_is_not_awaited(
     assert part(tmp_path, settings)[1] < 15
 
 
-def test_leader_waits_for_open_calls_to_finish(
+def test_stopping_leader_waits_for_open_calls_to_finish(
     tmp_path: Path, settings: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Only other users' connections count: the agent itself polls oned continuously."""

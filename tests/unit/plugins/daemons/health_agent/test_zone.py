@@ -121,7 +121,7 @@ def test_long_poll_is_answered_promptly_after_an_election(folder: Path, database
 
 
 def test_stopping_agent_waits_until_balancers_have_drained_it(folder: Path, databases: list[Database]) -> None:
-    """Otherwise the balancers would abort open calls, as they do for a failed host."""
+    """If the agent exited at once, the balancers would abort open calls, as they do for a failed host."""
     with zone(folder, databases) as agents:
         one = agents[0]
         assert one.process is not None
@@ -137,7 +137,9 @@ def test_stopping_agent_waits_until_balancers_have_drained_it(folder: Path, data
         wait_for("the agent to exit", ended)
 
 
-def test_election_confirms_a_new_leader_temporarily(folder: Path, databases: list[Database]) -> None:
+def test_new_leader_is_confirmed_by_its_election_only_until_the_confirmation_expires(
+    folder: Path, databases: list[Database]
+) -> None:
     """No peer has been seen to follow the new leader yet."""
     with zone(folder, databases) as agents:
         one, two, _three = agents
@@ -165,7 +167,7 @@ def test_partitioned_leader_refuses_calls_but_keeps_services_for_a_grace_period(
             wait_for("the new leader's services", lambda: term(two) == "6")
             # The grace period is 3 s in these tests. It starts at the last poll that the peers answered, at most 1.2 s
             # before the partition, or the server would not have been leading.
-            assert stays.result() > 1.5, "a short gap moves no services"
+            assert stays.result() > 1.5, "the leader's services must survive a short loss of quorum"
         watch.prompt()
         # After the partition heals, the agent learns of the new leader and reports its oned's state.
         one.oned.state, one.oned.term = "follower", 6
@@ -232,7 +234,9 @@ def test_stopped_oned_is_reported_and_peers_poll_faster(folder: Path, databases:
         assert "server_unreachable" in two.get("/health").value["codes"]
 
 
-def test_restarting_oned_does_not_lead_on_its_previous_status(folder: Path, databases: list[Database]) -> None:
+def test_restarting_oned_is_not_reported_as_leader_from_its_previous_status(
+    folder: Path, databases: list[Database]
+) -> None:
     """The peers still follow the server, and its port now times out where it refused connections a moment ago."""
     with zone(folder, databases) as agents:
         one = agents[0]
@@ -335,7 +339,7 @@ def test_thawed_agent_never_reports_stale_leadership(folder: Path, databases: li
         holds(lambda: one.says("/leader") == NOT, 1.5)
         for place in (1, 2):
             one.cables[place].plug()
-        wait_for("news of the new term", lambda: refuses(one, "/leader", "is in term 6"))
+        wait_for("the agent to learn the new term", lambda: refuses(one, "/leader", "is in term 6"))
         assert term(one) == ""
 
 

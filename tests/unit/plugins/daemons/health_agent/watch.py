@@ -57,7 +57,7 @@ def main(port: int, pid: int) -> None:
             waited = sum(now - before.get(task, 0.0) for task, now in stood_in_line(pid, OWN).items())
         taken.append((path, round(seconds, 4), round(max(seconds - waited, 0.0), 4)))
         if len(taken) == 1:
-            print("asks", flush=True)
+            print("ready", flush=True)
     print(json.dumps(taken))
 
 

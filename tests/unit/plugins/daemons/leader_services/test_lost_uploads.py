@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which images a new leader deletes, and the API calls for that."""
+"""A new leader deletes the images whose upload the leader change interrupted."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ POOL = f"""<IMAGE_POOL>{image(1)}{image(2, state=1)}{image(3, path="https://mark
 {image(5, registered=ELECTED)}{image(6, path=FOLDER + "s/web1/0a")}{image(7)}</IMAGE_POOL>"""
 
 
-def test_only_uploads_from_before_the_election_are_lost() -> None:
+def test_only_locked_uploads_from_before_the_election_count_as_lost() -> None:
     assert lost(POOL, FOLDER, ELECTED + 0.9) == [1, 7]
     assert lost("<IMAGE_POOL></IMAGE_POOL>", FOLDER, ELECTED) == []
 

@@ -83,7 +83,7 @@ def test_probe_results_and_events_reach_the_collector(config, server):
     assert [event["message"] for event in found["events"]] == ["fenced"]
 
 
-def test_a_blocked_probe_is_not_repeated_until_it_exits(config, monkeypatch):
+def test_hung_probe_is_not_restarted_until_its_process_exits(config, monkeypatch):
     """On hung FUSE storage, a process outlives SIGKILL."""
     signal_group, killed = os.killpg, []
     monkeypatch.setattr(os, "killpg", lambda pid, number: killed.append(pid) if number else signal_group(pid, 0))
@@ -118,7 +118,7 @@ def test_stopped_exporter_does_not_count_as_host_failure(config):
     ("name", "age", "failure", "due"),
     [("web", 0, None, True), ("login", 100, None, False), ("login", 20, "refused", True), ("login", 120, None, True)],
 )
-def test_costly_probes_run_less_often_until_they_fail(name, age, failure, due):
+def test_expensive_probes_run_at_a_longer_interval_unless_they_failed(name, age, failure, due):
     assert prober.is_due(name, age, {"failure": failure}) == due
 
 
@@ -127,7 +127,7 @@ def test_vm_poll_interval_grows_with_the_vm_count():
     assert [prober.is_due("protection", age, result) for age in (20, 100)] == [False, True]
 
 
-def test_the_configuration_has_no_private_key():
+def test_private_key_in_the_ca_bundle_is_removed_from_the_probe_configuration():
     pem = "-----BEGIN {0}-----\n{0}\n-----END {0}-----\n"
     login = {"address": HERE, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}
     text = json.dumps(complete_probes({"frontend": {"address": HERE, "login": login}}))
@@ -148,7 +148,7 @@ def test_authorization_header_parses_to_a_printable_session_or_none(header):
     assert not session or (":" in session and session.isprintable())
 
 
-def test_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
+def test_status_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
     cloud = Timeline(tmp_path)
     cloud.record("node1", f"Restarting {HTML} on node2", HTML)
     cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
@@ -164,7 +164,7 @@ def test_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
     visitor.wait_until("!document.getElementById('stale').hidden")
 
 
-# The ports whose digits are on more than one line.
+# JavaScript that returns the port numbers that the status page wraps onto a second line.
 SPLIT_PORTS = """
 const split = [], range = document.createRange();
 const texts = document.createTreeWalker(document.querySelector('dl'), NodeFilter.SHOW_TEXT);
@@ -177,7 +177,7 @@ return split;
 """
 
 
-def test_urls_never_wrap_inside_the_port(config, server, visitor, tmp_path):
+def test_status_page_never_wraps_a_url_inside_its_port_number(config, server, visitor, tmp_path):
     health = Timeline(tmp_path).run(10).snapshot.health
     for length in range(1, 30, 3):
         urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")

@@ -99,14 +99,14 @@ def test_incident_does_not_hide_an_earlier_problem(cloud):
     assert uncovered(cloud.run(10)) == []
 
 
-def test_a_vm_stays_down_while_its_state_is_unknown(cloud):
+def test_vm_down_problem_persists_while_the_ha_status_is_unknown(cloud):
     lost = VmStatus(7, "web", "node1", "down", "restart", "keeps failing", "Fix it.")
     cloud.run(10, vms(lost)).run(60, vms(), fails("fe1", "protection"))
     assert sorted(uncovered(cloud)) == ["ha_status_unknown", "vm_down"]
     assert uncovered(cloud.run(10, vms(WEB))) == []
 
 
-def test_certificate_escalation_keeps_the_earlier_alert(cloud):
+def test_urgent_certificate_alert_does_not_resolve_the_earlier_one(cloud):
     for days in (20, 3):
         cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
     assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
@@ -119,7 +119,7 @@ def test_early_symptom_is_attributed_to_a_failed_host_with_the_matching_role(clo
     assert f'code="vm_unprotected",severity="advice",host="{blamed}"' in cloud.history[-1]
 
 
-def test_a_later_restart_of_a_dead_hosts_vm_is_reported(cloud):
+def test_vm_restart_long_after_its_host_failed_is_reported_separately(cloud):
     cloud.run(600, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
     assert len(cloud.run(10, down("node1"), vms(MOVED)).series("nebula_vm_restarted")) == 1
 
@@ -151,7 +151,7 @@ def test_a_damaged_state_file_is_ignored(cloud):
     assert len(cloud.run(40, down("node1")).series("nebula_host_failed")) == 1
 
 
-def test_events_are_bounded_and_never_raise(tmp_path, capsys):
+def test_event_file_keeps_only_recent_events_and_write_errors_are_only_logged(tmp_path, capsys):
     path = tmp_path / "events.json"
     path.write_text("")
     for number in range(events.KEPT + 1):

@@ -40,7 +40,7 @@ def write(tmp_path, monkeypatch):
     assert mailbox.mails == []
 
 
-def test_correct_settings_pass(write):
+def test_mail_probe_passes_with_correct_settings_and_is_skipped_without_any(write):
     assert monitoring.probe_mail(OPTIONS) is None
     write()
     assert monitoring.probe_mail(OPTIONS) == {}
@@ -57,7 +57,7 @@ def test_correct_settings_pass(write):
         ({"one_smtp_hello": "fe1"}, "need fully-qualified hostname"),
     ],
 )
-def test_a_rejection_is_reported_with_the_reply(write, changed, words):
+def test_smtp_rejection_is_reported_with_the_servers_reply(write, changed, words):
     write(**changed)
     found = monitoring.probe_mail(OPTIONS)
     assert (words in found["error"], found["temporary"], "wrong-password" in found["error"]) == (True, False, False)
@@ -102,7 +102,9 @@ def test_rejected_login_is_retried_early_only_after_a_config_change(write, tmp_p
     ("changed", "interval", "subject"),
     [({"one_smtp_password": "wrong"}, 3600, config.LOGIN_SUBJECT), ({"one_smtp_hello": "fe1"}, 600, "")],
 )
-def test_rejected_login_is_retried_hourly_and_labeled(write, tmp_path, changed, interval, subject):
+def test_rejected_smtp_login_is_probed_hourly_and_gets_its_own_subject_label(
+    write, tmp_path, changed, interval, subject
+):
     write(**changed)
     found = monitoring.probe_mail(OPTIONS)
     assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (interval - 1, interval)] == [False, True]

@@ -137,8 +137,8 @@ def silence(cloud, host, duration, create=True, check_mode=False):
     return alert_silence.silence(cloud.api, module)
 
 
-def test_peer_wait_of_five_alertmanagers_is_below_every_group_interval():
-    """Otherwise Alertmanager 0.25 sends most alerts, and their resolutions, a second time."""
+def test_peer_timeout_of_a_five_node_alertmanager_cluster_is_below_every_group_interval():
+    """With a longer peer wait, Alertmanager 0.25 sends most alerts, and their resolutions, a second time."""
     unit = (FILES.parent / "templates/nebula-alertmanager.service.j2").read_text()
     wait = 4 * int(re.search(r"--cluster.peer-timeout=(\d+)s", unit)[1])
     root = config.configure_alertmanager(settings(), "fe1")["route"]

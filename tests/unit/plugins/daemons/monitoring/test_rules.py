@@ -60,7 +60,7 @@ def cloud(tmp_path):
     return Timeline(tmp_path)
 
 
-def test_a_failed_host_is_one_alert_until_it_has_recovered(cloud, expect):
+def test_host_failure_fires_a_single_alert_until_the_host_has_recovered(cloud, expect):
     cloud.run(20, vms(VmStatus(7, "web", "node1"))).run(20, down("node1"))
     cloud.record("node1", "Restarting web (7) on node2", "web (7)")
     cloud.run(560, down("node1")).run(300, fails("node1", "libvirt")).run(200)
@@ -104,7 +104,7 @@ def test_certificate_alert_fires_a_month_before_expiry(cloud, expect, days, aler
     expect(convert(cloud.history * 370), {3500: [], 3650: alert * alerted})
 
 
-def test_each_vm_that_stays_down_is_a_new_alert(cloud, expect):
+def test_each_vm_that_stays_down_fires_its_own_alert(cloud, expect):
     first, second = (VmStatus(one, "db", "node1", "down", "restart", "keeps failing", "Fix it.") for one in (1, 2))
     series = convert(cloud.run(200, vms(first)).run(200, vms(first, second)).history)
     firing = {190: ['{subject="db (1)"}'], 390: ['{subject="db (1)"}', '{subject="db (2)"}']}
@@ -116,7 +116,7 @@ def test_a_restarted_vm_is_reported(cloud, expect):
     expect(convert(cloud.run(400).history), {60: ['{alertname="NebulaVmRestarted",host="node1"}'], 350: []})
 
 
-def test_the_frontend_with_the_longest_history_reports(cloud, expect, tmp_path_factory):
+def test_alerts_use_the_metrics_of_the_longest_running_frontend(cloud, expect, tmp_path_factory):
     """A front-end that has just booted would report its own recovery as a new problem."""
     cloud.run(60, down("fe2")).run(300, fails("fe2", "web"))
     booted = Timeline(tmp_path_factory.mktemp("fe2")).run(300, fails("fe2", "web"))

@@ -1,4 +1,4 @@
-"""A cloud over time, as the exporter of a front-end evaluates it."""
+"""Simulate a cloud's probe results over time, and evaluate them as a front-end's exporter does."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def configure(directory: Path, **changes) -> Config:
 
 
 class Timeline:
-    """`history` has the metrics of each step."""
+    """A simulated cloud that advances in steps of STEP_S seconds. `history` has the metrics of each step."""
 
     def __init__(self, directory: Path) -> None:
         self.config = configure(directory)

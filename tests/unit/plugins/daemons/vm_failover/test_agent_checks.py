@@ -50,7 +50,7 @@ def test_full_storage_does_not_count_as_lost(share, monkeypatch, error, works):
     assert checks.shared_storage_works(share, "node0") is works
 
 
-def test_ceph_is_reached_by_tcp_if_the_agent_may_not_ping(tmp_path, monkeypatch):
+def test_ceph_check_falls_back_to_tcp_if_ping_is_not_permitted(tmp_path, monkeypatch):
     monkeypatch.setattr(checks, "find_reachable", raising(errno.EACCES))
     ceph = Ceph(str(tmp_path / "ceph.conf"), "", "")
     assert checks.ceph_works(ceph), "no monitor is known"

@@ -93,7 +93,7 @@ def store(vm):
 @pytest.fixture
 def hook(vm, tmp_path):
     """Return a function that runs the hook on the node of a variable store, and returns the store's content."""
-    # The hook runs on nodes, which have xmllint. This machine may not.
+    # The hook runs on nodes, which have xmllint. The test host may not, so fake it.
     (tmp_path / "xmllint").write_text(f"#!/bin/sh\necho {vm.directory}\n")
     (tmp_path / "xmllint").chmod(0o755)
 
@@ -115,7 +115,7 @@ def hook(vm, tmp_path):
     ("operation", "local", "expected"),
     [("prepare", None, "copy"), ("prepare", 100, "copy"), ("prepare", 300, "local"), ("started", 100, "local")],
 )
-def test_without_a_checksum_the_hook_keeps_the_newer_file(vm, store, hook, operation, local, expected):
+def test_hook_keeps_the_newer_uefi_variables_if_no_checksum_exists(vm, store, hook, operation, local, expected):
     (vm.directory / "nvram").mkdir()
     write(vm.directory / "nvram" / store.name, "copy", 200)
     if local:
@@ -153,14 +153,14 @@ def test_hook_replaces_stale_uefi_variables_on_a_former_node(store, hook, tmp_pa
     assert hook(store) == "current"
 
 
-def test_a_new_agent_replaces_a_copy_from_before_the_clock_was_set_back(vm):
+def test_restarted_agent_replaces_a_tpm_copy_with_a_future_timestamp(vm):
     for modified in (FUTURE, 100, 200):
         write(vm.state, f"state {modified}", modified)
         firmware.FirmwareCopier().update()
         assert vm.copy.read_text() == f"state {modified}"
 
 
-def test_stale_state_from_before_the_clock_was_set_back_is_not_copied(vm):
+def test_stale_tpm_state_with_a_future_timestamp_is_not_copied(vm):
     vm.copy.parent.mkdir()
     write(vm.copy, "from another node", 100)
     write(vm.state, "stale", FUTURE)
@@ -168,7 +168,7 @@ def test_stale_state_from_before_the_clock_was_set_back_is_not_copied(vm):
     assert vm.copy.read_text() == "from another node"
 
 
-def test_a_failed_copy_is_retried_after_the_clock_was_set_back(vm, monkeypatch):
+def test_failed_tpm_copy_is_retried_after_the_clock_was_set_back(vm, monkeypatch):
     copier = firmware.FirmwareCopier()
     write(vm.state, "before", 7200)
     copier.update()

@@ -31,7 +31,7 @@ def link(name, cidr, **flags):
 
 @dataclass
 class Rack:
-    """The hosts' interfaces, and Ceph's commands with the output of 16.2.15."""
+    """Simulated network interfaces of the hosts, and Ceph commands with the output format of 16.2.15."""
 
     links: dict
     watchers: dict
@@ -94,7 +94,7 @@ def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, 
     assert (rack.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
-def test_addresses_that_another_host_has_or_can_take_are_not_blocklisted(site, rack):
+def test_shared_dynamic_and_virtual_addresses_are_not_blocklisted(site, rack):
     rack.watchers = rack.locks = {}
     rack.links["node0"] += [
         link("eth1", "2001:db8::1/64"),
@@ -115,7 +115,7 @@ def test_addresses_that_another_host_has_or_can_take_are_not_blocklisted(site, r
 
 
 @pytest.mark.parametrize("storage", [link("lo", "10.1.0.1/32"), link("eth1", "10.1.0.1/24", dynamic=True)])
-def test_the_source_address_towards_ceph_is_always_fixed(storage):
+def test_source_address_of_the_route_to_ceph_always_counts_as_the_nodes_own(storage):
     output = f'Welcome\n{json.dumps([storage])}\n[{{"dst":"10.1.0.61","prefsrc":"10.1.0.1"}}]\n'
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 

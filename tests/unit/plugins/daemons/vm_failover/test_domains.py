@@ -19,7 +19,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 LIBVIRT = "800"
-# How a run ends: the sender of a signal to QEMU, libvirt's reason, and the outcome.
+# The ways in which a VM can end: the sender of a signal to QEMU, libvirt's reason, and the outcome.
 ENDS = {
     "guest shutdown": (" from pid 700 (/usr/sbin/libvirtd)", "shutdown", Outcome.STOPPED),
     "guest shutdown, modular daemon": (" from pid 700 (/usr/sbin/virtqemud)", "shutdown", Outcome.STOPPED),
@@ -162,7 +162,7 @@ def test_vm_outcome_survives_agent_restarts_and_log_rotation(running, agent_runs
     assert running.outcomes() == {7: outcome}
 
 
-def test_unsettled_report_declares_no_vm_missing(running):
+def test_report_during_a_libvirt_change_declares_no_vm_missing(running):
     running.start(8)
     running.end(7, "guest shutdown")
     report = running.domains.describe()
@@ -178,7 +178,7 @@ def test_shutdown_logged_before_libvirt_cleanup_counts_as_stopped(running):
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_a_power_loss_that_truncates_the_log_is_a_failure(running, restarted):
+def test_vm_counts_as_failed_if_a_power_loss_truncates_its_log(running, restarted):
     if restarted:
         running.end(7, "guest shutdown")
         running.start(7)
@@ -196,7 +196,7 @@ def test_shutdown_after_log_rotation_counts_as_stopped(running):
     assert running.outcomes() == {7: "stopped"}
 
 
-def test_only_vms_that_end_with_the_host_count_as_failed(running):
+def test_vm_stopped_by_a_host_shutdown_counts_as_failed_but_an_earlier_stop_does_not(running):
     running.start(8)
     running.outcomes()
     running.end(8, "guest shutdown")
@@ -210,7 +210,7 @@ def test_only_vms_that_end_with_the_host_count_as_failed(running):
     assert (running.outcomes(), running.domains.describe().shutting_down) == ({7: "failed", 8: "stopped"}, False)
 
 
-def test_a_qemu_that_outlives_its_domain_still_runs(running, monkeypatch):
+def test_vm_counts_as_running_while_qemu_outlives_its_libvirt_domain(running, monkeypatch):
     monkeypatch.setattr(domains, "_is_qemu", lambda pid: pid == str(os.getpid()))
     running.end(7, "destroyed")
     assert running.outcomes() == running.outcomes() == {7: "running"}
@@ -218,7 +218,7 @@ def test_a_qemu_that_outlives_its_domain_still_runs(running, monkeypatch):
     assert running.outcomes() == {7: "failed"}
 
 
-def test_oldest_ended_vms_are_pruned_permanently(running, monkeypatch):
+def test_outcomes_of_the_oldest_ended_vms_are_pruned_and_not_reread(running, monkeypatch):
     monkeypatch.setattr(domains, "MAX_RECORDS", 3)
     for vm in (4, 3, 2, 1):
         running.start(vm)

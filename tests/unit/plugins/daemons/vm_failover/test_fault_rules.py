@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes that respond but fail, watchdog fencing, and the VMs that a fenced node leaves behind."""
+"""Rules for nodes with disk or storage faults, for watchdog fencing, and for the VMs on a fenced node."""
 
 from __future__ import annotations
 
@@ -61,26 +61,26 @@ def test_node_with_a_dead_root_disk_is_fenced_if_all_its_vms_can_move() -> None:
 @pytest.mark.parametrize(
     ("own", "others", "fenced"),
     [
-        pytest.param(-60.0, (1000.0, 1000.0), True, id="alone"),
-        pytest.param(-59.0, (1000.0, 1000.0), False, id="briefly"),
-        pytest.param(-9000.0, (-9000.0, -9000.0), False, id="all"),
-        pytest.param(-9000.0, (-9000.0, 1000.0), False, id="two"),
-        pytest.param(-9000.0, (299.0, 400.0), False, id="recovers late"),
-        pytest.param(-9000.0, (300.0, 400.0), True, id="never recovers"),
+        pytest.param(-60.0, (1000.0, 1000.0), True, id="only this node"),
+        pytest.param(-59.0, (1000.0, 1000.0), False, id="below the timeout"),
+        pytest.param(-9000.0, (-9000.0, -9000.0), False, id="all nodes"),
+        pytest.param(-9000.0, (-9000.0, 1000.0), False, id="two of three nodes"),
+        pytest.param(-9000.0, (299.0, 400.0), False, id="others recovered recently"),
+        pytest.param(-9000.0, (300.0, 400.0), True, id="others recovered long ago"),
     ],
 )
-def test_node_is_fenced_only_for_storage_that_it_alone_lost(
+def test_node_is_fenced_for_lost_storage_only_if_the_other_nodes_have_it(
     own: float, others: tuple[float, float], fenced: bool
 ) -> None:
     state = cloud(vm(), node1=report(own, running=[1]), node2=report(others[0]), node3=report(others[1]))
     assert steps(state) == (FENCE if fenced else [])
 
 
-def test_lost_storage_fences_no_node_with_an_unaffected_vm() -> None:
+def test_node_that_lost_storage_is_not_fenced_if_it_runs_an_unaffected_vm() -> None:
     assert steps(cloud(vm(), vm(2, datastore=100), node1=report(-100.0, running=[1, 2]))) == []
 
 
-def test_crashed_vm_leaves_a_faulty_node_without_fencing() -> None:
+def test_crashed_vm_is_moved_off_a_faulty_node_without_fencing() -> None:
     for faulty in (report(-100.0), report(disk_failed=30.0)):
         assert steps(cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=faulty)) == [(Action.MOVE, "vm1")]
 
@@ -101,13 +101,13 @@ def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
     assert steps(silence(cloud(vm(), node1=stopping))) == FENCE
 
 
-def test_rebooting_node_is_not_fenced_for_vms_that_are_tied_to_it() -> None:
+def test_rebooting_node_is_not_fenced_for_vms_that_cannot_move() -> None:
     stopping = report(failed=[1], shutting_down=True)
     for guest in (vm(datastore=100), vm(bound="uses a PCI device of the node")):
         assert steps(silence(cloud(guest, node1=stopping))) == []
 
 
-def test_watchdog_fences_by_revocation_and_expiry() -> None:
+def test_watchdog_fencing_revokes_the_lease_and_waits_for_its_expiry() -> None:
     assert steps(leased(DEAD)) == [(Action.REVOKE, "node1")]
     assert "waiting for its watchdog" in messages(leased(DEAD, revoked=True))
     assert steps(leased(DEAD, revoked=True, expired=True)) == [(Action.EXPIRE, "node1")]
@@ -136,7 +136,7 @@ def test_pause_stops_fencing_and_failover() -> None:
     assert steps(replace(silence(cloud(vm(state=UNKNOWN)), OFF), paused=True)) == []
 
 
-def test_stopped_vms_leave_a_fenced_node_last_and_stay_off() -> None:
+def test_stopped_vms_are_moved_off_a_fenced_node_last_and_stay_off() -> None:
     stopped = off(1, record(POWEROFF_HARD, USER))
     assert steps(silence(cloud(stopped, off(2, record(POWEROFF_HARD, MANAGER))), OFF)) == [(Action.MOVE, "vm2")]
     assert steps(silence(cloud(stopped), OFF)) == [(Action.MOVE_STOPPED, "vm1")]
@@ -155,7 +155,7 @@ def test_higher_priority_vm_gets_scarce_capacity() -> None:
 
 
 @pytest.mark.parametrize("lcm_state", [69, 70])
-def test_a_backup_is_ended_only_on_a_fenced_node(lcm_state: int) -> None:
+def test_running_backup_is_aborted_only_after_its_node_is_fenced(lcm_state: int) -> None:
     state = cloud(vm(1, state=lcm_state))
     assert steps(silence(state, OFF)) == [(Action.END_BACKUP, "vm1")]
     assert steps(silence(state)) == FENCE
@@ -169,7 +169,7 @@ def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
 
 
 @pytest.mark.parametrize(("uptime", "seen", "fenced"), [(60.0, False, False), (60.0, True, True), (400.0, False, True)])
-def test_a_node_that_is_late_after_a_site_power_failure_gets_time_to_boot(uptime, seen, fenced):
+def test_slowly_booting_node_is_not_fenced_right_after_a_site_power_failure(uptime, seen, fenced):
     booted = report(clock=uptime)
     state = silence(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
     assert steps(state) == ([(Action.FENCE, "node1")] if fenced else [])

@@ -36,7 +36,7 @@ sys.stdin.read()
 
 @dataclass
 class Node:
-    """The hosts that the node reaches, and how Ceph responds. The node is a monitor itself."""
+    """A simulated node: the hosts that it can reach, and how Ceph responds. The node is also a Ceph monitor."""
 
     reaches: set = field(default_factory=lambda: FRONTENDS | MONITORS)
     blocklisted: bool = False
@@ -129,7 +129,7 @@ def test_vms_of_a_healthy_node_are_never_frozen(node, guests, capsys, reaches, t
     assert (running(guests, ALL), capsys.readouterr().err) == (ALL, "")
 
 
-def test_a_node_that_an_earlier_release_blocklisted_by_mistake_is_not_frozen(node, guests, capsys):
+def test_vms_of_a_reachable_node_that_was_blocklisted_by_mistake_are_not_frozen(node, guests, capsys):
     node.blocklisted = True
     turns(node, begin(), 12)
     assert capsys.readouterr().err == ""
@@ -147,7 +147,7 @@ def test_vms_of_a_fenced_node_stay_frozen_until_it_leaves_the_blocklist(node, gu
     assert running(guests, ALL) == ALL
 
 
-def test_with_a_wrong_key_vms_resume_after_the_leader_had_time_to_clean_up(node, guests):
+def test_frozen_vms_resume_after_a_grace_period_if_ceph_rejects_the_key(node, guests):
     node.wrong_key = True
     guard = isolate(node, guests)
     turns(node, guard, 30)
@@ -166,7 +166,7 @@ def test_stalled_node_freezes_its_vms_before_querying_ceph(node, guests, capsys,
     assert running(guests, wanted) == wanted
 
 
-def test_a_stall_while_waiting_for_a_ping_is_noticed(node, guests, monkeypatch):
+def test_guard_freezes_vms_if_the_node_stalls_during_a_ping(node, guests, monkeypatch):
     def stalling_ping(asked):
         node.now += 30
         return frozenset(asked)
@@ -177,7 +177,7 @@ def test_a_stall_while_waiting_for_a_ping_is_noticed(node, guests, monkeypatch):
     assert running(guests, MINE) == MINE
 
 
-def test_the_shortest_timeout_does_not_turn_every_poll_into_a_stall(node, guests, capsys):
+def test_guard_with_the_minimum_timeout_does_not_mistake_a_poll_for_a_stall(node, guests, capsys):
     guard = Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), node_guard.HEAD_START * 1)
     turns(node, guard, 3, node_guard.POLL_S)
     assert capsys.readouterr().err == ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""VM restarts outlast storage that comes up late, and starts that fail."""
+"""The HA manager delays VM restarts until the storage is mounted, and retries failed starts."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_a_failing_restart_is_retried_on_two_nodes_and_then_reported(site, capsy
     assert "onevm show 7" in capsys.readouterr().err
 
 
-def test_a_moved_vm_waits_for_storage_without_keeping_the_fenced_node_off(site):
+def test_fenced_node_is_powered_on_while_its_moved_vm_waits_for_storage(site):
     site.cloud.locked = 1
     site.fail_node0()
     site.until(lambda: site.cloud.guests[7] == (BOOT_FAILED, 1))

@@ -20,7 +20,7 @@ from tests.support.pace import TIMEOUT_S, wait_until
 
 LOOPBACK, NODE = "127.0.0.1", "node0"
 WORKS, HANGS, STOPPED = "works", "hangs", "stopped"
-# The real timeout for a service that hangs.
+# The wall-clock timeout for connections to a hung agent or sshd.
 SHORT_S = 0.05
 
 
@@ -200,13 +200,13 @@ def test_fenced_node_counts_as_unresponsive_at_once(rig):
         (STOPPED, STOPPED, False, False, False),
     ],
 )
-def test_a_witness_checks_the_node_itself(rig, agent, sshd, pings, hung, responds):
+def test_witness_front_end_probes_the_nodes_agent_sshd_and_ping(rig, agent, sshd, pings, hung, responds):
     rig.start(agent, sshd)
     rig.pings = pings
     assert monitor.responds(LOOPBACK, rig.config.agent_port, hung) is responds
 
 
-def test_a_changed_key_is_fetched_and_then_needs_no_ssh(rig, monkeypatch):
+def test_changed_agent_key_is_fetched_over_ssh_once_and_cached(rig, monkeypatch):
     rig.config.agent_keys.mkdir()
     (rig.config.agent_keys / NODE).write_text("before the reinstallation")
     (rig.directory / "key").touch()
@@ -220,7 +220,7 @@ def test_a_changed_key_is_fetched_and_then_needs_no_ssh(rig, monkeypatch):
     assert rig.query() is None
 
 
-def test_an_agent_without_vms_waits_to_report_the_hosts_shutdown(rig, monkeypatch):
+def test_agent_without_vms_exits_only_after_reporting_the_hosts_shutdown(rig, monkeypatch):
     monkeypatch.setattr(service, "system_is_stopping", lambda: True)
     monkeypatch.setattr(service, "ANNOUNCE_TIMEOUT_S", TIMEOUT_S)
     rig.start()

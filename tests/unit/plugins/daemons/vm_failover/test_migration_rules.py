@@ -33,7 +33,7 @@ ATTEMPT = record(LIVE_MIGRATE, USER), record(node=2, ran=0)
 IN_FLIGHT = vm(1, *ATTEMPT, state=MIGRATING)
 
 
-def test_broken_group_rule_is_repaired_by_one_migration() -> None:
+def test_violated_vm_group_rule_is_repaired_by_one_migration() -> None:
     step = only(decide(TOGETHER, ACTS))
     assert (step.action, step.guest, step.target) == (Action.MIGRATE, vm(1), NODES[1])
     assert steps(replace(TOGETHER, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
@@ -55,7 +55,7 @@ def test_failover_breaks_a_group_rule_unless_it_is_strict() -> None:
     assert steps(replace(state, groups=[replace(PAIR, strict=True)])) == [(Action.START, "node1")]
 
 
-def test_source_of_a_migration_stays_fenced_until_the_vm_returns() -> None:
+def test_fenced_migration_source_is_not_released_while_the_vm_is_migrating() -> None:
     assert steps(silence(cloud(IN_FLIGHT), OFF)) == []
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The HA manager runs the network steps that died with OpenNebula's driver."""
+"""The HA manager runs the network drivers for VM operations that a leader change interrupted."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.support.ha_manager.states import ACTS, LIVE_MIGRATE, USER, cloud, rec
 
 site = simulated_site.site
 
-# A node is a directory: `domains` has the output of virsh, and `rules` that of iptables.
+# Each simulated node is a directory: `domains` has the output of virsh, and `rules` that of iptables.
 PROGRAMS = {
     "ssh": 'export NODE=$1 ROOT=$(dirname "$0")/..; PATH=$ROOT/bin:$PATH exec sh -c "$2"',
     "virsh": 'cat "$ROOT/$NODE/domains"',
@@ -52,14 +52,14 @@ class Rack:
         return (self.root / "calls").read_text().splitlines()
 
     def poll(self, times: int = 6) -> None:
-        """Poll, and let the background work of each poll end."""
+        """Poll, and wait for the background jobs that each poll starts."""
         for _time in range(times):
             self.site.poll(1)
             steps = self.site.manager._networks
             wait([*steps._jobs.values(), *steps._audits.values()])
 
     def interrupt_migration(self) -> None:
-        """Let VM 7 arrive on node1 without a driver."""
+        """Simulate a live migration of VM 7 to node1 whose driver died after the VM arrived."""
         cloud = self.site.cloud
         cloud.history(7)[-1].update(ACTION=LIVE_MIGRATE, UID=ADA)
         cloud.begin(7, (3, MIGRATING), 1, 0, -1)
@@ -113,7 +113,7 @@ def test_each_installed_network_driver_runs_once(rack):
     assert [call.split()[1] for call in rack.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
 
 
-def test_failed_step_is_reported_and_continued_by_the_next_leader(rack):
+def test_failed_network_step_is_reported_and_retried_by_the_next_leader(rack):
     rack.interrupt_migration()
     (rack.root / "node1/broken").touch()
     rack.poll()
@@ -125,7 +125,7 @@ def test_failed_step_is_reported_and_continued_by_the_next_leader(rack):
     assert (rack.calls.count(CLEAN), rack.calls[-1], rack.cause()) == (1, POST, "")
 
 
-def test_hanging_script_does_not_delay_a_restart(rack):
+def test_hung_network_driver_does_not_delay_a_vm_restart(rack):
     rack.interrupt_migration()
     (rack.root / "node1/hangs").touch()
     try:
@@ -154,7 +154,7 @@ def test_network_of_a_healthy_vm_is_not_touched(rack):
     assert (rack.calls, rack.site.cloud.changes) == ([], [])
 
 
-def test_vm_without_rules_is_repaired_after_a_second_check(rack):
+def test_missing_firewall_rules_are_repaired_after_a_second_check(rack):
     (rack.root / "node0/rules").write_text("-N one-70-0-i\n")
     rack.poll(2)
     assert rack.calls == []
@@ -162,7 +162,7 @@ def test_vm_without_rules_is_repaired_after_a_second_check(rack):
     assert rack.calls == ["node0 fw/post one-7 node0"]
 
 
-def test_rules_that_are_being_replaced_or_cannot_be_read_are_not_repaired(rack):
+def test_firewall_rules_that_are_being_replaced_or_unreadable_are_not_repaired(rack):
     (rack.root / "node0/rules").write_text("")
     rack.poll(2)
     (rack.root / "node0/rules").write_text("-N one-7-0-i\n")
@@ -172,7 +172,7 @@ def test_rules_that_are_being_replaced_or_cannot_be_read_are_not_repaired(rack):
     assert rack.calls == []
 
 
-def test_report_mode_names_the_vm_and_its_suggested_command_works(rack, capsys):
+def test_report_mode_suggests_a_finish_network_command_that_repairs_the_vm(rack, capsys):
     rack.site.restart(policy=Policy(reports=True))
     rack.interrupt_migration()
     rack.poll()
@@ -184,7 +184,7 @@ def test_report_mode_names_the_vm_and_its_suggested_command_works(rack, capsys):
     assert (rack.cause(), rack.site.waits) == ("", "")
 
 
-def test_rules_stay_on_a_node_where_libvirt_has_the_vm(rack, capsys):
+def test_firewall_rules_are_not_removed_while_libvirt_has_the_vm(rack, capsys):
     rack.site.cloud.unfinished[1] = "7"
     (rack.root / "node1/domains").write_text("one-7\n")
     assert (rack.finish(), rack.calls) == (1, ["node0 fw/post one-7 node0"])
@@ -197,7 +197,7 @@ def test_outdated_network_repair_job_does_nothing(rack):
     assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), rack.calls) == ({}, [])
 
 
-def test_migration_in_progress_is_left_alone():
+def test_no_network_job_is_planned_for_a_migration_in_progress():
     guest = vm(1, record(LIVE_MIGRATE, USER), record(node=2, ran=0), state=MIGRATING, network_drivers=("fw",))
     state = cloud(guest, node1=report(running=[1]), node2=report(running=[1]))
     state = replace(state, inherited=frozenset({1}), interrupted=frozenset({1}))
@@ -206,12 +206,12 @@ def test_migration_in_progress_is_left_alone():
 
 
 @pytest.mark.parametrize(("mark", "nodes"), [(BLOCKLISTED, ["node1"]), (OFF, [])])
-def test_poweroff_on_a_fenced_node_leaves_rules_only_if_the_node_still_runs(mark, nodes):
+def test_poweroff_on_a_fenced_node_needs_network_cleanup_only_if_the_node_is_still_on(mark, nodes):
     state = silence(cloud(vm(state=SHUTDOWN_POWEROFF, network_drivers=("fw",))), mark)
     assert [name for name, _guest in find_unfinished(state, decide(state, ACTS).steps)] == nodes
 
 
-def test_fenced_source_is_cleaned_when_it_returns():
+def test_network_of_a_fenced_migration_source_is_cleaned_up_when_it_returns():
     state = replace(cloud(vm(1, record(node=2)), node2=report(running=[1])), unfinished={"node1": frozenset({1})})
     assert plan_jobs(silence(state, BLOCKLISTED)) == []
     assert plan_jobs(state) == [NetworkJob(1, ("node1",), "node2", False, 0)]

@@ -40,13 +40,13 @@ def noted(note, *history):
         ("running 0", (BACKED_UP, COPY, BACKED_UP, record(RESUME)), True),
         ("", (BACKED_UP, COPY), False),
         ("running x", (BACKED_UP, COPY), False),
-        # The VM has run since the note, and was stopped.
+        # The VM has run since the attribute was written, and was then stopped.
         ("running 0", (BACKED_UP, COPY, record(POWEROFF_HARD, USER)), False),
         ("running 0", (BACKED_UP, COPY, BACKED_UP, COPY), False),
         ("running 0", (BACKED_UP, COPY, record(MONITOR)), False),
     ],
 )
-def test_desired_state_note_applies_until_the_vm_has_run(note, history, due):
+def test_desired_state_attribute_applies_only_until_the_vm_has_run(note, history, due):
     guest = noted(note, *history)
     assert should_run(guest, cloud(guest)) == due
 
@@ -55,7 +55,7 @@ def test_vm_whose_restart_waits_for_its_backup_is_reported_as_down():
     assert "such as a backup" in why_down(cloud(replace(noted("running 0", BACKED_UP, COPY), vm_state=3, state=70)))
 
 
-def test_a_new_leader_starts_a_vm_that_was_backed_up_while_it_waited(site):
+def test_new_leader_restarts_a_crashed_vm_that_was_backed_up_meanwhile(site):
     site.mounted, site.cloud.gone[7] = {"node0": None, "node1": None}, "failed"
     site.poll(3)
     site.cloud.back_up(7)

@@ -48,7 +48,7 @@ def test_own_ceph_and_cephfs_are_read_from_the_configuration(site):
         ([SWAP, RBD + "<SHAREABLE>yes</SHAREABLE>"], False),
     ],
 )
-def test_volatile_files_are_recognized(disks, volatile):
+def test_vm_whose_only_file_disks_are_volatile_is_recognized(disks, volatile):
     template = "".join(f"<DISK>{disk}</DISK>" for disk in disks)
     (guest,) = parse_guests(
         "<VM><ID>1</ID><NAME>vm</NAME><STATE>3</STATE><LCM_STATE>3</LCM_STATE>"
@@ -95,7 +95,7 @@ def test_address_that_a_healthy_host_has_taken_is_not_blocklisted(site, rack):
     assert rack.blocklist == {"192.0.2.1"}
 
 
-def test_a_ceph_without_quorum_does_not_keep_the_node_off(site, rack, monkeypatch):
+def test_fenced_node_is_powered_on_even_if_ceph_has_no_quorum(site, rack, monkeypatch):
     def time_out(*_arguments, **_options):
         raise CephError("timed out")
 
@@ -162,7 +162,7 @@ def test_blocklisted_follower_is_not_killed(site, rack, count_kills):
 @pytest.mark.parametrize(
     ("script", "killed"), [("echo 4242", [(4242, signal.SIGKILL)]), ("echo 0", []), ("exit 1", [])]
 )
-def test_only_a_running_oned_is_killed(tmp_path, monkeypatch, script, killed):
+def test_step_down_kills_oned_only_if_systemd_reports_its_pid(tmp_path, monkeypatch, script, killed):
     (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{script}\n")
     (tmp_path / "systemctl").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))

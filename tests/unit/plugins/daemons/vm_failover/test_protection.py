@@ -122,7 +122,7 @@ def test_down_vm_is_reported_with_its_reason(state, reason, problems):
 
 
 @pytest.mark.parametrize("changes", [{"state": 2}, {"state": 4}, {"state": 18}, {"state": 0, "vm_state": POWEROFF}])
-def test_a_users_operation_is_not_a_failure(changes):
+def test_vm_in_a_users_operation_is_not_reported_as_down(changes):
     guest = vm(history=(HistoryRecord(0, 0, 19, 5),), **changes)
     assert evaluate(cloud(guest, reports=reporting()), ACT, SETUP).vms == []
 

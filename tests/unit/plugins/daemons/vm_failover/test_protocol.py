@@ -51,7 +51,7 @@ def test_messages_arrive_unchanged(exchanges):
             assert manager.receive(Report) == report
 
 
-def test_the_largest_report_fits_in_a_line():
+def test_largest_possible_report_fits_the_line_length_limit():
     report = Report(running=frozenset(range(10**9, 10**9 + 1000)), failed=frozenset(range(2 * 10**9, 2 * 10**9 + 2000)))
     with connected() as (manager, agent, _near, _far):
         agent.send(report)
@@ -85,7 +85,7 @@ def test_replayed_message_is_rejected():
 
 @QUICK
 @given(st.integers(0, 150), st.integers(1, 255))
-def test_any_changed_byte_is_detected(position, mask):
+def test_report_with_any_corrupted_byte_is_rejected(position, mask):
     with connected() as (manager, agent, near, far):
         agent.send(Report())
         line = bytearray(near.recv(4096))

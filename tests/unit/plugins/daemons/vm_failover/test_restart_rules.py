@@ -48,13 +48,13 @@ def crashes(count: int, node: int = 1, ago: int = 100) -> list[HistoryRecord]:
     return [record(POWEROFF_HARD, MANAGER, node, ran=20, ago=ago)] * count
 
 
-def test_crashed_vm_is_claimed_and_then_resumed() -> None:
+def test_crashed_vm_is_powered_off_by_the_manager_and_then_resumed() -> None:
     assert steps(CRASHED) == [(Action.CLAIM, "vm1")]
     assert why_down(replace(CRASHED, guests=[vm(1, CLAIMED, state=SHUTDOWN_POWEROFF)])) == "is being restarted"
     assert steps(replace(CRASHED, guests=[off(1, CLAIMED)])) == [(Action.RESUME, "vm1")]
 
 
-def test_crash_that_opennebula_noticed_first_is_resumed() -> None:
+def test_vm_is_resumed_if_opennebula_noticed_its_crash_first() -> None:
     assert steps(replace(CRASHED, guests=[off(1, record(MONITOR))])) == [(Action.RESUME, "vm1")]
 
 
@@ -70,26 +70,26 @@ def test_vm_that_may_run_elsewhere_is_not_restarted() -> None:
     assert steps(cloud(vm(), node1=report(failed=[1]), node2=None)) == [(Action.CLAIM, "vm1")]
 
 
-def test_guest_shutdown_is_recorded_and_respected() -> None:
+def test_guest_shutdown_is_recorded_and_the_vm_is_not_restarted() -> None:
     state = cloud(vm(), node1=report(stopped=[1]))
     assert steps(state) == [(Action.RECORD_STOP, "vm1")]
     for last in (record(MONITOR), record(POWEROFF_HARD, ONEADMIN)):
         assert why_down(replace(state, guests=[off(1, last)])) == ""
 
 
-def test_guest_shutdown_of_a_waiting_vm_is_respected() -> None:
+def test_guest_shutdown_cancels_a_pending_restart() -> None:
     state = cloud(off(1, record(MONITOR)), node1=report(stopped=[1]))
     state = replace(state, marks={"node1": ON}, waiting={"node1": (1,)}, unverified=frozenset({1}))
     assert steps(state) == [(Action.DELETE_MARK, "node1")]
 
 
 @pytest.mark.parametrize("user", [USER, ONEADMIN])
-def test_user_stop_is_respected_although_the_agent_reports_a_failure(user: int) -> None:
+def test_vm_stopped_by_a_user_stays_off_although_the_agent_reports_a_failure(user: int) -> None:
     assert why_down(replace(CRASHED, guests=[off(1, CLAIMED, record(POWEROFF_HARD, user))])) == ""
 
 
 @pytest.mark.parametrize(("count", "delay"), [(1, 10), (2, 30)])
-def test_repeated_crashes_back_off(count: int, delay: int) -> None:
+def test_restart_delay_grows_with_repeated_crashes(count: int, delay: int) -> None:
     assert f"after {delay} s" in why_down(cloud(off(1, CLAIMED, *crashes(count, ago=delay - 1))))
     assert steps(cloud(off(1, CLAIMED, *crashes(count, ago=delay)))) == [(Action.RESUME, "vm1")]
 
@@ -108,7 +108,7 @@ def test_vm_that_keeps_failing_is_tried_on_another_node_and_then_given_up() -> N
     assert "failed 6 times in a row" in why_down(cloud(off(1, *history, *crashes(3, 2))))
 
 
-def test_vm_with_local_disks_is_given_up_on_its_node() -> None:
+def test_vm_with_local_disks_is_not_moved_after_its_restart_limit() -> None:
     assert "failed 3 times in a row" in why_down(cloud(off(1, CLAIMED, *crashes(3), datastore=100)))
 
 
@@ -143,7 +143,7 @@ def test_failed_resume_starts_nothing_after_a_stop_or_an_update_or_in_report_mod
         assert steps(replace(CRASHED, guests=[guest], interrupted=frozenset({1})), Policy()) == []
 
 
-def test_failed_move_is_still_retried_after_the_timeout() -> None:
+def test_failed_vm_move_is_retried_after_a_delay_even_past_the_start_timeout() -> None:
     state = cloud(vm(1, CLAIMED, record(MIGRATE, MANAGER, 2, ran=0, ago=500), state=MOVE_FAILED[0]))
     assert "did not move" in why_down(replace(state, unchanged={1: 10.0}))
     assert steps(replace(state, unchanged={1: 60.0})) == [(Action.RETRY, "vm1")]
@@ -157,7 +157,7 @@ def test_cold_start_waits_for_storage_and_ignores_the_fencing_limit() -> None:
     assert steps(mounted) == [(Action.RESUME, guest.name) for guest in guests]
 
 
-def test_higher_priority_starts_first_but_cannot_block_forever() -> None:
+def test_higher_priority_vm_starts_first_but_delays_others_only_until_a_timeout() -> None:
     low, high = off(1, CLAIMED), off(2, CLAIMED, priority=5)
     state = replace(cloud(low, high), unchanged={1: 1.0})
     assert steps(state) == [(Action.RESUME, "vm2")]
@@ -172,7 +172,7 @@ def test_cold_start_briefly_waits_for_a_higher_priority_vm_on_a_slower_node() ->
     assert steps(cloud(*guests, node1=report(60.0), node2=report(-10.0))) == [(Action.RESUME, "vm1")]
 
 
-def test_vm_leaves_a_node_that_shuts_down_or_else_waits_for_it() -> None:
+def test_vm_is_moved_off_a_node_that_shuts_down_unless_it_has_local_disks() -> None:
     stopping = report(failed=[1], shutting_down=True)
     step = only(decide(cloud(off(1, CLAIMED), node1=stopping, node2=stopping), ACTS))
     assert (step.action, step.target) == (Action.MOVE, NODES[2])

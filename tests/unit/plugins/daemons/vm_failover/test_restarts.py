@@ -30,7 +30,7 @@ site = simulated_site.site
 CLAIM, START = ("poweroff-hard", 7, MANAGER), ("resume", 7, MANAGER)
 
 
-def test_a_crashed_vm_is_claimed_and_resumed_as_the_manager(site):
+def test_crashed_vm_is_powered_off_and_resumed_under_the_managers_account(site):
     site.poll()
     assert not site.cloud.has_account
     site.cloud.gone[7] = "failed"
@@ -56,7 +56,7 @@ def test_a_stale_report_never_powers_off_a_vm_that_has_just_started(site):
     assert (site.cloud.commands, site.cloud.guests[7]) == ([], (RUNNING, 0))
 
 
-def test_a_vm_that_a_user_restarts_during_the_check_is_not_claimed(site, monkeypatch):
+def test_vm_that_a_user_restarts_during_the_crash_check_is_not_powered_off(site, monkeypatch):
     def query(_self, name):
         report = site.report(name)
         site.cloud.power_off(7, POWEROFF_HARD, ADA)
@@ -71,7 +71,7 @@ def test_a_vm_that_a_user_restarts_during_the_check_is_not_claimed(site, monkeyp
 
 
 @pytest.mark.parametrize("report", [None, Report(settled=False), Report(stopped=frozenset({7}))])
-def test_crashed_vm_is_claimed_only_after_a_fresh_agent_report(site, monkeypatch, report):
+def test_crashed_vm_is_powered_off_only_after_a_fresh_agent_report(site, monkeypatch, report):
     monkeypatch.setattr(Agents, "query", lambda _self, _name: report)
     site.cloud.gone[7] = "failed"
     site.poll(4)
@@ -79,7 +79,7 @@ def test_crashed_vm_is_claimed_only_after_a_fresh_agent_report(site, monkeypatch
 
 
 @pytest.mark.parametrize("noticed", [False, True])
-def test_a_guest_shutdown_is_not_undone(site, noticed):
+def test_vm_shut_down_by_its_guest_stays_off_after_a_failover(site, noticed):
     site.poll(2)
     site.cloud.gone[7] = "stopped"
     if noticed:
@@ -93,7 +93,7 @@ def test_a_guest_shutdown_is_not_undone(site, noticed):
 
 
 @pytest.mark.parametrize("resumed", [False, True])
-def test_the_last_report_of_a_failed_node_counts_until_the_vm_is_started_again(site, resumed):
+def test_guest_shutdown_in_a_failed_nodes_last_report_applies_until_the_vm_is_resumed(site, resumed):
     site.poll(2)
     site.cloud.gone[7], site.cloud.rejecting = "stopped", {7}
     site.poll(1)
@@ -105,7 +105,7 @@ def test_the_last_report_of_a_failed_node_counts_until_the_vm_is_started_again(s
     assert (site.cloud.guests[7] == (RUNNING, 1)) is resumed
 
 
-def test_a_new_leader_resumes_a_claimed_vm(site):
+def test_new_leader_resumes_a_crashed_vm_that_its_predecessor_powered_off(site):
     site.cloud.gone[7] = "failed"
     site.until(lambda: site.cloud.commands)
     site.restart()
@@ -114,7 +114,7 @@ def test_a_new_leader_resumes_a_claimed_vm(site):
 
 
 @pytest.mark.parametrize("noticed", [False, True])
-def test_a_failed_resume_is_repeated_also_by_a_new_leader(site, noticed):
+def test_new_leader_retries_a_failed_resume(site, noticed):
     site.cloud.gone[7], site.cloud.resumes_to = "failed", POWEROFF
     if noticed:
         site.cloud.power_off(7)
@@ -153,13 +153,13 @@ def test_an_interrupted_start_that_then_fails_is_retried_soon(site):
     assert (site.cloud.commands, site.cloud.guests[7]) == ([("retry", 7, 0)] * 2, (RUNNING, 0))
 
 
-def test_a_users_interrupted_operation_is_left_alone(site):
+def test_manager_does_not_retry_a_users_interrupted_operation(site):
     interrupt(site, BOOT_POWEROFF, ADA)
     site.poll()
     assert site.cloud.commands == []
 
 
-def test_a_changed_password_is_picked_up(site, capsys):
+def test_manager_recovers_once_it_reads_the_new_oneadmin_password(site, capsys):
     site.poll(2)
     site.cloud.sessions, site.cloud.gone[7] = {"oneadmin:new"}, "failed"
     site.poll(3)
@@ -174,7 +174,7 @@ def test_a_rejected_login_is_not_mistaken_for_a_deleted_vm(site):
         vms.read(Client(site.cloud.url, "oneadmin:old", 10), 7)
 
 
-def test_a_revoked_token_is_replaced(site):
+def test_manager_replaces_its_revoked_login_token(site):
     site.cloud.gone[7] = "failed"
     site.until(lambda: site.cloud.commands)
     site.cloud.sessions = {site.session}
@@ -214,7 +214,7 @@ def test_front_ends_needed_for_quorum_are_identified(site, monkeypatch, follower
     assert leader.find_indispensable(config, Client(site.cloud.url, site.session, 1)) == needed
 
 
-def test_a_vm_leaves_a_node_that_shuts_down_without_waiting_for_the_driver(site, monkeypatch):
+def test_vm_is_moved_off_a_node_that_shuts_down_without_waiting_for_the_driver(site, monkeypatch):
     """The node has stopped sshd, so the driver never completes the poweroff."""
     report, power_off = site.report, site.cloud.power_off
 

@@ -70,7 +70,7 @@ def test_report_mode_only_logs_fencing() -> None:
 
 
 def test_no_vm_moves_before_fencing() -> None:
-    """Not even an UNKNOWN VM moves."""
+    """A VM in the state UNKNOWN may still run on its node."""
     lost = [replace(guest, state=UNKNOWN) for guest in GUESTS]
     found = decide(replace(DEAD, guests=lost), ACTS)
     assert only(found).action is Action.FENCE
@@ -78,14 +78,14 @@ def test_no_vm_moves_before_fencing() -> None:
 
 def test_vms_that_cannot_move_are_reported_with_the_reason() -> None:
     guests = [
-        Guest(1, "shy", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "No"}),
+        Guest(1, "opted-out", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "No"}),
         Guest(2, "local", 1, UNKNOWN, GIB, 100, datastore=100),
         Guest(3, "large", 1, UNKNOWN, 9 * GIB, 100),
-        Guest(4, "keen", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "yes"}),
+        Guest(4, "opted-in", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "yes"}),
     ]
     state = replace(DEAD, guests=guests, marks={"node1": OFF})
     found = decide(state, replace(ACTS, default=False))
-    assert (only(found).action, str(only(found).guest)) == (Action.MOVE, "keen (4)")
+    assert (only(found).action, str(only(found).guest)) == (Action.MOVE, "opted-in (4)")
     end = decide(replace(state, guests=guests[:3]), ACTS)
     assert only(end).action is Action.START
     assert [sentence.split(": it ")[1][:20] for sentence in end.messages[:3]] == [
@@ -95,7 +95,7 @@ def test_vms_that_cannot_move_are_reported_with_the_reason() -> None:
     ]
 
 
-def test_failed_start_is_retried_until_the_timeout() -> None:
+def test_failed_vm_start_is_retried_until_the_timeout() -> None:
     """The storage may keep the VM's disks locked for the dead node."""
     failed = Guest(1, "web", 2, START_FAILED[0], GIB, 100, before=1, since=1000)
     state = replace(DEAD, guests=[failed], marks={"node1": OFF}, clock=1000.0 + START_TIMEOUT_S - 1)
@@ -116,13 +116,13 @@ def test_node_without_bmc_is_blocklisted() -> None:
     assert only(first).action is Action.BLOCKLIST
     guests = [
         Guest(1, "in", 1, UNKNOWN, GIB, 100, images=("one/1",)),
-        Guest(2, "beside", 1, UNKNOWN, GIB, 100, has_other_disks=True),
+        Guest(2, "mixed", 1, UNKNOWN, GIB, 100, has_other_disks=True),
     ]
     state = replace(state, guests=guests, marks={"node1": BLOCKLISTED})
     found = decide(state, ACTS)
     assert (only(found).action, only(found).guest) == (Action.MOVE, guests[0])
     rest = messages(replace(state, guests=guests[1:]))
-    assert "beside (2) cannot fail over from node1: it has disks outside Ceph" in rest and "stays blocklisted" in rest
+    assert "mixed (2) cannot fail over from node1: it has disks outside Ceph" in rest and "stays blocklisted" in rest
     back = decide(replace(state, guests=guests[1:], unresponsive={}), ACTS)
     assert (only(back).action, only(back).waiting, only(back).stay) == (Action.CLEAR, (), (2,))
 
@@ -136,7 +136,7 @@ def test_ceph_steps_are_ordered_after_all_other_steps() -> None:
     assert steps(replace(state, unresponsive={})) == [(Action.CLEAR, "node2")]
 
 
-def test_returned_node_is_fenced_again() -> None:
+def test_released_node_is_fenced_again_if_it_fails_again_or_never_boots() -> None:
     """A booting node is not fenced, and the list of waiting VMs survives."""
     state = replace(DEAD, marks={"node1": ON}, waiting={"node1": (5,)})
     assert messages(state) == ""
@@ -171,7 +171,7 @@ LOST = [Guest(number, f"vm{number}", 1, UNKNOWN, GIB, 100) for number in range(3
 FENCED = replace(DEAD, guests=LOST, marks={"node1": OFF})
 
 
-def test_vms_are_handled_in_parallel() -> None:
+def test_one_decision_moves_retries_or_unpauses_all_affected_vms() -> None:
     assert steps(FENCED) == [(Action.MOVE, guest.name) for guest in LOST]
     failed = [replace(guest, node=2, before=1, state=START_FAILED[0]) for guest in LOST]
     assert steps(replace(FENCED, guests=failed, marks={"node1": ON})) == [(Action.RETRY, guest.name) for guest in LOST]
@@ -180,7 +180,7 @@ def test_vms_are_handled_in_parallel() -> None:
     ]
 
 
-def test_vm_still_shown_as_running_forces_a_probe() -> None:
+def test_fenced_node_is_probed_again_while_its_vm_is_shown_as_running() -> None:
     """A VM returns to RUNNING if its snapshot fails after the host has."""
     state = replace(FENCED, guests=[LOST[0], replace(LOST[1], state=RUNNING)])
     assert steps(state) == [(Action.MOVE, "vm0"), (Action.FORCE_PROBE, "node1")]
@@ -204,13 +204,13 @@ def test_unresponsive_or_blocklisted_node_is_not_a_failover_target() -> None:
     assert steps(replace(FENCED, nodes=NODES[:2], unresponsive={"node1": 20.0, "node2": 1.0})) == []
 
 
-def test_no_vm_leaves_a_fenced_node_that_responds() -> None:
-    """Somebody has powered the node on."""
+def test_no_vm_is_moved_off_a_fenced_node_that_responds_again() -> None:
+    """The node was powered on by hand after it was fenced."""
     step = only(decide(replace(FENCED, unresponsive={}), ACTS))
     assert (step.action, step.waiting) == (Action.START, (0, 1, 2))
 
 
-def test_node_that_returns_in_error_delays_no_fencing() -> None:
+def test_probing_a_returned_node_in_error_state_does_not_delay_fencing_another() -> None:
     """A node that an operator disabled stays disabled."""
     state = replace(DEAD, nodes=[NODES[0], replace(NODES[1], serves=False), NODES[2]], marks={"node2": ON})
     assert steps(state) == [(Action.FORCE_PROBE, "node2"), (Action.FENCE, "node1")]
@@ -219,7 +219,7 @@ def test_node_that_returns_in_error_delays_no_fencing() -> None:
     assert steps(replace(disabled, offline=frozenset({"node2"}))) == steps(state)
 
 
-def test_vms_lost_in_an_unfenced_reboot_are_claimed() -> None:
+def test_vms_lost_in_a_reboot_without_fencing_are_powered_off_for_a_restart() -> None:
     state = cloud(*LOST[:2], replace(LOST[2], user_template={FAILOVER_ATTRIBUTE: "NO"}), node1=report(failed=[0, 1, 2]))
     assert steps(state) == [(Action.CLAIM, "vm0"), (Action.CLAIM, "vm1")]
     assert steps(state, Policy()) == []

@@ -35,23 +35,23 @@ def decide_in_time(state: ClusterState) -> Decision:
     return found
 
 
-def test_failover_of_a_dead_node_is_decided_in_time() -> None:
+def test_failover_in_a_large_cloud_is_decided_within_a_second() -> None:
     guests = [replace(guest, state=UNKNOWN) if guest.node == 1 else guest for guest in GUESTS]
     found = decide_in_time(silence(build(guests, "running"), OFF))
     assert [step.action for step in found.steps] == [Action.MOVE] * 40
 
 
-def test_cold_start_is_decided_in_time() -> None:
+def test_cold_start_of_a_large_cloud_is_decided_within_a_second() -> None:
     assert [step.action for step in decide_in_time(build(GUESTS, "failed")).steps] == [Action.CLAIM] * 2000
     claimed = [off(guest.id, record(POWEROFF_HARD, MANAGER, guest.node)) for guest in GUESTS]
     assert [step.action for step in decide_in_time(build(claimed, "failed")).steps] == [Action.RESUME] * 2000
 
 
-def test_cold_start_without_storage_is_decided_in_time() -> None:
+def test_large_cold_start_without_storage_is_decided_within_a_second() -> None:
     claimed = [off(guest.id, record(POWEROFF_HARD, MANAGER, guest.node)) for guest in GUESTS]
     found = decide_in_time(replace(build(claimed, "failed"), reports={node.name: report(-900.0) for node in HOSTS}))
     assert (len(found.steps), len(found.down)) == (0, 2000)
 
 
-def test_idle_cloud_with_groups_is_decided_in_time() -> None:
+def test_large_idle_cloud_with_vm_groups_is_evaluated_within_a_second() -> None:
     assert decide_in_time(build(GUESTS, "running")) == Decision()

@@ -43,14 +43,14 @@ def test_fencing_and_restarts_are_recorded_for_monitoring(site):
     )
 
 
-def test_a_stopped_vm_leaves_a_fenced_node_and_stays_off(site):
+def test_stopped_vm_is_moved_off_a_fenced_node_and_stays_off(site):
     site.cloud.power_off(7, POWEROFF_HARD, ADA)
     site.fail_node0()
     site.poll()
     assert (site.cloud.guests[7], site.cloud.commands) == ((POWEROFF, 1), [("migrate", 7, 0)])
 
 
-def test_failover_does_not_depend_on_the_managers_account(site):
+def test_failover_uses_oneadmin_if_the_managers_account_cannot_be_created(site):
     site.cloud.trouble = {"user.allocate": "NAME is already taken"}
     site.fail_node0()
     site.poll()
@@ -84,7 +84,7 @@ def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
     assert (set(site.cloud.unlocked.values()), site.cloud.sessions) == ({""}, {SESSION, f"{account.NAME}:token"})
 
 
-def test_a_new_leader_restores_a_released_lock(site):
+def test_new_leader_restores_a_vm_lock_that_was_released_for_a_failover(site):
     site.cloud.locks, site.cloud.trouble = {7: (1, ADA)}, {"vm.lock": "lose"}
     site.fail_node0()
     site.until(lambda: "vm.lock" in site.cloud.calls)
@@ -110,8 +110,8 @@ def test_rejected_command_for_one_vm_does_not_delay_other_vms(site, capsys):
 
 
 @pytest.mark.parametrize("together", [1, 3])
-def test_the_last_node_to_return_from_an_outage_gets_a_new_timeout(site, together):
-    """A switch brings its ports up one after the other."""
+def test_fencing_timeout_restarts_for_the_last_node_of_a_shared_outage(site, together):
+    """After a switch outage the nodes return one by one, so the last one looks like a single failure."""
     site.unreachable = {"node0"}
     site.poll(1)
     site.unreachable = {"node0", "node1"}
@@ -153,7 +153,7 @@ def test_vms_lost_in_a_reboot_without_fencing_are_resumed(site):
     assert (site.cloud.commands, site.cloud.marks) == ([("resume", 8, MANAGER)], {})
 
 
-def test_a_failing_bmc_moves_nothing_and_is_reported(site):
+def test_bmc_failure_is_reported_and_no_vm_is_moved(site):
     (site.directory / "bmc.broken").touch()
     site.unreachable = {"node0"}
     site.poll()
@@ -212,7 +212,7 @@ def test_a_start_is_retried_while_the_disk_is_locked(site):
     assert site.cloud.calls.count("vm.recover") == 3
 
 
-def test_a_vm_without_capacity_starts_when_its_node_returns(site):
+def test_vm_that_fits_on_no_other_node_starts_when_its_node_returns(site):
     site.cloud.capacity = 1000
     site.fail_node0()
     site.poll()
@@ -238,7 +238,7 @@ def test_a_vm_that_is_destroyed_after_a_short_blocklisting_restarts(site, monkey
     assert (site.cloud.marks, site.cloud.guests[7], site.cloud.gone) == ({0: ""}, (RUNNING, 0), {})
 
 
-def test_a_failed_blocklisting_moves_nothing_and_is_reported(site, monkeypatch):
+def test_blocklisting_failure_is_reported_and_no_vm_is_moved(site, monkeypatch):
     monkeypatch.setenv("PATH", str(site.directory))
     site.restart(bmcs={}, ceph=Ceph("", "", ""))
     site.unreachable = {"node0"}
@@ -272,7 +272,7 @@ def test_a_paused_vm_is_resumed_after_a_minute(site, monkeypatch):
     assert sent.read_text() == "node0 virsh --quiet --connect qemu:///system resume one-7\n"
 
 
-def test_a_returned_node_gets_time_to_finish_its_probes(site, monkeypatch):
+def test_forced_probes_of_a_returned_node_are_rate_limited(site, monkeypatch):
     """Under load, the probes take longer than the interval between forced probes."""
     site.cloud.marks, site.cloud.nodes[0].probes = {0: "on"}, [INIT]
     monkeypatch.setattr(site.cloud, "_host_status", lambda number, _status: number)

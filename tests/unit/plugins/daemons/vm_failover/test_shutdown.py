@@ -129,7 +129,7 @@ def test_guest_that_ignores_shutdown_is_powered_off_hard_without_blocking_others
     assert [command for command in zone.over_ssh if "virsh" in command] == [f"{ssh.VIRSH} shutdown one-1"]
 
 
-def test_vms_that_their_users_stop_are_not_claimed(zone: Zone) -> None:
+def test_shutdown_does_not_mark_vms_stopped_by_their_users_for_a_restart(zone: Zone) -> None:
     zone.add(1, state=SHUTDOWN_POWEROFF, user=USER)
     zone.add(2)
     zone.stopped_inside = {2}
@@ -157,13 +157,13 @@ def test_an_operators_pause_outlasts_a_shutdown(zone: Zone) -> None:
     assert not pause.has_ended(zone.pause)
 
 
-def test_nothing_is_stopped_without_a_manager(zone: Zone, tmp_path: Path) -> None:
+def test_shutdown_and_pause_fail_if_the_ha_manager_is_not_running(zone: Zone, tmp_path: Path) -> None:
     zone.config = replace(zone.config, waits=str(tmp_path / "absent/waits"))
     assert [zone.run(commands.shut_down, 10), zone.run(commands.pause_ha), zone.pause] == [2, 2, ""]
 
 
 @pytest.mark.parametrize(("armed_until", "status", "named"), [(5, 0, ["node2"]), (999, 1, ["node1", "node2"])])
-def test_pause_waits_for_the_watchdogs(
+def test_pause_waits_until_the_watchdogs_are_disarmed(
     zone: Zone, capsys: pytest.CaptureFixture[str], armed_until: float, status: int, named: list[str]
 ) -> None:
     zone.armed_until = armed_until
@@ -171,7 +171,9 @@ def test_pause_waits_for_the_watchdogs(
     assert [line.split()[3] for line in capsys.readouterr().err.splitlines()] == named
 
 
-def test_pause_and_resume_report_what_changes(zone: Zone, capsys: pytest.CaptureFixture[str]) -> None:
+def test_pause_and_resume_distinguish_dry_run_change_and_no_change(
+    zone: Zone, capsys: pytest.CaptureFixture[str]
+) -> None:
     for command in (commands.pause_ha, commands.resume_ha):
         assert [zone.run(command, dry_run=dry_run) for dry_run in (True, False, False)] == [0, 0, 0]
     lines = capsys.readouterr().out.splitlines()
@@ -201,7 +203,7 @@ def test_boot_id_is_stable() -> None:
     assert (len(first), first) == (12, second)
 
 
-def test_a_negative_time_limit_is_rejected() -> None:
+def test_negative_shutdown_timeout_is_rejected() -> None:
     with pytest.raises(SystemExit, match="2"):
         cli.parse_arguments(["shutdown", "--timeout=-1"])
 
@@ -223,7 +225,7 @@ def test_timed_pause_does_not_replace_another_pause(zone: Zone, earlier: str) ->
     assert (zone.pause, pause.has_expired(zone.pause, time.time())) == (earlier, False)
 
 
-def test_an_operator_and_a_shutdown_replace_a_timed_pause(zone: Zone) -> None:
+def test_operators_pause_or_a_shutdown_replaces_a_timed_pause(zone: Zone) -> None:
     zone.pause = "timed 99999999999"
     zone.run(commands.pause_ha)
     assert zone.pause.startswith(pause.OPERATOR)

@@ -16,7 +16,7 @@ SEEDS = range(40)
 
 @pytest.fixture
 def world(tmp_path, monkeypatch):
-    """An armed node with a VM."""
+    """Return a simulated cloud whose node has an armed watchdog and runs a VM."""
     found = World(tmp_path, monkeypatch)
     found.run(10)
     found.has_vms = True
@@ -62,7 +62,7 @@ def test_fenced_node_returns_with_a_new_lease(world):
         old.revoke()
 
 
-def test_node_that_returns_during_the_wait_is_not_reset(world):
+def test_node_that_reconnects_before_its_lease_expires_is_not_reset(world):
     cut_until_revoked(world)
     world.run(10)
     world.cut = set()
@@ -70,7 +70,7 @@ def test_node_that_returns_during_the_wait_is_not_reset(world):
     assert world.resets == world.fenced == []
 
 
-def test_node_is_not_fenced_while_the_storage_cannot_revoke(world):
+def test_node_is_not_fenced_while_its_lease_cannot_be_revoked_on_the_storage(world):
     world.cut, world.storage = set(FRONTENDS), False
     world.run(100)
     assert world.fenced == []
@@ -105,7 +105,7 @@ def test_vm_started_during_a_brief_reconnection_extends_the_wait_for_the_watchdo
     assert world.resets[0] < world.fenced[0]
 
 
-def test_vm_that_starts_before_the_agent_does_not_escape_the_watchdog(world):
+def test_watchdog_still_resets_a_node_whose_vm_starts_before_the_agent(world):
     cut_until_revoked(world)
     world.lose_power(boot_s=0)
     world.has_vms = True
@@ -113,7 +113,7 @@ def test_vm_that_starts_before_the_agent_does_not_escape_the_watchdog(world):
     assert world.resets[0] < world.fenced[0]
 
 
-def test_crash_loop_does_not_feed_the_watchdog(world):
+def test_agent_in_a_crash_loop_does_not_feed_the_watchdog(world):
     cut_until_revoked(world)
     for _crash in range(20):
         world.kill_agent()
@@ -121,7 +121,7 @@ def test_crash_loop_does_not_feed_the_watchdog(world):
     assert world.resets[0] < world.fenced[0]
 
 
-def test_agent_without_its_state_does_not_feed_under_the_recorded_lease(world):
+def test_agent_that_lost_its_state_file_does_not_feed_the_watchdog_under_the_old_lease(world):
     world.kill_agent(restart_s=0)
     world.state.unlink()
     world.start_agent()
@@ -134,7 +134,7 @@ def test_agent_without_its_state_does_not_feed_under_the_recorded_lease(world):
     assert world.resets[0] < world.fenced[0]
 
 
-def test_agent_that_is_killed_during_a_release_arms_a_revocable_lease(world):
+def test_agent_killed_while_releasing_its_lease_can_still_be_fenced(world):
     recorded(world).release()
     world.kill_agent()
     world.run(15)
@@ -143,7 +143,7 @@ def test_agent_that_is_killed_during_a_release_arms_a_revocable_lease(world):
     assert world.resets[0] < world.fenced[0]
 
 
-def test_lease_that_only_seemed_revoked_is_not_renewed_beside_its_successor(world, monkeypatch):
+def test_lease_is_invalidated_when_a_storage_error_makes_the_agent_replace_it(world, monkeypatch):
     def fail(_lease):
         raise FileNotFoundError(2, "not mounted")
 
@@ -155,7 +155,7 @@ def test_lease_that_only_seemed_revoked_is_not_renewed_beside_its_successor(worl
         old.renew()
 
 
-def test_agent_that_is_killed_before_it_has_a_lease_stops_the_device(tmp_path, monkeypatch):
+def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart(tmp_path, monkeypatch):
     world = World(tmp_path, monkeypatch)
     world.storage = False
     world.run(10)
@@ -184,7 +184,7 @@ def test_loss_of_front_ends_and_storage_resets_a_node_with_vms_unless_paused(wor
     assert len(world.resets) == resets
 
 
-def test_switching_the_watchdog_off_releases_a_revoked_lease(world):
+def test_disabling_the_watchdog_releases_a_revoked_lease(world):
     world.has_vms = False
     cut_until_revoked(world)
     world.kill_agent()
@@ -226,7 +226,7 @@ def start_vm(world):
         world.has_vms = True
 
 
-def test_node_with_a_vm_never_counts_as_reset(tmp_path, monkeypatch):
+def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults(tmp_path, monkeypatch):
     fenced = 0
     for seed in SEEDS:
         print(f"seed {seed}")

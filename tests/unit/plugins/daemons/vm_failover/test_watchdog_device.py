@@ -54,7 +54,7 @@ def kernel(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(("preferred", "chosen"), [("", "watchdog1"), ("watchdog0", "watchdog0")])
-def test_hardware_is_chosen_unless_the_last_agent_used_softdog(kernel, preferred, chosen):
+def test_hardware_watchdog_is_chosen_unless_the_previous_agent_used_softdog(kernel, preferred, chosen):
     kernel.add("watchdog0", SOFTDOG)
     kernel.add("watchdog1", "iTCO_wdt")
     opened = Device.open(10, preferred)
