@@ -18,7 +18,7 @@ from lab.hosts.plan import Lab, LabError
 from lab.standin.packages import RELEASE, VERSION, BuildError, build_all, modes
 
 from . import http_situations, listed
-from .driver import REAL, STANDIN, DriverError, Machine, Timers, each, hand_out, machines
+from .driver import REAL, STANDIN, DriverError, Machine, Timers, copy_packages, each, machines
 from .masks import ADDRESSES, HEADERS, IDENTIFIERS, MASKS, REPEATED
 from .node import NAME, UNREACHABLE, Node
 from .plan import SITUATIONS, Runner, SituationError
@@ -30,7 +30,7 @@ FRONT_END = (*COMMON, "opennebula-rubygems", "opennebula-libs", "opennebula-tool
 NODE = (*COMMON, "opennebula-node-kvm")
 
 
-def say(line: str = "") -> None:
+def log(line: str = "") -> None:
     print(line, flush=True)
 
 
@@ -48,7 +48,7 @@ def debs(lab: Lab, source: str) -> tuple[list[str], str, Timers]:
     if any("standin" in path.name for path in found):
         raise LabError(f"{source} contains the test double: omit --source to test that.")
     main = next(path.name for path in found if path.name.startswith("opennebula_"))
-    return hand_out(lab, found), f"{main} of {source}", REAL
+    return copy_packages(lab, found), f"{main} of {source}", REAL
 
 
 def of(names: Sequence[str], files: Sequence[str]) -> list[str]:
@@ -75,20 +75,20 @@ def report(recordings: Mapping[str, Recording], differences: Mapping[str, Sequen
         if why is not None and name in differences:
             both.append(name)
     wrong = sorted(name for name, found in differences.items() if found)
-    say(f"{len(recordings)} recordings: {len(differences)} compared, {len(differences) - len(wrong)} of them equal")
+    log(f"{len(recordings)} recordings: {len(differences)} compared, {len(differences) - len(wrong)} of them equal")
     for why, count in reasons.most_common():
-        say(f"  {count:4} listed: {why}")
-    say(f"masked: {len(MASKS)} kinds of values")
+        log(f"  {count:4} listed: {why}")
+    log(f"masked: {len(MASKS)} kinds of values")
     for mask in MASKS:
-        say(f"       {mask.path}: {mask.reason}")
+        log(f"       {mask.path}: {mask.reason}")
     for rule in (ADDRESSES, IDENTIFIERS, HEADERS, REPEATED):
-        say(f"       {rule}")
+        log(f"       {rule}")
     for name in wrong:
-        say(f"DIFFERS {name}: {'; '.join(differences[name])}")
+        log(f"DIFFERS {name}: {'; '.join(differences[name])}")
     for name in lost:
-        say(f"NEITHER compared nor listed: {name}")
+        log(f"NEITHER compared nor listed: {name}")
     for name in both:
-        say(f"BOTH compared and listed: {name}")
+        log(f"BOTH compared and listed: {name}")
     return not (wrong or lost or both)
 
 
@@ -105,9 +105,9 @@ def wrongly_installed(machine: Machine) -> list[str]:
 def report_sent(sent: Mapping[str, Sequence[str]]) -> bool:
     """Report on the requests between servers, which no response reveals."""
     wrong = [name for name, found in sent.items() if found]
-    say(f"{len(sent)} requests between servers compared, {len(sent) - len(wrong)} of them equal")
+    log(f"{len(sent)} requests between servers compared, {len(sent) - len(wrong)} of them equal")
     for name in wrong:
-        say(f"DIFFERS sent {name}: {'; '.join(sent[name])}")
+        log(f"DIFFERS sent {name}: {'; '.join(sent[name])}")
     return not wrong
 
 
@@ -135,38 +135,38 @@ def main(arguments: Sequence[str]) -> int:
             wrong: list[str] = []
             files, what, timers = debs(lab, chosen.source)
             zone, node = machines(lab, timers), lab_node(lab, timers)
-            say(f"installing {what} on {', '.join(machine.address for machine in zone)} and {NAME}")
+            log(f"installing {what} on {', '.join(machine.address for machine in zone)} and {NAME}")
             with ThreadPoolExecutor() as pool:
                 prepared = pool.submit(node.install, of(NODE, files))
                 each(zone, "install", of(FRONT_END, files))
                 prepared.result()
-            node.welcome(zone[0])
+            node.authorize(zone[0])
             if chosen.source == "standin":
                 each(zone, "prepare_standin")
                 for line in (wrong := wrongly_installed(zone[0])):
-                    say(f"DIFFERS installed: {line}")
-            say(f"{time.monotonic() - started:5.0f} s  installed")
-            runner = Runner(zone, recordings, timers, say, str(lab.gateway), node)
+                    log(f"DIFFERS installed: {line}")
+            log(f"{time.monotonic() - started:5.0f} s  installed")
+            runner = Runner(zone, recordings, timers, log, str(lab.gateway), node)
             complete = not wrong
             for title, situation in SITUATIONS[: 0 if chosen.web else chosen.only]:
-                say(f"{time.monotonic() - started:5.0f} s  {title}")
+                log(f"{time.monotonic() - started:5.0f} s  {title}")
                 try:
                     situation(runner)
                 except (SituationError, DriverError) as error:
                     complete = False
-                    say(f"  FAILED to set up '{title}': {error}")
+                    log(f"  FAILED to set up '{title}': {error}")
                     break
             good = report(recordings, runner.differences) and report_sent(runner.sent)
             if chosen.only is None:
-                good = http_situations.run(zone, of(http_situations.PACKAGES, files), say, chosen.quick) and good
+                good = http_situations.run(zone, of(http_situations.PACKAGES, files), log, chosen.quick) and good
         finally:
             if not chosen.keep:
                 hosts.destroy(lab.name)
     except (LabError, BuildError, DriverError) as error:
         print(error, file=sys.stderr)
         return 1
-    verdict = "the zone responds as recorded" if good and complete else "FAILED"
-    say(f"{time.monotonic() - started:5.0f} s  {verdict}: {what}")
+    result = "the zone responds as recorded" if good and complete else "FAILED"
+    log(f"{time.monotonic() - started:5.0f} s  {result}: {what}")
     return 0 if good and complete else 1
 
 

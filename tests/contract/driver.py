@@ -68,8 +68,8 @@ class Machine:
         except subprocess.TimeoutExpired as error:
             raise DriverError(f"{self.host.name}: '{command[:120]}' timed out after {timeout:.0f} s") from error
         if done.returncode:
-            said = (done.stderr or done.stdout).decode(errors="replace").strip()[-600:]
-            raise DriverError(f"{self.host.name}: '{command[:120]}' exited with {done.returncode}: {said}")
+            output = (done.stderr or done.stdout).decode(errors="replace").strip()[-600:]
+            raise DriverError(f"{self.host.name}: '{command[:120]}' exited with {done.returncode}: {output}")
         return done.stdout
 
     def install(self, debs: Sequence[str]) -> None:
@@ -195,7 +195,7 @@ def each(all_machines: Sequence[Machine], action: str, *arguments: object) -> No
             future.result()
 
 
-def hand_out(lab: Lab, debs: Iterable[Path]) -> list[str]:
+def copy_packages(lab: Lab, debs: Iterable[Path]) -> list[str]:
     """Copy packages to the hosts' repository, and return their file names."""
     names = []
     for deb in debs:

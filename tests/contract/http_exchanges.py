@@ -1,4 +1,4 @@
-"""Recorded HTTP exchanges with the web services, compared with live responses. Only `ask` sends requests."""
+"""Recorded HTTP exchanges with the web services, compared with live responses. Only `replay` sends requests."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ HEADERS = (
 ENDS = {"HOUR": 3600, "MONTH": 30 * 24 * 3600 - 1}  # cookie lifetimes, in seconds from the response
 END_MARGIN = 60
 SLOW = 2.0  # a slower request waited for memcached: two one-second timeouts and a pause
-PATIENCE = 6.0
+MAX_SECONDS = 6.0
 LOGIN = 15.0  # the recorded logins took up to 2.1 s on a dedicated host
 
 # Bodies that only have to match a pattern, each with the reason.
@@ -117,7 +117,7 @@ class Names:
         return self.known.setdefault(recorded, value) == value
 
 
-def ask(address: str, port: int, exchange: Exchange, names: Names) -> Reply:
+def replay(address: str, port: int, exchange: Exchange, names: Names) -> Reply:
     """Replay a recorded request, and return the response."""
     headers = {name: names.live(value) for name, value in exchange.headers.items()}
     if "Authorization" in headers:
@@ -133,10 +133,10 @@ def ask(address: str, port: int, exchange: Exchange, names: Names) -> Reply:
         connection.close()
     seconds = time.monotonic() - began
     found = {name.lower(): value for name, value in answer.getheaders()}
-    return described(Reply(answer.status, found, body, seconds=seconds))
+    return normalize(Reply(answer.status, found, body, seconds=seconds))
 
 
-def described(reply: Reply, now: float | None = None) -> Reply:
+def normalize(reply: Reply, now: float | None = None) -> Reply:
     """Normalize a live response to the recorded form: page kind, CSRF token and symbolic cookie expiry."""
     headers = {name: value for name, value in reply.headers.items() if name in HEADERS}
     if "set-cookie" in headers:
@@ -207,6 +207,6 @@ def _cookie(want: str, have: str, names: Names) -> list[str]:
 def _time(exchange: Exchange, want: float, have: float) -> list[str]:
     if exchange.method == "POST":
         return [] if have < LOGIN else [f"took {have:.1f} s"]
-    if (want > SLOW) != (have > SLOW) or have > PATIENCE:
+    if (want > SLOW) != (have > SLOW) or have > MAX_SECONDS:
         return [f"took {have:.1f} s, recorded {want:.1f} s"]
     return []

@@ -20,7 +20,7 @@ from pathlib import Path
 from lab.hosts import access
 
 from .driver import DriverError, Machine, each
-from .http_exchanges import BODIES, LISTED, Exchange, Names, Reply, ask, compare, load, reason
+from .http_exchanges import BODIES, LISTED, Exchange, Names, Reply, compare, load, reason, replay
 from .plan import SituationError
 
 SUNSTONE, FLOW, GATE, MEMCACHED = 9869, 2474, 5030, 11211
@@ -40,7 +40,7 @@ class Web:
 
     machines: Sequence[Machine]
     debs: Sequence[str]
-    say: Callable[[str], None]
+    log: Callable[[str], None]
     exchanges: Mapping[str, Exchange] = field(default_factory=load)
     names: Names = field(default_factory=Names)
     differences: dict[str, list[str]] = field(default_factory=dict)
@@ -65,15 +65,15 @@ class Web:
 
     def check(self, name: str, place: tuple[str, int] | None = None) -> Reply:
         exchange = self.exchanges[name]
-        reply = ask(*(place or self.place(exchange.to)), exchange, self.names)
+        reply = replay(*(place or self.place(exchange.to)), exchange, self.names)
         self.note(name, compare(exchange, reply, self.names, exchange.to.startswith("lb")))
         return reply
 
     def note(self, name: str, found: list[str]) -> None:
         self.differences[name] = found
-        self.say(f"  {'differs' if found else 'equal  '}  {name}")
+        self.log(f"  {'differs' if found else 'equal  '}  {name}")
         for difference in found:
-            self.say(f"             {difference}")
+            self.log(f"             {difference}")
 
     def situation(self, prefix: str, do: Mapping[str, Callable[[], None]] | None = None) -> None:
         """Replay the exchanges with this prefix in order. `do` maps names to actions to run before them."""
@@ -84,7 +84,7 @@ class Web:
                 (do or {}).get(step, lambda: None)()
                 self.check(name)
 
-    def await_(self, what: str, true: Callable[[], bool], seconds: float = 60) -> float:
+    def wait_until(self, what: str, true: Callable[[], bool], seconds: float = 60) -> float:
         began = time.monotonic()
         while not true():
             if time.monotonic() - began > seconds:
@@ -92,18 +92,18 @@ class Web:
             time.sleep(0.2)
         return time.monotonic() - began
 
-    def answers(self, server: int) -> bool:
+    def responds(self, server: int) -> bool:
         try:
-            return ask(*self.place(f"ob{server}"), VERSION, self.names).status == HTTPStatus.OK
+            return replay(*self.place(f"ob{server}"), VERSION, self.names).status == HTTPStatus.OK
         except OSError:
             return False
 
-    def holds(self, server: int) -> bool:
+    def login_works(self, server: int) -> bool:
         """Return whether a new login on this server gives access to the main page."""
         login = replace(self.exchanges["memcache: login-ok"], name="")
-        cookie = ask(*self.place(f"ob{server}"), login, Names()).headers.get("set-cookie", "").partition(";")[0]
+        cookie = replay(*self.place(f"ob{server}"), login, Names()).headers.get("set-cookie", "").partition(";")[0]
         page = replace(self.exchanges["memcache: root-after-login"], headers={"Cookie": cookie})
-        return bool(cookie) and ask(*self.place(f"ob{server}"), page, Names()).page == "index"
+        return bool(cookie) and replay(*self.place(f"ob{server}"), page, Names()).page == "index"
 
     def restart(self, sessions: str, *servers: int) -> None:
         """Restart Sunstone with the given session store, and wait until it responds."""
@@ -117,12 +117,12 @@ class Web:
                 " sunstone-server.conf oneflow-server.conf onegate-server.conf;"
                 " systemctl restart opennebula-sunstone"
             )
-            self.await_(f"Sunstone on ob{server} responds", lambda server=server: self.answers(server))  # type: ignore[misc]
+            self.wait_until(f"Sunstone on ob{server} responds", lambda server=server: self.responds(server))  # type: ignore[misc]
 
     def cache(self, verb: str) -> None:
         self.number(3).run(f"systemctl {verb} memcached")
         if verb != "stop":
-            self.await_("memcached listens", lambda: _open((self.number(3).address, MEMCACHED)))
+            self.wait_until("memcached listens", lambda: _open((self.number(3).address, MEMCACHED)))
 
     def unreachable(self) -> None:
         """Make the cache's host unreachable for the web hosts, by mapping its address to an unused MAC."""
@@ -142,9 +142,11 @@ def prepare(web: Web) -> None:
     files = " ".join(f"/srv/one-repo/{deb}" for deb in web.debs)
     each(web.machines, "run", f"{quiet} {kept} {files} {' '.join(NEEDED)} >/dev/null", b"", 900)
     for unit in PACKAGES:  # the tests restart these units more often than production does
-        folder = f"/etc/systemd/system/{unit}.service.d"
+        directory = f"/etc/systemd/system/{unit}.service.d"
         limit = b"[Unit]\nStartLimitIntervalSec=0\n"
-        each(web.machines, "run", f"mkdir -p {folder}; cat >{folder}/contract.conf; systemctl daemon-reload", limit)
+        each(
+            web.machines, "run", f"mkdir -p {directory}; cat >{directory}/contract.conf; systemctl daemon-reload", limit
+        )
     first = web.number(1)
     first.fresh()
     first.configure(-1)
@@ -190,7 +192,7 @@ def memcache(web: Web) -> None:
         "root-after-logout": keys("after_logout"),
     }
     web.cache("restart")
-    web.await_("a login works", lambda: web.holds(1))
+    web.wait_until("a login works", lambda: web.login_works(1))
     web.cache("restart")
     web.situation("memcache", do)
 
@@ -228,7 +230,7 @@ def forwarded(web: Web) -> None:
 
 def stopped(web: Web) -> None:
     """Stop memcached, and restart it empty."""
-    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
+    web.wait_until("a login works", lambda: web.login_works(1) and web.login_works(2))
     web.situation(
         "stopped",
         {
@@ -236,7 +238,7 @@ def stopped(web: Web) -> None:
             "memcached restarted empty: GET / with the session cookie": lambda: web.cache("start"),
         },
     )
-    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
+    web.wait_until("a login works", lambda: web.login_works(1) and web.login_works(2))
 
 
 def unreachable(web: Web) -> None:
@@ -246,13 +248,13 @@ def unreachable(web: Web) -> None:
 
     def back() -> None:
         web.reachable()
-        web.await_("the old session is back", lambda: ask(*web.place("fe1"), poll, web.names).page == "index")
+        web.wait_until("the old session is back", lambda: replay(*web.place("fe1"), poll, web.names).page == "index")
 
     try:
         web.situation("unreachable", {first: web.unreachable, "poll": back})
     finally:
         web.reachable()
-    web.await_("a login works", lambda: web.holds(2))
+    web.wait_until("a login works", lambda: web.login_works(2))
 
 
 def recovery(web: Web) -> None:
@@ -260,23 +262,23 @@ def recovery(web: Web) -> None:
     recorded = json.loads(RECOVERY.read_text())["seconds_until_a_login_holds"]
 
     def within(name: str, server: int) -> None:
-        took = web.await_(name, lambda: web.holds(server))
+        took = web.wait_until(name, lambda: web.login_works(server))
         low, high = recorded[name]
         wrong = not low - EARLIER <= took <= high + LATER
         web.note(f"recovery: {name}", [f"took {took:.1f} s, recorded {low} to {high} s"] if wrong else [])
 
-    web.await_("a login works", lambda: web.holds(1) and web.holds(2))
+    web.wait_until("a login works", lambda: web.login_works(1) and web.login_works(2))
     web.cache("restart")
     within("restarted, nothing asked meanwhile", 1)
-    web.await_("a login works", lambda: web.holds(2))
+    web.wait_until("a login works", lambda: web.login_works(2))
     web.cache("stop")
-    if web.holds(1) or web.holds(2):
+    if web.login_works(1) or web.login_works(2):
         raise SituationError("a login works although memcached is stopped")
     web.cache("start")
     within("stopped, asked meanwhile", 2)
-    web.await_("a login works", lambda: web.holds(1))
+    web.wait_until("a login works", lambda: web.login_works(1))
     web.number(3).run("systemctl kill -s STOP memcached")
-    if web.holds(1):
+    if web.login_works(1):
         raise SituationError("a login works although memcached is frozen")
     web.number(3).run("systemctl kill -s CONT memcached")
     within("frozen, thawed", 1)
@@ -314,7 +316,7 @@ def cloud(web: Web) -> None:
         machine.run("systemctl restart opennebula-flow opennebula-gate")
         for kind, port in (("flow", FLOW), ("gate", GATE)):
             with loopback(machine, port) as place:
-                web.await_(f"{kind} on ob{server} responds", lambda place=place: _listens(place))  # type: ignore[misc]
+                web.wait_until(f"{kind} on ob{server} responds", lambda place=place: _listens(place))  # type: ignore[misc]
                 for name, exchange in web.exchanges.items():
                     if name.startswith(f"{kind}.") and exchange.to == f"ob{server}":
                         web.check(name, place)
@@ -332,7 +334,7 @@ def _open(place: tuple[str, int]) -> bool:
 
 def _listens(place: tuple[str, int]) -> bool:
     try:
-        return bool(ask(*place, Exchange("", method="GET", path="/"), Names()).status)
+        return bool(replay(*place, Exchange("", method="GET", path="/"), Names()).status)
     except OSError:
         return False
 
@@ -357,28 +359,28 @@ def report(web: Web) -> bool:
     wrong = [name for name, found in web.differences.items() if found]
     compared = sum(name in web.differences for name in web.exchanges)
     more = len(web.differences) - compared
-    web.say(f"{len(web.exchanges)} web recordings: {compared} compared, and {more} tables; {len(wrong)} differ")
+    web.log(f"{len(web.exchanges)} web recordings: {compared} compared, and {more} tables; {len(wrong)} differ")
     for _, text in LISTED:
-        web.say(f"  {sum(value == text for value in why.values()):4} listed: {text}")
+        web.log(f"  {sum(value == text for value in why.values()):4} listed: {text}")
     for name, (_, text) in BODIES.items():
-        web.say(f"       {name}, body matched by pattern: {text}")
+        web.log(f"       {name}, body matched by pattern: {text}")
     for name in wrong:
-        web.say(f"DIFFERS {name}: {'; '.join(web.differences[name])}")
+        web.log(f"DIFFERS {name}: {'; '.join(web.differences[name])}")
     for name in lost:
-        web.say(f"NEITHER compared nor listed: {name}")
+        web.log(f"NEITHER compared nor listed: {name}")
     return not (wrong or lost)
 
 
-def run(machines: Sequence[Machine], debs: Sequence[str], say: Callable[[str], None], quick: bool = False) -> bool:
+def run(machines: Sequence[Machine], debs: Sequence[str], log: Callable[[str], None], quick: bool = False) -> bool:
     """Run all situations, or with `quick` all but the slow ones. Failing to set one up fails the run."""
-    web = Web(machines, debs, say)
+    web = Web(machines, debs, log)
     began = time.monotonic()
     for title, situation in SITUATIONS if quick else SITUATIONS + LONG:
-        say(f"{time.monotonic() - began:5.0f} s  {title}")
+        log(f"{time.monotonic() - began:5.0f} s  {title}")
         try:
             situation(web)
         except (SituationError, DriverError, OSError) as error:
-            say(f"  FAILED to set up '{title}': {error}")
+            log(f"  FAILED to set up '{title}': {error}")
             report(web)
             return False
     return report(web)

@@ -22,7 +22,7 @@ TERM = {"one.zone.replicate": 2, "one.zone.voterequest": 0}
 
 
 @dataclass(frozen=True)
-class Heard:
+class ReceivedCall:
     """A received call, without its session secret."""
 
     method: str
@@ -34,32 +34,34 @@ class Listener:
     """The listener's URL and the calls that it has received."""
 
     url: str
-    heard: list[Heard] = field(default_factory=list)
+    received: list[ReceivedCall] = field(default_factory=list)
 
-    def first(self, recording: Recording, statement: str | None = None) -> Heard | None:
+    def first(self, recording: Recording, statement: str | None = None) -> ReceivedCall | None:
         """Return the first call of the recorded method whose SQL starts with `statement`. "" selects a heartbeat."""
-        for call in list(self.heard):
-            said = call.arguments[-1][1]
-            fits = statement is None or (said.startswith(statement) if statement else not said)
+        for call in list(self.received):
+            sql = call.arguments[-1][1]
+            fits = statement is None or (sql.startswith(statement) if statement else not sql)
             if call.method == recording.method and fits:
                 return call
         return None
 
 
-def read_call(body: bytes) -> Heard:
+def read_call(body: bytes) -> ReceivedCall:
     root = ET.fromstring(body)
-    return Heard(root.findtext("methodName") or "", tuple(typed(v) for v in root.iterfind("params/param/value"))[1:])
+    return ReceivedCall(
+        root.findtext("methodName") or "", tuple(typed(v) for v in root.iterfind("params/param/value"))[1:]
+    )
 
 
 @contextmanager
 def listening(address: str) -> Iterator[Listener]:
     """Listen on a free port, and acknowledge every request."""
-    heard: list[Heard] = []
+    received: list[ReceivedCall] = []
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             call = read_call(self.rfile.read(int(self.headers["Content-Length"])))
-            heard.append(call)
+            received.append(call)
             body = ANSWER.format(term=call.arguments[TERM.get(call.method, 0)][1]).encode()
             self.send_response(200)
             self.send_header("Content-Type", "text/xml")
@@ -74,15 +76,15 @@ def listening(address: str) -> Iterator[Listener]:
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.1}, daemon=True)
         thread.start()
         try:
-            yield Listener(f"http://{address}:{server.server_address[1]}/RPC2", heard)
+            yield Listener(f"http://{address}:{server.server_address[1]}/RPC2", received)
         finally:
             server.shutdown()
             thread.join()
 
 
-def compare_call(recording: Recording, heard: Heard, bound: Mapping[str, str]) -> list[str]:
+def compare_call(recording: Recording, received: ReceivedCall, bound: Mapping[str, str]) -> list[str]:
     """Compare a request with its recording: types, the numbers 0 and -1, and the SQL with this zone's IDs."""
-    want, have = recording.arguments, heard.arguments
+    want, have = recording.arguments, received.arguments
     if [kind for kind, _ in want] != [kind for kind, _ in have]:
         return [f"types {[kind for kind, _ in want]} are {[kind for kind, _ in have]}"]
     differences = []

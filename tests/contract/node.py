@@ -26,7 +26,7 @@ class Node:
     def install(self, debs: Sequence[str]) -> None:
         quiet_install(self.machine, [*PACKAGES, *PROBES, *(f"/srv/one-repo/{deb}" for deb in debs)])
 
-    def welcome(self, front_end: Machine) -> None:
+    def authorize(self, front_end: Machine) -> None:
         """Authorize the front-end's oneadmin on the node, and give the front-end its host key and name."""
         key = front_end.run("cat /var/lib/one/.ssh/id_rsa.pub")
         self.machine.run(

@@ -51,7 +51,7 @@ class Runner:
     servers: Sequence[Machine]
     recordings: Mapping[str, Recording]
     timers: Timers
-    say: Callable[[str], None]
+    log: Callable[[str], None]
     gateway: str = ""
     node: Node | None = None
     differences: dict[str, list[str]] = field(default_factory=dict)
@@ -94,38 +94,40 @@ class Runner:
         sent = self.arguments(recording, ids) if arguments is None else arguments
         wait = timeout or (HANGS if recording.answer.failed == "hung" else ANSWER_TIMEOUT)
         answer = call(self.number(server).url, recording.method, recording.session, sent, wait)
-        self.judge(name, answer, ids, exact)
+        self.record_differences(name, answer, ids, exact)
         return answer
 
-    def judge(self, name: str, answer: Answer, bound: Mapping[str, str] | None = None, exact: bool = False) -> None:
+    def record_differences(
+        self, name: str, answer: Answer, bound: Mapping[str, str] | None = None, exact: bool = False
+    ) -> None:
         recording = self.recordings[name]
         if recording.answer is None:
             raise SituationError(f"{name} has no recorded response")
         found = compare(recording.method, recording.answer, answer, self.zone(bound or {}, exact))
         self.differences[name] = found
-        self.say(f"  {'differs' if found else 'equal  '}  {name}")
+        self.log(f"  {'differs' if found else 'equal  '}  {name}")
         for difference in found:
-            self.say(f"             {difference}")
+            self.log(f"             {difference}")
 
-    def ask(self, server: int, method: str, *arguments: Typed, timeout: float = ANSWER_TIMEOUT) -> Answer:
+    def call_unchecked(self, server: int, method: str, *arguments: Typed, timeout: float = ANSWER_TIMEOUT) -> Answer:
         """Make a setup call, whose response is not compared."""
         return call(self.number(server).url, f"one.{method}", SESSION, arguments, timeout)
 
-    def must(self, server: int, method: str, *arguments: Typed) -> str:
-        answer = self.ask(server, method, *arguments)
+    def call_or_fail(self, server: int, method: str, *arguments: Typed) -> str:
+        answer = self.call_unchecked(server, method, *arguments)
         if not answer.success:
             raise SituationError(f"{method} on ob{server}: {answer}")
         return answer.payload
 
     def raft(self, server: int) -> Raft | None:
-        answer = self.ask(server, "zone.raftstatus", timeout=3)
+        answer = self.call_unchecked(server, "zone.raftstatus", timeout=3)
         if not answer.success:
             return None
         found = dict(re.findall(r"<(\w+)>(-?\d+)</", answer.payload))
         names = ("SERVER_ID", "STATE", "TERM", "VOTEDFOR", "COMMIT", "LOG_INDEX", "LOG_TERM")
         return Raft(*(int(found[name]) for name in names))
 
-    def await_(self, what: str, true: Callable[[], bool], timeout: float) -> None:
+    def wait_until(self, what: str, true: Callable[[], bool], timeout: float) -> None:
         end = time.monotonic() + timeout
         while not true():
             if time.monotonic() > end:
@@ -139,7 +141,7 @@ class Runner:
 
     def await_state(self, server: int, state: int) -> None:
         names = {SOLO: "solo", CANDIDATE: "candidate", FOLLOWER: "follower", LEADER: "leader"}
-        self.await_(f"ob{server} is {names[state]}", lambda: self.in_state(server, state), self.timers.leader())
+        self.wait_until(f"ob{server} is {names[state]}", lambda: self.in_state(server, state), self.timers.leader())
 
     def leader(self, servers: Sequence[int]) -> int | None:
         """Return the only leader among these servers, provided that all others follow it in the same term."""
@@ -153,13 +155,13 @@ class Runner:
         return leaders[0] if len(leaders) == 1 and settled else None
 
     def await_leader(self, servers: Sequence[int]) -> int:
-        self.await_(f"one of {servers} leads", lambda: self.leader(servers) is not None, self.timers.leader())
+        self.wait_until(f"one of {servers} leads", lambda: self.leader(servers) is not None, self.timers.leader())
         found = self.leader(servers)
         if found is None:
             return self.await_leader(servers)
         return found
 
-    def level(self, servers: Sequence[int]) -> None:
+    def wait_until_in_sync(self, servers: Sequence[int]) -> None:
         """Wait until all servers have committed the same last record. A write makes a lagging follower catch up."""
 
         def same() -> bool:
@@ -171,14 +173,14 @@ class Runner:
         leader = self.await_leader(servers)
         if not same():
             self.write(leader)
-        self.await_(f"{servers} have the same log", same, self.timers.leader())
+        self.wait_until(f"{servers} have the same log", same, self.timers.leader())
 
     def write(self, server: int) -> None:
         """Create and delete a document, which advances the log and leaves nothing behind."""
-        made = self.must(server, "document.allocate", ("string", 'NAME = "harmless"'), ("int", "4200"))
-        self.must(server, "document.delete", ("int", made), ("boolean", "0"))
+        made = self.call_or_fail(server, "document.allocate", ("string", 'NAME = "harmless"'), ("int", "4200"))
+        self.call_or_fail(server, "document.delete", ("int", made), ("boolean", "0"))
 
-    def lead(self, wanted: int, servers: Sequence[int]) -> None:
+    def make_leader(self, wanted: int, servers: Sequence[int]) -> None:
         """Make `wanted` the leader, by stopping servers whose shorter timeouts would win the election."""
         for _ in range(6):
             leader = self.await_leader(servers)
@@ -200,497 +202,511 @@ class Runner:
             raise SituationError(f"ob{leader} does not report its term")
         follower = next(server for server in servers if server != leader)
         request = (("int", str(before.term + 1)), ("int", str(before.server_id)), ("i8", "1"), ("int", "1"))
-        self.ask(follower, "zone.voterequest", *request)
+        self.call_unchecked(follower, "zone.voterequest", *request)
 
         def newer() -> bool:
             found = self.leader(servers)
             raft = self.raft(found) if found else None
             return raft is not None and raft.term > before.term
 
-        self.await_("a new term has a leader", newer, self.timers.leader())
+        self.wait_until("a new term has a leader", newer, self.timers.leader())
 
     def settled(self, servers: Sequence[int]) -> None:
         """Wait until every server has committed its whole log."""
 
-        def heard() -> bool:
+        def all_committed() -> bool:
             found = [self.raft(server) for server in servers]
             return all(raft is not None and raft.commit == raft.index for raft in found)
 
-        self.await_(f"{servers} have committed their logs", heard, self.timers.leader())
+        self.wait_until(f"{servers} have committed their logs", all_committed, self.timers.leader())
 
     def new_term(self, leader: int, servers: Sequence[int]) -> None:
         """Make `leader` win a new election without a later write, so that its log ends in an older term."""
-        self.level(servers)
+        self.wait_until_in_sync(servers)
         if leader == 1:
             self.elect(servers)
         else:
-            self.lead(1, servers)
-        self.lead(leader, servers)
+            self.make_leader(1, servers)
+        self.make_leader(leader, servers)
         self.settled(servers)
 
 
-def solo(z: Runner) -> None:
+def solo(runner: Runner) -> None:
     """The first start: one server, with only its database configured."""
-    first = z.number(1)
-    each(z.servers, "fresh")
+    first = runner.number(1)
+    each(runner.servers, "fresh")
     first.configure(-1)
     first.start()
-    z.await_state(1, SOLO)
+    runner.await_state(1, SOLO)
     for name in ("zone.info", "zone.raftstatus"):
-        z.check(f"solo.{name}", exact=True)
+        runner.check(f"solo.{name}", exact=True)
     for name in ("zonepool.info", "system.version", "system.config", "user.info", "userpool.info", "grouppool.info"):
-        z.check(f"solo.{name}")
+        runner.check(f"solo.{name}")
     for name in ("datastorepool.info", "hostpool.info", "clusterpool.info"):
-        z.check(f"solo.{name}")
+        runner.check(f"solo.{name}")
     for name in ("bad-auth", "unknown-user", "unknown-method", "wrong-arity", "zone-not-found", "host-not-found"):
-        z.check(f"err.{name}")
-    z.check("solo.zone.resetserver.unknown")
-    z.check("solo.zone.addserver.first")
-    z.check("solo1.zone.info", exact=True)
-    z.check("solo1.zone.raftstatus", exact=True)
+        runner.check(f"err.{name}")
+    runner.check("solo.zone.resetserver.unknown")
+    runner.check("solo.zone.addserver.first")
+    runner.check("solo1.zone.info", exact=True)
+    runner.check("solo1.zone.raftstatus", exact=True)
     for name in ("bare-SERVER-xml", "wrong-zone", "duplicate-name"):
-        z.check(f"err.zone.addserver.{name}")
-    z.check("err.zone.delserver.unknown")
-    z.check("solo.zone.delserver.1")
-    z.check("solo.zone.resetserver.0")
+        runner.check(f"err.zone.addserver.{name}")
+    runner.check("err.zone.delserver.unknown")
+    runner.check("solo.zone.delserver.1")
+    runner.check("solo.zone.resetserver.0")
     # A new leader monitors its datastores and writes the results. Delete them, so that a new term has no write. The
     # test double neither monitors them nor implements this call.
     for datastore in ("2", "1", "0"):
-        gone = z.ask(1, "datastore.delete", ("int", datastore))
+        gone = runner.call_unchecked(1, "datastore.delete", ("int", datastore))
         if not gone.success and (gone.fault is None or gone.fault[0] != UNKNOWN_METHOD):
             raise SituationError(f"datastore {datastore} cannot be deleted: {gone}")
 
 
-def one(z: Runner) -> None:
+def one(runner: Runner) -> None:
     """A single server that leads its zone."""
-    first = z.number(1)
+    first = runner.number(1)
     first.stop()
     first.configure(0)
     first.start()
-    z.await_state(1, LEADER)
-    z.check("ha1.zone.info", exact=True)
-    z.check("ha1.zone.raftstatus.leader")
+    runner.await_state(1, LEADER)
+    runner.check("ha1.zone.info", exact=True)
+    runner.check("ha1.zone.raftstatus.leader")
 
 
-def two(z: Runner) -> None:
+def two(runner: Runner) -> None:
     """A second server is added but not started, so there is no quorum. It then joins from a dump."""
-    z.check("ha2.zone.addserver")
-    z.check("ha2.zone.info.second-not-started")
-    z.check("ha2.write-no-quorum.group.allocate")
-    z.check("ha2.read-no-quorum.hostpool")
-    join(z, 2, 1, z.number(1).dump())
-    z.await_leader([1, 2])
-    z.lead(1, [1, 2])
-    z.level([1, 2])
+    runner.check("ha2.zone.addserver")
+    runner.check("ha2.zone.info.second-not-started")
+    runner.check("ha2.write-no-quorum.group.allocate")
+    runner.check("ha2.read-no-quorum.hostpool")
+    join(runner, 2, 1, runner.number(1).dump())
+    runner.await_leader([1, 2])
+    runner.make_leader(1, [1, 2])
+    runner.wait_until_in_sync([1, 2])
 
 
-def join(z: Runner, server: int, server_id: int, dump: bytes) -> None:
+def join(runner: Runner, server: int, server_id: int, dump: bytes) -> None:
     """Load a dump and the first server's credentials on a server, set its ID, and start it."""
-    machine = z.number(server)
+    machine = runner.number(server)
     machine.stop()
     machine.restore(dump)
-    machine.take_keys(z.number(1).keys())
+    machine.take_keys(runner.number(1).keys())
     machine.configure(server_id)
     machine.start()
 
 
-def three(z: Runner) -> None:
+def three(runner: Runner) -> None:
     """The third server joins from a dump taken before it was added, so it stays one record behind."""
-    z.write(1)
-    z.level([1, 2])
-    dump = z.number(1).dump()
-    endpoint = z.number(3).url
-    z.must(1, "zone.addserver", ("int", "0"), ("string", f'SERVER=[NAME="ob3",ENDPOINT="{endpoint}"]'))
-    z.check("ha3.zone.info.third-not-started")
-    join(z, 3, 2, dump)
-    z.await_leader([1, 2, 3])
-    z.check("ha3.zone.info.from-leader-ob1")
-    z.check("ha3.zone.info.from-follower-ob2")
-    z.check("ha3.zone.info.from-follower-ob3")
-    z.lead(1, [1, 2, 3])
-    z.write(1)
-    z.settled([1, 2, 3])
-    z.check("ha3.zone.raftstatus.leader-ob1")
-    z.check("ha3.zone.raftstatus.follower-ob2")
-    z.check("ha3.zone.raftstatus.follower-ob3")
-    z.check("ha3.zonepool.info")
-    z.check("ha3.user.info")
-    z.check("ha3.system.config")
-    z.check("ha3.system.config.follower")
-    z.check("follower.system.version")
-    z.check("ha3.follower.resetserver")
+    runner.write(1)
+    runner.wait_until_in_sync([1, 2])
+    dump = runner.number(1).dump()
+    endpoint = runner.number(3).url
+    runner.call_or_fail(1, "zone.addserver", ("int", "0"), ("string", f'SERVER=[NAME="ob3",ENDPOINT="{endpoint}"]'))
+    runner.check("ha3.zone.info.third-not-started")
+    join(runner, 3, 2, dump)
+    runner.await_leader([1, 2, 3])
+    runner.check("ha3.zone.info.from-leader-ob1")
+    runner.check("ha3.zone.info.from-follower-ob2")
+    runner.check("ha3.zone.info.from-follower-ob3")
+    runner.make_leader(1, [1, 2, 3])
+    runner.write(1)
+    runner.settled([1, 2, 3])
+    runner.check("ha3.zone.raftstatus.leader-ob1")
+    runner.check("ha3.zone.raftstatus.follower-ob2")
+    runner.check("ha3.zone.raftstatus.follower-ob3")
+    runner.check("ha3.zonepool.info")
+    runner.check("ha3.user.info")
+    runner.check("ha3.system.config")
+    runner.check("ha3.system.config.follower")
+    runner.check("follower.system.version")
+    runner.check("ha3.follower.resetserver")
 
 
-def new_id(z: Runner, name: str, at: int | None = None, **more: Mapping[str, str]) -> dict[str, str]:
+def new_id(runner: Runner, name: str, at: int | None = None, **more: Mapping[str, str]) -> dict[str, str]:
     """Replay an allocate call, and return a mapping from the recorded ID to this zone's."""
-    recording = z.recordings[name]
+    recording = runner.recordings[name]
     wanted = recording.answer.payload if recording.answer else ""
     server = at or recording.server or 1
     bound = dict(more.get("bound", {}))
-    answer = call(z.number(server).url, recording.method, recording.session, z.arguments(recording, bound), 15)
+    answer = call(
+        runner.number(server).url, recording.method, recording.session, runner.arguments(recording, bound), 15
+    )
     got = answer.payload if answer.success else wanted
-    z.judge(name, answer, {wanted: got})
+    runner.record_differences(name, answer, {wanted: got})
     return {wanted: got}
 
 
-def calls(z: Runner) -> None:
+def calls(runner: Runner) -> None:
     """Users, groups and documents on a healthy zone. Calls recorded at the virtual IP go to the leader."""
-    z.level([1, 2, 3])
-    new_id(z, "ha3.follower-write.group.allocate", 2)
-    group = new_id(z, "ha3.group.allocate", 1)
-    z.check("err.group.allocate.duplicate", 1, bound=group)
-    z.check("err.group.allocate.empty", 1)
-    z.check("ha3.group.info", 1, bound=group)
-    z.check("ha3.group.update", 1, bound=group)
-    z.check("ha3.group.delete", 1, bound=group)
-    z.check("err.group.delete.again", 1, bound=group)
+    runner.wait_until_in_sync([1, 2, 3])
+    new_id(runner, "ha3.follower-write.group.allocate", 2)
+    group = new_id(runner, "ha3.group.allocate", 1)
+    runner.check("err.group.allocate.duplicate", 1, bound=group)
+    runner.check("err.group.allocate.empty", 1)
+    runner.check("ha3.group.info", 1, bound=group)
+    runner.check("ha3.group.update", 1, bound=group)
+    runner.check("ha3.group.delete", 1, bound=group)
+    runner.check("err.group.delete.again", 1, bound=group)
 
-    token = token_password(z)
-    z.check("ha3.user.update.merge", 1)
-    z.check("ha3.user.info.after-update", 1)
-    z.check("ha3-accepted.user.update.syntax", 1)
-    z.must(1, "user.update", ("int", "0"), ("string", f'TOKEN_PASSWORD="{token}"'), ("int", "0"))
-    user = new_id(z, "ha3.user.allocate", 1)
-    z.check("err.user.allocate.duplicate", 1, bound=user)
-    z.check("ha3.user.update.replace", 1, bound=user)
-    z.check("ha3.user.info.probeuser", 1, bound=user)
-    z.check("ha3.user.delete", 1, bound=user)
-    z.check("err.user.update.not-found", 1)
+    token = token_password(runner)
+    runner.check("ha3.user.update.merge", 1)
+    runner.check("ha3.user.info.after-update", 1)
+    runner.check("ha3-accepted.user.update.syntax", 1)
+    runner.call_or_fail(1, "user.update", ("int", "0"), ("string", f'TOKEN_PASSWORD="{token}"'), ("int", "0"))
+    user = new_id(runner, "ha3.user.allocate", 1)
+    runner.check("err.user.allocate.duplicate", 1, bound=user)
+    runner.check("ha3.user.update.replace", 1, bound=user)
+    runner.check("ha3.user.info.probeuser", 1, bound=user)
+    runner.check("ha3.user.delete", 1, bound=user)
+    runner.check("err.user.update.not-found", 1)
 
-    passwords(z)
-    z.check("ha3.cluster.update.nothing")
-    z.check("err.cluster.update.not-found")
+    passwords(runner)
+    runner.check("ha3.cluster.update.nothing")
+    runner.check("err.cluster.update.not-found")
 
-    document = new_id(z, "ha3.document.allocate", 1)
-    z.check("ha3.document.info", 1, bound=document)
-    z.check("ha3.document.update", 1, bound=document)
-    z.check("ha3.document.info.updated", 1, bound=document)
-    z.check("ha3.document.rename", 1, bound=document)
-    z.check("ha3.document.lock", 1, bound=document)
-    z.check("ha3.document.unlock", 1, bound=document)
-    z.check("ha3.documentpool.info", 1, bound=document)
+    document = new_id(runner, "ha3.document.allocate", 1)
+    runner.check("ha3.document.info", 1, bound=document)
+    runner.check("ha3.document.update", 1, bound=document)
+    runner.check("ha3.document.info.updated", 1, bound=document)
+    runner.check("ha3.document.rename", 1, bound=document)
+    runner.check("ha3.document.lock", 1, bound=document)
+    runner.check("ha3.document.unlock", 1, bound=document)
+    runner.check("ha3.documentpool.info", 1, bound=document)
     made = [
-        new_id(z, "ha3-accepted.document.allocate.no-name", 1),
-        new_id(z, "ha3-accepted.document.allocate.same-name", 1),
-        new_id(z, "ha3-accepted.document.allocate.syntax", 1),
-        new_id(z, "ha3.follower-write.document.allocate", 2),
+        new_id(runner, "ha3-accepted.document.allocate.no-name", 1),
+        new_id(runner, "ha3-accepted.document.allocate.same-name", 1),
+        new_id(runner, "ha3-accepted.document.allocate.syntax", 1),
+        new_id(runner, "ha3.follower-write.document.allocate", 2),
     ]
-    z.check("ha3.document.delete", 1, bound=document)
-    z.check("err.document.info.deleted", 1, bound=document)
-    z.check("err.document.delete.again", 1, bound=document)
-    z.check("err.document.info.not-found", 1)
+    runner.check("ha3.document.delete", 1, bound=document)
+    runner.check("err.document.info.deleted", 1, bound=document)
+    runner.check("err.document.delete.again", 1, bound=document)
+    runner.check("err.document.info.not-found", 1)
     for ids in made:
         for number in ids.values():
-            z.must(1, "document.delete", ("int", number), ("boolean", "0"))
-    z.level([1, 2, 3])
-    z.check("ha3.zone.raftstatus.after-writes", 1)
+            runner.call_or_fail(1, "document.delete", ("int", number), ("boolean", "0"))
+    runner.wait_until_in_sync([1, 2, 3])
+    runner.check("ha3.zone.raftstatus.after-writes", 1)
 
 
-def passwords(z: Runner) -> None:
+def passwords(runner: Runner) -> None:
     """A user's login token and passwords: a new password invalidates the token and the old password."""
-    user = new_id(z, "ha3-passwd.user.allocate")
-    z.check("ha3-passwd.old.before")
+    user = new_id(runner, "ha3-passwd.user.allocate")
+    runner.check("ha3-passwd.old.before")
     for name in ("user.passwd.space", "user.passwd.empty", "user.passwd.not-found", "user.login.other-group"):
-        z.check(f"err.{name}", bound=user)
-    z.check("err.user.login.unknown")
+        runner.check(f"err.{name}", bound=user)
+    runner.check("err.user.login.unknown")
     for name in ("user.login", "token", "user.passwd", "old.leader", "token.after", "new.leader", "user.delete"):
-        z.check(f"ha3-passwd.{name}", bound=user)
+        runner.check(f"ha3-passwd.{name}", bound=user)
 
 
-def token_password(z: Runner) -> str:
-    found = re.search(r"<TOKEN_PASSWORD><!\[CDATA\[(.*?)\]\]>", z.must(1, "user.info", ("int", "0"), ("boolean", "0")))
+def token_password(runner: Runner) -> str:
+    found = re.search(
+        r"<TOKEN_PASSWORD><!\[CDATA\[(.*?)\]\]>", runner.call_or_fail(1, "user.info", ("int", "0"), ("boolean", "0"))
+    )
     if found is None:
         raise SituationError("oneadmin has no TOKEN_PASSWORD")
     return found[1]
 
 
-def down(z: Runner) -> None:
+def down(runner: Runner) -> None:
     """One server down, then two, then a restart of the remaining one."""
-    z.new_term(1, [1, 2, 3])
-    z.number(3).stop()
-    z.check("ha3-down1.zone.info")
-    z.check("ha3-down1.zone.raftstatus.leader")
-    z.check("ha3-down1.zone.raftstatus.follower")
-    z.check("ha3-down1.zone.raftstatus.down")
-    new_id(z, "ha3-down1.write")
-    z.level([1, 2])
-    z.number(2).stop()
-    z.check("ha3-down2.zone.raftstatus.leader-alone")
-    z.check("ha3-down2.write")
-    z.number(1).stop()
-    z.number(1).start()
-    z.await_state(1, CANDIDATE)
-    z.check("ha3-noleader.zone.raftstatus")
-    z.check("ha3-noleader.zone.info")
-    z.check("ha3-noleader.user.info")
-    z.check("ha3-noleader.system.version")
-    z.check("ha3-noleader.write")
-    z.number(2).start()
-    z.number(3).start()
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
-    z.level([1, 2, 3])
+    runner.new_term(1, [1, 2, 3])
+    runner.number(3).stop()
+    runner.check("ha3-down1.zone.info")
+    runner.check("ha3-down1.zone.raftstatus.leader")
+    runner.check("ha3-down1.zone.raftstatus.follower")
+    runner.check("ha3-down1.zone.raftstatus.down")
+    new_id(runner, "ha3-down1.write")
+    runner.wait_until_in_sync([1, 2])
+    runner.number(2).stop()
+    runner.check("ha3-down2.zone.raftstatus.leader-alone")
+    runner.check("ha3-down2.write")
+    runner.number(1).stop()
+    runner.number(1).start()
+    runner.await_state(1, CANDIDATE)
+    runner.check("ha3-noleader.zone.raftstatus")
+    runner.check("ha3-noleader.zone.info")
+    runner.check("ha3-noleader.user.info")
+    runner.check("ha3-noleader.system.version")
+    runner.check("ha3-noleader.write")
+    runner.number(2).start()
+    runner.number(3).start()
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
+    runner.wait_until_in_sync([1, 2, 3])
 
 
-def wrong_id(z: Runner) -> None:
+def wrong_id(runner: Runner) -> None:
     """A server with the wrong ID either looks healthy, or runs solo and diverges."""
-    third = z.number(3)
+    third = runner.number(3)
     for server_id in (7, 1):
-        follow_as(z, server_id)
-        z.check(f"mismatch-server-id.{server_id}.raftstatus")
-        new_id(z, f"mismatch-server-id.{server_id}.write")
-        z.level([1, 2, 3])
+        follow_as(runner, server_id)
+        runner.check(f"mismatch-server-id.{server_id}.raftstatus")
+        new_id(runner, f"mismatch-server-id.{server_id}.write")
+        runner.wait_until_in_sync([1, 2, 3])
     third.stop()
-    z.check("mismatch-server-id.-1.write")
+    runner.check("mismatch-server-id.-1.write")
     third.configure(-1)
     third.start()
-    z.await_state(3, SOLO)
-    z.check("mismatch-server-id.-1.raftstatus")
-    new_id(z, "mismatch-server-id.-1.write-on-solo")
-    new_id(z, "mismatch-server-id.-1.write-on-leader")
-    rebuild(z, 3, 2, 1)
+    runner.await_state(3, SOLO)
+    runner.check("mismatch-server-id.-1.raftstatus")
+    new_id(runner, "mismatch-server-id.-1.write-on-solo")
+    new_id(runner, "mismatch-server-id.-1.write-on-leader")
+    rebuild(runner, 3, 2, 1)
 
 
-def follow_as(z: Runner, server_id: int) -> None:
+def follow_as(runner: Runner, server_id: int) -> None:
     """Make the third server follow the first under another ID. Retry if an election gives two leaders in one term."""
-    third = z.number(3)
-    z.level([1, 2, 3])
+    third = runner.number(3)
+    runner.wait_until_in_sync([1, 2, 3])
     for attempt in range(3):
         third.stop()
         if server_id == 7:
-            z.new_term(1, [1, 2])
+            runner.new_term(1, [1, 2])
         else:
-            z.lead(1, [1, 2])
+            runner.make_leader(1, [1, 2])
         third.configure(server_id)
         third.start()
         try:
-            z.await_(f"ob3 follows as {server_id}", lambda: committed(z, 3) and follows(z, 3, 1), z.timers.leader())
+            runner.wait_until(
+                f"ob3 follows as {server_id}",
+                lambda: committed(runner, 3) and follows(runner, 3, 1),
+                runner.timers.leader(),
+            )
             return
         except SituationError:
             if attempt == 2:
                 raise
 
 
-def follows(z: Runner, server: int, leader: int) -> bool:
-    mine, its = z.raft(server), z.raft(leader)
+def follows(runner: Runner, server: int, leader: int) -> bool:
+    mine, its = runner.raft(server), runner.raft(leader)
     if mine is None or its is None:
         return False
     return (mine.state, its.state) == (FOLLOWER, LEADER) and mine.term == its.term
 
 
-def committed(z: Runner, server: int) -> bool:
-    raft = z.raft(server)
+def committed(runner: Runner, server: int) -> bool:
+    raft = runner.raft(server)
     return raft is not None and raft.commit == raft.index
 
 
-def rebuild(z: Runner, server: int, server_id: int, leader: int) -> None:
+def rebuild(runner: Runner, server: int, server_id: int, leader: int) -> None:
     """Rebuild a server from the leader's database."""
-    join(z, server, server_id, z.number(leader).dump())
-    z.await_leader([1, 2, 3])
-    z.level([1, 2, 3])
+    join(runner, server, server_id, runner.number(leader).dump())
+    runner.await_leader([1, 2, 3])
+    runner.wait_until_in_sync([1, 2, 3])
 
 
-def wrong_credentials(z: Runner) -> None:
+def wrong_credentials(runner: Runner) -> None:
     """A follower with a different one_auth: the zone works, but that server's local clients do not."""
-    third = z.number(3)
+    third = runner.number(3)
     third.stop()
     third.credentials("another-password")
     third.start()
-    z.await_leader([1, 2, 3])
-    z.check("mismatch-one_auth.raftstatus-bad-pw")
-    z.level([1, 2, 3])
-    z.check("mismatch-one_auth.raftstatus-good-pw")
-    new_id(z, "mismatch-one_auth.write-leader")
-    new_id(z, "mismatch-one_auth.write-follower")
+    runner.await_leader([1, 2, 3])
+    runner.check("mismatch-one_auth.raftstatus-bad-pw")
+    runner.wait_until_in_sync([1, 2, 3])
+    runner.check("mismatch-one_auth.raftstatus-good-pw")
+    new_id(runner, "mismatch-one_auth.write-leader")
+    new_id(runner, "mismatch-one_auth.write-follower")
     third.stop()
     third.credentials(SESSION.partition(":")[2])
     third.start()
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
 
 
 @contextmanager
-def away(z: Runner, server: int) -> Iterator[None]:
+def partitioned(runner: Runner, server: int) -> Iterator[None]:
     """Partition a server from its peers, while the test can still reach it."""
-    peers = [machine.address for machine in z.servers if machine.number != server]
-    z.number(server).cut(*peers)
+    peers = [machine.address for machine in runner.servers if machine.number != server]
+    runner.number(server).cut(*peers)
     try:
         yield
     finally:
-        z.number(server).heal(*peers)
+        runner.number(server).heal(*peers)
 
 
-def cut_leader(z: Runner) -> None:
+def cut_leader(runner: Runner) -> None:
     """The leader is partitioned with pending writes, another server takes over, and the old leader rejoins."""
-    before = {"247": z.must(1, "document.allocate", ("string", 'NAME = "before-cut"'), ("int", "4200"))}
-    z.level([1, 2, 3])
-    z.check("ha3-cut.raftstatus.before.leader", 1)
+    before = {"247": runner.call_or_fail(1, "document.allocate", ("string", 'NAME = "before-cut"'), ("int", "4200"))}
+    runner.wait_until_in_sync([1, 2, 3])
+    runner.check("ha3-cut.raftstatus.before.leader", 1)
     pending: dict[str, Answer] = {}
 
     def hang(name: str) -> None:
-        recording = z.recordings[name]
-        pending[name] = call(z.number(1).url, recording.method, SESSION, z.arguments(recording, {}), 90)
+        recording = runner.recordings[name]
+        pending[name] = call(runner.number(1).url, recording.method, SESSION, runner.arguments(recording, {}), 90)
 
     names = [f"ha3-cut.pending-write.{number}" for number in range(3)]
     threads = [threading.Thread(target=hang, args=(name,)) for name in names]
-    with away(z, 1):
+    with partitioned(runner, 1):
         for thread in threads:
             thread.start()
-        z.await_("the partitioned leader has an uncommitted record", lambda: pending_record(z, 1), 10)
-        z.await_leader([2, 3])
-        z.lead(2, [2, 3])
-        z.check("ha3-cut.raftstatus.cut.ex-leader", 1)
-        z.check("ha3-cut.raftstatus.cut.new-leader", 2)
-        z.check("ha3-cut.zone.info.cut.ex-leader", 1)
+        runner.wait_until("the partitioned leader has an uncommitted record", lambda: pending_record(runner, 1), 10)
+        runner.await_leader([2, 3])
+        runner.make_leader(2, [2, 3])
+        runner.check("ha3-cut.raftstatus.cut.ex-leader", 1)
+        runner.check("ha3-cut.raftstatus.cut.new-leader", 2)
+        runner.check("ha3-cut.zone.info.cut.ex-leader", 1)
         made = dict(before)
         for number in range(4):
-            made |= new_id(z, f"ha3-cut.write-new-leader.{number}", 2)
+            made |= new_id(runner, f"ha3-cut.write-new-leader.{number}", 2)
     for thread in threads:
         thread.join()
     for name in names:
-        z.judge(name, pending[name])
-    z.await_leader([1, 2, 3])
-    z.lead(2, [1, 2, 3])
-    z.level([1, 2, 3])
+        runner.record_differences(name, pending[name])
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(2, [1, 2, 3])
+    runner.wait_until_in_sync([1, 2, 3])
     for server in (1, 2, 3):
-        z.check(f"ha3-cut.raftstatus.returned.fe{server}", server)
-        z.check(f"ha3-cut.documentpool.info.returned.fe{server}", server, bound=made)
-    z.check("ha3-cut.zone.info.returned", 1)
-    new_id(z, "ha3-cut.write-after-return", 2)
+        runner.check(f"ha3-cut.raftstatus.returned.fe{server}", server)
+        runner.check(f"ha3-cut.documentpool.info.returned.fe{server}", server, bound=made)
+    runner.check("ha3-cut.zone.info.returned", 1)
+    new_id(runner, "ha3-cut.write-after-return", 2)
 
 
-def pending_record(z: Runner, server: int) -> bool:
-    raft = z.raft(server)
+def pending_record(runner: Runner, server: int) -> bool:
+    raft = runner.raft(server)
     return raft is not None and raft.state == LEADER and raft.index > raft.commit
 
 
-def lag(z: Runner) -> None:
+def lag(runner: Runner) -> None:
     """A follower is partitioned, requests votes without success, and rejoins."""
-    z.new_term(1, [1, 2, 3])
-    with away(z, 3):
-        z.await_state(3, CANDIDATE)
-        z.check("ha3-lag.raftstatus.cut.follower", 3)
-        z.write(1)
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
-    z.write(1)
-    z.level([1, 2, 3])
+    runner.new_term(1, [1, 2, 3])
+    with partitioned(runner, 3):
+        runner.await_state(3, CANDIDATE)
+        runner.check("ha3-lag.raftstatus.cut.follower", 3)
+        runner.write(1)
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
+    runner.write(1)
+    runner.wait_until_in_sync([1, 2, 3])
     for server in (1, 2, 3):
-        z.check(f"ha3-lag.raftstatus.end.fe{server}", server)
+        runner.check(f"ha3-lag.raftstatus.end.fe{server}", server)
 
 
-def out_of_window(z: Runner) -> None:
+def out_of_window(runner: Runner) -> None:
     """A follower's next record is purged from all other logs. The follower is rebuilt from a dump and reset."""
-    z.level([1, 2, 3])
-    z.number(3).stop()
+    runner.wait_until_in_sync([1, 2, 3])
+    runner.number(3).stop()
     for _ in range(3):
-        z.write(2)
-    z.level([1, 2])
-    last = z.raft(2)
+        runner.write(2)
+    runner.wait_until_in_sync([1, 2])
+    last = runner.raft(2)
     if last is None:
         raise SituationError("ob2 does not report its last log index")
     for server in (1, 2):
         # Simulate oned's own purge with a retention of two records.
-        z.number(server).sql(f"DELETE FROM logdb WHERE log_index >= 0 AND log_index < {last.index - 1}", "opennebula")
-    z.elect([1, 2])
-    z.number(3).start()
-    z.await_leader([1, 2, 3])
-    z.await_("ob3 has committed its log", lambda: committed(z, 3), z.timers.leader())
-    new_id(z, "ha3-out-of-window.write-via-stale")
-    z.check("ha3-out-of-window.raftstatus.follower")
-    join(z, 3, 2, z.number(2).dump())
-    z.await_leader([1, 2, 3])
-    new_id(z, "ha3-recovered-before-reset.write")
-    z.check("ha3-recovered.resetserver")
-    new_id(z, "ha3-after-reset.write")
-    z.check("ha3.resetserver.unknown")
-    z.level([1, 2, 3])
+        runner.number(server).sql(
+            f"DELETE FROM logdb WHERE log_index >= 0 AND log_index < {last.index - 1}", "opennebula"
+        )
+    runner.elect([1, 2])
+    runner.number(3).start()
+    runner.await_leader([1, 2, 3])
+    runner.wait_until("ob3 has committed its log", lambda: committed(runner, 3), runner.timers.leader())
+    new_id(runner, "ha3-out-of-window.write-via-stale")
+    runner.check("ha3-out-of-window.raftstatus.follower")
+    join(runner, 3, 2, runner.number(2).dump())
+    runner.await_leader([1, 2, 3])
+    new_id(runner, "ha3-recovered-before-reset.write")
+    runner.check("ha3-recovered.resetserver")
+    new_id(runner, "ha3-after-reset.write")
+    runner.check("ha3.resetserver.unknown")
+    runner.wait_until_in_sync([1, 2, 3])
 
 
-def deleted(z: Runner) -> None:
+def deleted(runner: Runner) -> None:
     """A server is removed through a follower and re-added. Then the leader removes itself and rejoins with a new ID."""
-    z.new_term(2, [1, 2, 3])
-    z.check("ha3.zone.delserver.via-follower")
-    z.await_("ob1 no longer lists ob3", lambda: "ob3" not in z.must(1, "zone.info", ("int", "0"), ("boolean", "0")), 10)
-    z.check("ha3-deleted.raftstatus.removed-server")
-    z.check("ha3-deleted.zone.info.leader")
-    z.check("ha3-deleted.zone.info.removed-server")
-    z.await_state(3, CANDIDATE)
-    z.check("ha3-deleted.write-on-removed")
-    z.number(3).stop()
-    z.await_leader([1, 2])
-    z.check("ha3.zone.addserver.readd")
-    z.number(3).start()
-    z.await_leader([1, 2, 3])
-    z.lead(2, [1, 2, 3])
-    z.level([1, 2, 3])
+    runner.new_term(2, [1, 2, 3])
+    runner.check("ha3.zone.delserver.via-follower")
+    runner.wait_until(
+        "ob1 no longer lists ob3",
+        lambda: "ob3" not in runner.call_or_fail(1, "zone.info", ("int", "0"), ("boolean", "0")),
+        10,
+    )
+    runner.check("ha3-deleted.raftstatus.removed-server")
+    runner.check("ha3-deleted.zone.info.leader")
+    runner.check("ha3-deleted.zone.info.removed-server")
+    runner.await_state(3, CANDIDATE)
+    runner.check("ha3-deleted.write-on-removed")
+    runner.number(3).stop()
+    runner.await_leader([1, 2])
+    runner.check("ha3.zone.addserver.readd")
+    runner.number(3).start()
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(2, [1, 2, 3])
+    runner.wait_until_in_sync([1, 2, 3])
 
-    z.check("ha3.zone.delserver.leader-itself")
-    z.write(2)
-    z.settled([1, 2, 3])
+    runner.check("ha3.zone.delserver.leader-itself")
+    runner.write(2)
+    runner.settled([1, 2, 3])
     for server in (1, 2, 3):
-        z.check(f"ha3-leader-deleted.raftstatus.ob{server}")
-    z.number(2).stop()
-    z.await_leader([1, 3])
-    z.lead(1, [1, 3])
-    z.check("ha3.zone.addserver.readd-new-id")
-    z.check("ha3.zone.info.readd-new-id")
-    z.number(2).configure(3)
-    z.number(2).start()
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
-    new_id(z, "ha3.ids-0-2-3.write")
-    z.level([1, 2, 3])
+        runner.check(f"ha3-leader-deleted.raftstatus.ob{server}")
+    runner.number(2).stop()
+    runner.await_leader([1, 3])
+    runner.make_leader(1, [1, 3])
+    runner.check("ha3.zone.addserver.readd-new-id")
+    runner.check("ha3.zone.info.readd-new-id")
+    runner.number(2).configure(3)
+    runner.number(2).start()
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
+    new_id(runner, "ha3.ids-0-2-3.write")
+    runner.wait_until_in_sync([1, 2, 3])
 
 
-def administration(z: Runner) -> None:
+def administration(runner: Runner) -> None:
     """The zone is disabled, renamed, and given a virtual IP as its endpoint."""
-    z.check("ha3.zone.enable-false")
-    z.check("ha3-disabled.write")
-    z.check("ha3-disabled.zone.info")
-    z.check("ha3.zone.enable-true")
-    z.check("ha3.zone.rename")
-    z.check("ha3.zone.update.endpoint-vip")
-    z.check("ha3.zone.info.vip-endpoint")
-    z.check("ha3.zone.rename.back")
+    runner.check("ha3.zone.enable-false")
+    runner.check("ha3-disabled.write")
+    runner.check("ha3-disabled.zone.info")
+    runner.check("ha3.zone.enable-true")
+    runner.check("ha3.zone.rename")
+    runner.check("ha3.zone.update.endpoint-vip")
+    runner.check("ha3.zone.info.vip-endpoint")
+    runner.check("ha3.zone.rename.back")
 
 
-def wire(z: Runner) -> None:
+def raft_calls(runner: Runner) -> None:
     """Raft calls between servers, sent by the test. Those that disturb the zone come last."""
     leader, follower, other = 1, 2, 3
-    z.lead(leader, [1, 2, 3])
-    z.write(leader)
-    z.level([1, 2, 3])
-    now = z.raft(leader)
+    runner.make_leader(leader, [1, 2, 3])
+    runner.write(leader)
+    runner.wait_until_in_sync([1, 2, 3])
+    now = runner.raft(leader)
     if now is None:
         raise SituationError("ob1 does not report its term")
     term, index = now.term, now.index
     recorded = {"21": str(term), "17": str(term), "20": str(term), "16": str(term)}
     low = {"21": str(term)}
-    z.check("raft.voterequest.by-hand.lower-term", follower, bound=low)
-    z.check("raft.voterequest.by-hand.to-leader-lower-term", leader, bound=low)
-    z.check("raft.voterequest.by-hand.wrong-arity", follower)
-    z.check("raft.voterequest.by-hand.i4-log-index", follower)
-    z.check("raft.voterequest.by-hand.wrong-secret", follower)
-    z.check("raft.replicate.by-hand.lower-term", follower, bound=low)
-    z.check("raft.replicate.by-hand.server-id-not-in-zone.lower-term", follower, bound=low)
-    z.check("raft.replicate.by-hand.to-leader-lower-term", leader, bound=low)
-    z.check("raft.replicate.by-hand.wrong-secret", follower)
-    z.check("raft.fedreplicate.by-hand.standalone", follower)
+    runner.check("raft.voterequest.by-hand.lower-term", follower, bound=low)
+    runner.check("raft.voterequest.by-hand.to-leader-lower-term", leader, bound=low)
+    runner.check("raft.voterequest.by-hand.wrong-arity", follower)
+    runner.check("raft.voterequest.by-hand.i4-log-index", follower)
+    runner.check("raft.voterequest.by-hand.wrong-secret", follower)
+    runner.check("raft.replicate.by-hand.lower-term", follower, bound=low)
+    runner.check("raft.replicate.by-hand.server-id-not-in-zone.lower-term", follower, bound=low)
+    runner.check("raft.replicate.by-hand.to-leader-lower-term", leader, bound=low)
+    runner.check("raft.replicate.by-hand.wrong-secret", follower)
+    runner.check("raft.fedreplicate.by-hand.standalone", follower)
 
     def replicate(name: str, server: int, *, at: int, before: int, age: int = 0) -> None:
         """Replay the call with this zone's numbers. `before` is the term claimed for the preceding record."""
         mine = str(term - age)
-        sql = z.recordings[name].arguments[-1][1]
+        sql = runner.recordings[name].arguments[-1][1]
         entry, entry_term = (str(at), mine) if sql else ("0", "0")
         previous, previous_term = (str(at - 1), str(before)) if sql else ("0", "0")
-        kinds = [kind for kind, _ in z.recordings[name].arguments]
+        kinds = [kind for kind, _ in runner.recordings[name].arguments]
         # Use a harmless statement, because the recorded one depends on the recorded zone's data.
         statement = "REPLACE INTO pool_control (tablename, last_oid) VALUES ('contract', 1)" if sql else ""
         values = [str(now.server_id), str(index), mine, entry, entry_term, previous, previous_term, "-1", statement]
         numbers = dict(recorded) if not age else {"16": mine, "17": str(term)}
         arguments = tuple(zip(kinds, values, strict=True))
-        z.check(name, server, arguments=arguments, bound=numbers)
+        runner.check(name, server, arguments=arguments, bound=numbers)
 
     replicate("raft.replicate.heartbeat.ok", follower, at=0, before=0)
     replicate("raft.replicate.heartbeat.leader-term-n-is-outdated-n", other, at=0, before=0, age=1)
@@ -700,229 +716,231 @@ def wire(z: Runner) -> None:
     replicate("raft.replicate.record.ok", other, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.2", follower, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.3", other, at=index + 2, before=term)
-    z.write(leader)
-    z.level([1, 2, 3])
+    runner.write(leader)
+    runner.wait_until_in_sync([1, 2, 3])
 
-    votes(z)
+    votes(runner)
 
 
-def votes(z: Runner) -> None:
+def votes(runner: Runner) -> None:
     """Vote requests sent by the test. A granted vote or a higher term triggers a new election."""
     # A server that is down during an election has not voted in that term.
-    z.number(3).stop()
-    z.new_term(1, [1, 2])
-    z.number(3).start()
-    z.await_leader([1, 2, 3])
-    now, third = z.raft(1), z.raft(3)
+    runner.number(3).stop()
+    runner.new_term(1, [1, 2])
+    runner.number(3).start()
+    runner.await_leader([1, 2, 3])
+    now, third = runner.raft(1), runner.raft(3)
     if now is None or third is None:
         raise SituationError("the servers do not report their terms")
     term = now.term
-    candidate = str(z_id(z, 2))
-    sure = ("i8", "1000000000")
-    already = (("int", str(term)), ("int", candidate), sure, ("int", str(term)))
-    z.check("raft.voterequest.by-hand.same-term-already-led", 3, arguments=already, bound={"21": str(term)})
-    old = (("i4", str(term - 1)), ("i4", candidate), sure, ("i4", str(term)))
-    z.check("raft.voterequest.vote.candidate-s-term-is-outdated", 3, arguments=old, bound={"20": str(term)})
+    candidate = str(read_server_id(runner, 2))
+    high_index = ("i8", "1000000000")
+    already = (("int", str(term)), ("int", candidate), high_index, ("int", str(term)))
+    runner.check("raft.voterequest.by-hand.same-term-already-led", 3, arguments=already, bound={"21": str(term)})
+    old = (("i4", str(term - 1)), ("i4", candidate), high_index, ("i4", str(term)))
+    runner.check("raft.voterequest.vote.candidate-s-term-is-outdated", 3, arguments=old, bound={"20": str(term)})
     outdated = (("int", str(term + 1)), ("int", candidate), ("i8", "1"), ("int", "1"))
-    z.check("raft.voterequest.by-hand.higher-term-outdated-log", 2, arguments=outdated, bound={"21": str(term)})
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
-    now = z.raft(1)
+    runner.check("raft.voterequest.by-hand.higher-term-outdated-log", 2, arguments=outdated, bound={"21": str(term)})
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
+    now = runner.raft(1)
     if now is None:
         raise SituationError("ob1 does not report its term")
-    granted = (("i4", str(now.term + 1)), ("i4", candidate), sure, ("i4", str(now.term)))
-    z.check("raft.voterequest.vote.ok", 3, arguments=granted, bound={"16": str(now.term)})
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
+    granted = (("i4", str(now.term + 1)), ("i4", candidate), high_index, ("i4", str(now.term)))
+    runner.check("raft.voterequest.vote.ok", 3, arguments=granted, bound={"16": str(now.term)})
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
 
 
-def requests(z: Runner) -> None:
+def requests(runner: Runner) -> None:
     """Add a fourth, passive server that captures the requests of the others."""
-    with listening(z.gateway) as ear:
+    with listening(runner.gateway) as listener:
 
-        def hear(name: str, statement: str | None = None, bound: Mapping[str, str] | None = None) -> None:
-            recording = z.recordings[name]
-            z.await_(f"{name} is received", lambda: ear.first(recording, statement) is not None, z.timers.leader())
-            call = ear.first(recording, statement)
+        def expect_request(name: str, statement: str | None = None, bound: Mapping[str, str] | None = None) -> None:
+            recording = runner.recordings[name]
+            runner.wait_until(
+                f"{name} is received", lambda: listener.first(recording, statement) is not None, runner.timers.leader()
+            )
+            call = listener.first(recording, statement)
             found = compare_call(recording, call, bound or {}) if call else ["was not received"]
-            z.sent[name] = found
-            z.say(f"  {'differs' if found else 'equal  '}  sent {name}")
+            runner.sent[name] = found
+            runner.log(f"  {'differs' if found else 'equal  '}  sent {name}")
             for difference in found:
-                z.say(f"             {difference}")
+                runner.log(f"             {difference}")
 
-        server = ("string", f'SERVER=[NAME="ear",ENDPOINT="{ear.url}"]')
-        z.must(1, "zone.addserver", ("int", "0"), server)
-        hear("raft.replicate.heartbeat.ok", "")
+        server = ("string", f'SERVER=[NAME="ear",ENDPOINT="{listener.url}"]')
+        runner.call_or_fail(1, "zone.addserver", ("int", "0"), server)
+        expect_request("raft.replicate.heartbeat.ok", "")
         template = ("string", 'NAME = "write-probe"\nPROBE = "1"')
-        made = z.must(1, "document.allocate", template, ("int", "4200"))
-        hear("raft.replicate.record.ok", "REPLACE INTO pool_control", {"242": made})
-        hear("raft.replicate.record.ok.3", "INSERT INTO document_pool", {"242": made})
-        z.must(1, "document.delete", ("int", made), ("boolean", "0"))
-        z.number(1).stop()
-        hear("raft.voterequest.vote.ok")
+        made = runner.call_or_fail(1, "document.allocate", template, ("int", "4200"))
+        expect_request("raft.replicate.record.ok", "REPLACE INTO pool_control", {"242": made})
+        expect_request("raft.replicate.record.ok.3", "INSERT INTO document_pool", {"242": made})
+        runner.call_or_fail(1, "document.delete", ("int", made), ("boolean", "0"))
+        runner.number(1).stop()
+        expect_request("raft.voterequest.vote.ok")
 
 
-def z_id(z: Runner, server: int) -> int:
-    raft = z.raft(server)
+def read_server_id(runner: Runner, server: int) -> int:
+    raft = runner.raft(server)
     if raft is None:
         raise SituationError(f"ob{server} does not report its id")
     return raft.server_id
 
 
-def new_zone(z: Runner) -> None:
+def new_zone(runner: Runner) -> None:
     """Recreate the zone with all three servers at once, led by the first."""
-    each(z.servers, "fresh")
-    first = z.number(1)
+    each(runner.servers, "fresh")
+    first = runner.number(1)
     first.configure(-1)
     first.start()
-    z.await_state(1, SOLO)
-    for machine in z.servers:
+    runner.await_state(1, SOLO)
+    for machine in runner.servers:
         server = f'SERVER=[NAME="ob{machine.number}",ENDPOINT="{machine.url}"]'
-        z.must(1, "zone.addserver", ("int", "0"), ("string", server))
+        runner.call_or_fail(1, "zone.addserver", ("int", "0"), ("string", server))
     first.stop()
     dump = first.dump()
     with ThreadPoolExecutor() as pool:
-        joined = [pool.submit(join, z, number, number - 1, dump) for number in (2, 3)]
+        joined = [pool.submit(join, runner, number, number - 1, dump) for number in (2, 3)]
         first.configure(0)
         first.start()
         for each_one in joined:
             each_one.result()
-    z.await_leader([1, 2, 3])
-    z.lead(1, [1, 2, 3])
+    runner.await_leader([1, 2, 3])
+    runner.make_leader(1, [1, 2, 3])
 
 
-def datastores(z: Runner) -> None:
+def datastores(runner: Runner) -> None:
     """Datastores switch to shared drivers and back. Some invalid updates are accepted but ignored."""
-    new_zone(z)
-    z.check("ha3.datastorepool.info.fresh", 1)
-    z.check("ha3.datastorepool.info", 1)
-    z.check("ha3.datastore.info.0.fresh", 1)
+    new_zone(runner)
+    runner.check("ha3.datastorepool.info.fresh", 1)
+    runner.check("ha3.datastorepool.info", 1)
+    runner.check("ha3.datastore.info.0.fresh", 1)
     for number in range(3):
-        z.check(f"ha3.datastore.update.{number}.tm-shared", 1)
-    z.check("ha3.datastore.update.0.again-same", 1)
-    z.check("ha3.datastorepool.info.shared", 1)
+        runner.check(f"ha3.datastore.update.{number}.tm-shared", 1)
+    runner.check("ha3.datastore.update.0.again-same", 1)
+    runner.check("ha3.datastorepool.info.shared", 1)
     for number in range(3):
-        z.check(f"ha3.datastore.info.{number}.shared", 1)
-    z.check("ha3.datastore.update.1.tm-qcow2", 1)
+        runner.check(f"ha3.datastore.info.{number}.shared", 1)
+    runner.check("ha3.datastore.update.1.tm-qcow2", 1)
     for name in ("tm-unknown", "ds-unknown", "not-found", "syntax", "wrong-type-arg"):
-        z.check(f"err.datastore.update.{name}", 1)
+        runner.check(f"err.datastore.update.{name}", 1)
     for name in ("type-wrong", "system-ds-mad", "type-change-shared-system-to-image", "tm-empty", "replace-without-tm"):
-        z.check(f"ha3-accepted.datastore.update.{name}", 1)
-    z.check("ha3.datastore.update.0.shared-no-by-hand", 1)
+        runner.check(f"ha3-accepted.datastore.update.{name}", 1)
+    runner.check("ha3.datastore.update.0.shared-no-by-hand", 1)
     for number in range(3):
-        z.check(f"ha3.datastore.update.{number}.tm-ssh", 1)
-    z.check("ha3.datastorepool.info.back-to-ssh", 1)
-    z.check("follower.datastore.update")
+        runner.check(f"ha3.datastore.update.{number}.tm-ssh", 1)
+    runner.check("ha3.datastorepool.info.back-to-ssh", 1)
+    runner.check("follower.datastore.update")
 
 
-def hooks(z: Runner) -> None:
+def hooks(runner: Runner) -> None:
     """Hooks of both types are stored. One is updated, replaced, renamed and deleted."""
-    z.check("solo.hookpool.info")
+    runner.check("solo.hookpool.info")
     for name in ("allocate.host-state", "allocate.vm-state", "allocate.api"):
-        z.check(f"ha3.hook.{name}")
-    z.check("err.hook.allocate.duplicate")
-    z.check("err.hook.allocate.no-type")
-    z.check("ha3.hook.info")
-    z.check("ha3.hookpool.info")
+        runner.check(f"ha3.hook.{name}")
+    runner.check("err.hook.allocate.duplicate")
+    runner.check("err.hook.allocate.no-type")
+    runner.check("ha3.hook.info")
+    runner.check("ha3.hookpool.info")
     for hook in ("0", "1", "2"):
-        z.must(1, "hook.delete", ("int", hook))
-    for machine in z.servers:  # the next recorded hook was the first in another zone
+        runner.call_or_fail(1, "hook.delete", ("int", hook))
+    for machine in runner.servers:  # the next recorded hook was the first in another zone
         machine.sql("DELETE FROM pool_control WHERE tablename = 'hook_pool'", "opennebula")
-    z.check("ha3.hook.allocate.probe", 1)
-    z.check("ha3.hook.info.probe", 1)
-    z.check("ha3.hook.update.merge", 1)
-    z.check("ha3.hook.info.probe-updated", 1)
-    z.check("ha3.hook.update.replace", 1)
-    z.check("ha3.hook.info.probe-replaced", 1)
-    z.check("err.hook.update.replace-without-command", 1)
-    z.check("ha3.hook.info.probe-after-bad-replace", 1)
-    z.check("err.hook.update.call-change", 1)
-    z.check("ha3-accepted.hook.update.type-change", 1)
-    z.check("err.hook.update.not-found", 1)
-    z.check("ha3.hook.rename", 1)
-    z.check("ha3.hook.delete", 1)
-    z.check("err.hook.info.deleted", 1)
+    runner.check("ha3.hook.allocate.probe", 1)
+    runner.check("ha3.hook.info.probe", 1)
+    runner.check("ha3.hook.update.merge", 1)
+    runner.check("ha3.hook.info.probe-updated", 1)
+    runner.check("ha3.hook.update.replace", 1)
+    runner.check("ha3.hook.info.probe-replaced", 1)
+    runner.check("err.hook.update.replace-without-command", 1)
+    runner.check("ha3.hook.info.probe-after-bad-replace", 1)
+    runner.check("err.hook.update.call-change", 1)
+    runner.check("ha3-accepted.hook.update.type-change", 1)
+    runner.check("err.hook.update.not-found", 1)
+    runner.check("ha3.hook.rename", 1)
+    runner.check("ha3.hook.delete", 1)
+    runner.check("err.hook.info.deleted", 1)
 
 
-def await_host(z: Runner, host: int, what: str) -> None:
+def await_host(runner: Runner, host: int, what: str) -> None:
     """Wait until the leader's document for a host contains `what`."""
 
     def there() -> bool:
-        return what in z.must(1, "host.info", ("int", str(host)), ("boolean", "0"))
+        return what in runner.call_or_fail(1, "host.info", ("int", str(host)), ("boolean", "0"))
 
-    z.await_(f"host {host} shows {what}", there, NODE_TIMEOUT)
+    runner.wait_until(f"host {host} shows {what}", there, NODE_TIMEOUT)
 
 
-def lost_hosts(z: Runner) -> None:
+def unresolvable_hosts(runner: Runner) -> None:
     """Hosts with unresolvable names are stored and go to ERROR. One is disabled, set offline and enabled."""
-    z.check("ha3.follower-read.hostpool")
+    runner.check("ha3.follower-read.hostpool")
     for name in ("no-name", "empty-im", "cluster-not-found"):
-        z.check(f"err.host.allocate.{name}", 1)
-    z.check("ha3.follower-write.host.allocate")
-    z.check("ha3.host.allocate")
-    z.check("err.host.allocate.duplicate")
-    z.check("ha3.clusterpool.info")
+        runner.check(f"err.host.allocate.{name}", 1)
+    runner.check("ha3.follower-write.host.allocate")
+    runner.check("ha3.host.allocate")
+    runner.check("err.host.allocate.duplicate")
+    runner.check("ha3.clusterpool.info")
     for host in (0, 1):
-        await_host(z, host, IN_ERROR)
-    z.check("ha3.host.info")
-    z.check("ha3.hostpool.info")
-    z.check("ha3.host.status.disable")
-    z.check("ha3.host.info.disabled")
-    z.check("ha3.host.status.offline")
-    z.check("ha3.host.info.offline")
-    z.check("ha3.host.status.enable")
+        await_host(runner, host, IN_ERROR)
+    runner.check("ha3.host.info")
+    runner.check("ha3.hostpool.info")
+    runner.check("ha3.host.status.disable")
+    runner.check("ha3.host.info.disabled")
+    runner.check("ha3.host.status.offline")
+    runner.check("ha3.host.info.offline")
+    runner.check("ha3.host.status.enable")
     for host in (0, 1):
-        z.must(1, "host.delete", ("int", str(host)))
+        runner.call_or_fail(1, "host.delete", ("int", str(host)))
 
 
-def a_node(z: Runner) -> None:
+def nodes(runner: Runner) -> None:
     """Nodes that lack lspci, are unreachable, are unresolvable or have an unknown driver, and then a working one."""
-    node, first = z.node, z.number(1)
+    node, first = runner.node, runner.number(1)
     if node is None:
         raise SituationError("there is no node")
-    z.level([1, 2, 3])
-    for machine in z.servers:  # the recorded hosts were the first in another zone
+    runner.wait_until_in_sync([1, 2, 3])
+    for machine in runner.servers:  # the recorded hosts were the first in another zone
         machine.sql("DELETE FROM pool_control WHERE tablename = 'host_pool'", "opennebula")
-    silent = [node.addresses[name] for name in (NAME, UNREACHABLE)]
+    blocked = [node.addresses[name] for name in (NAME, UNREACHABLE)]
     node.hide_lspci()
-    first.cut(*silent)
-    z.check("ha3.host.allocate.kvm1", 1)
-    z.check("ha3.host.allocate.unreachable", 1)
-    z.check("ha3.host.allocate.unresolvable", 1)
-    z.check("ha3-accepted.host.allocate.im-unknown", 1)
-    await_host(z, 2, IN_ERROR)
+    first.cut(*blocked)
+    runner.check("ha3.host.allocate.kvm1", 1)
+    runner.check("ha3.host.allocate.unreachable", 1)
+    runner.check("ha3.host.allocate.unresolvable", 1)
+    runner.check("ha3-accepted.host.allocate.im-unknown", 1)
+    await_host(runner, 2, IN_ERROR)
     for name in ("hostpool.info.kvm1.01-init", "host.info.nohost.invalid.01-error"):
-        z.check(f"ha3.{name}", 1)
+        runner.check(f"ha3.{name}", 1)
     for name in (NAME, UNREACHABLE, "kvm9"):
-        z.check(f"ha3.host.info.{name}.01-init", 1, exact=True)
+        runner.check(f"ha3.host.info.{name}.01-init", 1, exact=True)
     first.heal(node.addresses[NAME])
-    await_host(z, 0, IN_ERROR)
-    z.check("ha3.hostpool.info.kvm1.02-error", 1)
-    z.check("ha3.host.info.kvm1.02-error", 1)
+    await_host(runner, 0, IN_ERROR)
+    runner.check("ha3.hostpool.info.kvm1.02-error", 1)
+    runner.check("ha3.host.info.kvm1.02-error", 1)
     first.heal(node.addresses[UNREACHABLE])
-    await_host(z, 1, IN_ERROR)
-    z.check("ha3.host.info.kvm2.02-error", 1)
-    z.check("ha3.host.status.enable-retry", 1)
-    z.check("ha3.hostpool.info.kvm1.03-init", 1)
-    z.check("ha3.host.info.kvm1.03-init", 1)
+    await_host(runner, 1, IN_ERROR)
+    runner.check("ha3.host.info.kvm2.02-error", 1)
+    runner.check("ha3.host.status.enable-retry", 1)
+    runner.check("ha3.hostpool.info.kvm1.03-init", 1)
+    runner.check("ha3.host.info.kvm1.03-init", 1)
     node.show_lspci()
     for kind in ("kvm1", "kvm1q"):
-        z.check(f"ha3-{kind}.host.delete", 1)
+        runner.check(f"ha3-{kind}.host.delete", 1)
         if kind == "kvm1":
-            z.check("ha3.host.monitoring.kvm1", 1)
+            runner.check("ha3.host.monitoring.kvm1", 1)
         first.cut(node.addresses[NAME])
-        z.check(f"ha3-{kind}.host.allocate", 1)
-        z.check(f"ha3-{kind}.host.info.01-init", 1, exact=True)
-        z.check(f"ha3-{kind}.hostpool.info.01-init", 1)
+        runner.check(f"ha3-{kind}.host.allocate", 1)
+        runner.check(f"ha3-{kind}.host.info.01-init", 1, exact=True)
+        runner.check(f"ha3-{kind}.hostpool.info.01-init", 1)
         first.heal(node.addresses[NAME])
         host = 4 if kind == "kvm1" else 5
-        await_host(z, host, "<STATE>2</STATE>")
-        await_host(z, host, "<MONITORING><TIMESTAMP>")
+        await_host(runner, host, "<STATE>2</STATE>")
+        await_host(runner, host, "<MONITORING><TIMESTAMP>")
         for name in ("host.info.02-monitored", "host.info.last", "hostpool.info.02-monitored"):
-            z.check(f"ha3-{kind}.{name}", 1)
+            runner.check(f"ha3-{kind}.{name}", 1)
         for name in ("host.monitoring", "hostpool.monitoring"):
-            z.check(f"ha3-{kind}.{name}", 1)
-    z.check("ha3.hostpool.monitoring", 1)
+            runner.check(f"ha3-{kind}.{name}", 1)
+    runner.check("ha3.hostpool.monitoring", 1)
 
 
 SITUATIONS: tuple[tuple[str, Callable[[Runner], None]], ...] = (
@@ -939,10 +957,10 @@ SITUATIONS: tuple[tuple[str, Callable[[Runner], None]], ...] = (
     ("a follower behind the purged log", out_of_window),
     ("servers deleted and added", deleted),
     ("the zone disabled and renamed", administration),
-    ("calls between servers", wire),
+    ("calls between servers", raft_calls),
     ("requests that servers send", requests),
     ("a new zone with its datastores", datastores),
     ("hooks", hooks),
-    ("hosts with unresolvable names", lost_hosts),
-    ("a node", a_node),
+    ("hosts with unresolvable names", unresolvable_hosts),
+    ("a node", nodes),
 )

@@ -11,7 +11,7 @@ import pytest
 from tests.contract import listed
 from tests.contract.__main__ import report
 from tests.contract.compare import Zone, compare, tokens
-from tests.contract.listener import Heard, compare_call, listening
+from tests.contract.listener import ReceivedCall, compare_call, listening
 from tests.contract.recording import Answer, Recording, call, load, parse, request
 
 RECORDINGS = load()
@@ -20,7 +20,7 @@ COMPARED = {name: r for name, r in RECORDINGS.items() if listed.reason(r.method,
 RECORDED = Zone(("10.98.0.1", "10.98.0.2", "10.98.0.3"))
 
 
-def answer_of(name: str) -> tuple[Recording, Answer]:
+def load_response(name: str) -> tuple[Recording, Answer]:
     recording = COMPARED[name]
     assert recording.answer is not None
     # Translate the second recorded zone's names and addresses to those of the first.
@@ -32,7 +32,7 @@ def answer_of(name: str) -> tuple[Recording, Answer]:
 
 
 def differences(name: str, have: Answer, zone: Zone = RECORDED) -> list[str]:
-    recording, _ = answer_of(name)
+    recording, _ = load_response(name)
     assert recording.answer is not None
     return compare(recording.method, recording.answer, have, zone)
 
@@ -45,18 +45,18 @@ def with_value(answer: Answer, position: int, kind: str, value: str) -> Answer:
 
 # Recorded values that may differ arbitrarily: the database password and the hooks' address.
 FREE = {f"<![CDATA[{text}]]>" for text in ("dbpass", "leader host0 10.98.0.100/24", "follower host0 10.98.0.100/24")}
-DOCUMENTS = sorted(name for name in COMPARED if answer_of(name)[1].payload.startswith("<"))
-VALUES = sorted(name for name in COMPARED if answer_of(name)[1].values)
+DOCUMENTS = sorted(name for name in COMPARED if load_response(name)[1].payload.startswith("<"))
+VALUES = sorted(name for name in COMPARED if load_response(name)[1].values)
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
 def test_recording_compared_with_itself_has_no_difference(name: str) -> None:
-    assert differences(name, answer_of(name)[1]) == []
+    assert differences(name, load_response(name)[1]) == []
 
 
 @pytest.mark.parametrize("name", VALUES)
 def test_changed_success_flag_errno_or_type_is_detected(name: str) -> None:
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     flag = "0" if answer.success else "1"
     assert differences(name, with_value(answer, 0, "boolean", flag))
     kind, errno = answer.values[2]
@@ -70,7 +70,7 @@ def test_changed_success_flag_errno_or_type_is_detected(name: str) -> None:
 
 @pytest.mark.parametrize("name", [name for name in VALUES if name not in DOCUMENTS])
 def test_changed_string_or_number_is_detected(name: str) -> None:
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     for position in (1, 3):
         if position < len(answer.values):
             kind, value = answer.values[position]
@@ -80,7 +80,7 @@ def test_changed_string_or_number_is_detected(name: str) -> None:
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_missing_duplicated_or_moved_element_is_detected(name: str) -> None:
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     payload = answer.payload
     leaves = list(re.finditer(r"<(\w+)>(?:[^<]|<!\[CDATA\[.*?\]\]>)*</\1>", payload, re.DOTALL))
     for leaf in (leaves[0], leaves[-1]):
@@ -97,7 +97,7 @@ def test_missing_duplicated_or_moved_element_is_detected(name: str) -> None:
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_every_value_is_compared_or_masked(name: str) -> None:
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     parts = re.split(r"(<!\[CDATA\[.*?\]\]>|(?<=>)[^<]+(?=<))", answer.payload, flags=re.DOTALL)
     # A configuration has 700 values. About 30, evenly spread, are enough.
     for position in range(1, len(parts), 2 * max(1, len(parts) // 60)):
@@ -109,18 +109,18 @@ def test_every_value_is_compared_or_masked(name: str) -> None:
 
 def test_cdata_empty_element_syntax_and_whitespace_are_significant() -> None:
     name = "solo.zonepool.info"
-    payload = answer_of(name)[1].payload
+    payload = load_response(name)[1].payload
     for changed in (
         re.sub(r"<!\[CDATA\[(.*?)\]\]>", r"\1", payload),
         payload.replace("<SERVER_POOL></SERVER_POOL>", "<SERVER_POOL/>"),
         payload.replace("><", ">\n<"),
     ):
         assert changed != payload
-        assert differences(name, with_value(answer_of(name)[1], 1, "string", changed))
+        assert differences(name, with_value(load_response(name)[1], 1, "string", changed))
 
 
 def raft(name: str, **fields: int) -> list[str]:
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     payload = answer.payload
     for field, value in fields.items():
         payload, count = re.subn(rf"<{field}>-?\d+<", f"<{field}>{value}<", payload)
@@ -142,7 +142,7 @@ def test_raft_terms_and_indexes_may_differ_but_their_order_must_match() -> None:
 
 def test_exact_comparison_disables_masks() -> None:
     name = "ha1.zone.raftstatus.leader"
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     changed = with_value(answer, 1, "string", answer.payload.replace("<TERM>1<", "<TERM>2<"))
     assert differences(name, changed) == []
     assert differences(name, changed, dataclasses.replace(RECORDED, exact=True))
@@ -150,7 +150,7 @@ def test_exact_comparison_disables_masks() -> None:
 
 def test_masked_value_must_match_its_pattern() -> None:
     name = "solo.user.info"
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     other = re.sub(r"(<TOKEN_PASSWORD><!\[CDATA\[)\w+", r"\g<1>" + "0" * 64, answer.payload)
     assert differences(name, with_value(answer, 1, "string", other)) == []
     assert differences(name, with_value(answer, 1, "string", other.replace("0" * 64, "0" * 40)))
@@ -159,7 +159,7 @@ def test_masked_value_must_match_its_pattern() -> None:
 
 def test_recorded_numbers_are_translated_before_the_comparison() -> None:
     name = "err.group.allocate.duplicate"
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     other = with_value(answer, 1, "string", answer.payload.replace("102", "100"))
     assert differences(name, other)
     assert differences(name, other, dataclasses.replace(RECORDED, bound={"102": "100"})) == []
@@ -174,7 +174,7 @@ def test_refused_and_hung_calls_are_distinguished() -> None:
 
 def test_swapped_server_addresses_are_detected() -> None:
     name = "ha3.zonepool.info"
-    _, answer = answer_of(name)
+    _, answer = load_response(name)
     other = {"2": "3", "3": "2"}
     swapped = re.sub(r"10\.98\.0\.([23])", lambda match: f"10.98.0.{other[match[1]]}", answer.payload)
     assert differences(name, with_value(answer, 1, "string", swapped))
@@ -225,21 +225,21 @@ def test_xml_tokens_carry_their_element_path() -> None:
 RECORD = "raft.replicate.record.ok.3"
 
 
-def heard(name: str, **changes: str) -> Heard:
+def changed_request(name: str, **changes: str) -> ReceivedCall:
     """Return the recorded request with some arguments replaced, by position."""
     recording = COMPARED[name]
     arguments = [(kind, changes.get(f"a{i}", value)) for i, (kind, value) in enumerate(recording.arguments)]
-    return Heard(recording.method, tuple(arguments))
+    return ReceivedCall(recording.method, tuple(arguments))
 
 
 def test_raft_request_may_differ_in_numbers_but_not_in_types_sentinels_or_sql() -> None:
-    assert compare_call(COMPARED[RECORD], heard(RECORD, a1="7", a2="3", a3="9"), {}) == []
-    assert compare_call(COMPARED[RECORD], heard(RECORD, a7="0"), {}) == ["argument 8: -1 is 0"]
-    assert compare_call(COMPARED[RECORD], heard(RECORD, a8="DO 0"), {})
+    assert compare_call(COMPARED[RECORD], changed_request(RECORD, a1="7", a2="3", a3="9"), {}) == []
+    assert compare_call(COMPARED[RECORD], changed_request(RECORD, a7="0"), {}) == ["argument 8: -1 is 0"]
+    assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8="DO 0"), {})
     beat = "raft.replicate.heartbeat.ok"
-    assert compare_call(COMPARED[beat], heard(beat, a3="4"), {}) == ["argument 4: 0 is 4"]
-    assert compare_call(COMPARED[beat], heard(beat, a5="4"), {}) == ["argument 6: 0 is 4"]
-    call = heard(beat)
+    assert compare_call(COMPARED[beat], changed_request(beat, a3="4"), {}) == ["argument 4: 0 is 4"]
+    assert compare_call(COMPARED[beat], changed_request(beat, a5="4"), {}) == ["argument 6: 0 is 4"]
+    call = changed_request(beat)
     narrow = dataclasses.replace(call, arguments=(*call.arguments[:1], ("i4", "580"), *call.arguments[2:]))
     assert compare_call(COMPARED[beat], narrow, {})
     assert compare_call(COMPARED[beat], dataclasses.replace(call, arguments=call.arguments[:-1]), {})
@@ -247,16 +247,16 @@ def test_raft_request_may_differ_in_numbers_but_not_in_types_sentinels_or_sql() 
 
 def test_request_sql_is_compared_after_id_translation() -> None:
     statement = COMPARED[RECORD].arguments[-1][1].replace("242", "5")
-    assert compare_call(COMPARED[RECORD], heard(RECORD, a8=statement), {"242": "5"}) == []
-    assert compare_call(COMPARED[RECORD], heard(RECORD, a8=statement), {"242": "6"})
+    assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8=statement), {"242": "5"}) == []
+    assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8=statement), {"242": "6"})
 
 
 def test_listener_records_calls_without_the_secret() -> None:
-    with listening("127.0.0.1") as ear:
+    with listening("127.0.0.1") as listener:
         recording = COMPARED[RECORD]
-        answer = call(ear.url, recording.method, "oneadmin:secret", recording.arguments, 5)
+        answer = call(listener.url, recording.method, "oneadmin:secret", recording.arguments, 5)
     assert answer.values == (("boolean", "1"), ("i4", recording.arguments[2][1]), ("i4", "0"))
-    assert ear.heard == [Heard(recording.method, recording.arguments)]
-    assert ear.first(recording, "INSERT INTO document_pool") == ear.heard[0]
-    assert ear.first(recording, "") is None
-    assert ear.first(COMPARED["raft.voterequest.vote.ok"]) is None
+    assert listener.received == [ReceivedCall(recording.method, recording.arguments)]
+    assert listener.first(recording, "INSERT INTO document_pool") == listener.received[0]
+    assert listener.first(recording, "") is None
+    assert listener.first(COMPARED["raft.voterequest.vote.ok"]) is None

@@ -9,7 +9,7 @@ from email.utils import formatdate
 
 import pytest
 
-from tests.contract.http_exchanges import BODIES, LISTED, Exchange, Names, Reply, compare, described, load, reason
+from tests.contract.http_exchanges import BODIES, LISTED, Exchange, Names, Reply, compare, load, normalize, reason
 from tests.contract.http_situations import Web, compare_keys, report
 
 EXCHANGES = load()
@@ -122,7 +122,7 @@ def test_connection_header_is_ignored_behind_a_balancer() -> None:
 def test_live_response_is_normalized_to_the_recorded_form(seconds: int, word: str) -> None:
     expires = formatdate(NOW + seconds, usegmt=True)
     headers = {"set-cookie": f"sunstone=x; path=/; expires={expires}; HttpOnly", "date": "now", "server": "thin"}
-    found = described(Reply(200, headers, "short"), NOW)
+    found = normalize(Reply(200, headers, "short"), NOW)
     assert found.headers == {"set-cookie": f"sunstone=x; path=/; expires={word}; HttpOnly"}
     assert (found.page, found.body, found.length) == ("", "short", 5)
 
@@ -136,7 +136,7 @@ def test_live_response_is_normalized_to_the_recorded_form(seconds: int, word: st
     ],
 )
 def test_html_page_is_classified_as_login_index_or_other(body: str, page: str, token: str) -> None:
-    found = described(Reply(200, {}, body), NOW)
+    found = normalize(Reply(200, {}, body), NOW)
     assert (found.page, found.token, found.body) == (page, token, "")
 
 
@@ -148,16 +148,16 @@ def test_cache_keys_are_compared_by_count_and_expiry() -> None:
 
 
 def test_report_fails_on_a_recording_neither_compared_nor_excluded() -> None:
-    said: list[str] = []
+    lines: list[str] = []
 
     def web(differences: Mapping[str, list[str]]) -> Web:
-        return Web((), (), said.append, EXCHANGES, differences=dict(differences))
+        return Web((), (), lines.append, EXCHANGES, differences=dict(differences))
 
     everything: dict[str, list[str]] = {name: [] for name in COMPARED}
     assert report(web(everything))
     lost = next(iter(COMPARED))
     assert not report(web({name: [] for name in COMPARED if name != lost}))
-    assert f"NEITHER compared nor listed: {lost}" in said
+    assert f"NEITHER compared nor listed: {lost}" in lines
     assert not report(web({**everything, "keys: x": ["other"]}))
 
 

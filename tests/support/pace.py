@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterator
 # The timeout for anything that is expected to happen. Only a failing test waits this long. At the lowest priority
 # beside a lab, a process gets about 1% of a CPU.
 TIMEOUT_S = 300.0
-# The CPU time of turn() on the machine where the CPU limits of the tests were set.
-MEASURED = 0.0065
-TURNS = 9
+# The CPU time of time_workload() on the host where the CPU limits of the tests were set.
+REFERENCE_S = 0.0065
+SAMPLES = 9
 
 
 def wait_until(what: str, condition: Callable[[], object], seconds: float = TIMEOUT_S) -> None:
@@ -35,7 +35,7 @@ def growing_timeouts(first: float) -> Iterator[float]:
     raise AssertionError(f"the expected result did not come with any timeout up to {seconds / 2:g} s")
 
 
-def turn() -> float:
+def time_workload() -> float:
     """Return the CPU time of a fixed, typical Python workload."""
     started = time.thread_time()
     for number in range(400):
@@ -46,7 +46,7 @@ def turn() -> float:
 
 def slowness() -> float:
     """Return how many times slower this CPU is than the reference, and at least 1."""
-    return max(statistics.median(turn() for _ in range(TURNS)) / MEASURED, 1.0)
+    return max(statistics.median(time_workload() for _ in range(SAMPLES)) / REFERENCE_S, 1.0)
 
 
 def quickest(measure: Callable[[], float], limit: float, tries: int = 5) -> float:

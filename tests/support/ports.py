@@ -9,21 +9,21 @@ from collections.abc import Iterator
 
 # These ports are below the kernel's ephemeral range.
 PORTS = range(20000, 32000)
-SHARE = 1000
+RANGE_SIZE = 1000
 
 
 @functools.cache
 def own_ports() -> tuple[Iterator[int], socket.socket]:
     """Reserve a port range for this test run. Return its ports, and the socket that holds the reservation."""
-    for first in PORTS[::SHARE]:
+    for first in PORTS[::RANGE_SIZE]:
         claim = socket.socket(socket.AF_UNIX)
         try:
             claim.bind(f"\0nebula-ha-ports-{first}")
         except OSError:
             claim.close()
         else:
-            return itertools.cycle(range(first, first + SHARE)), claim
-    raise AssertionError(f"{len(PORTS) // SHARE} other test runs have reserved all ports of {PORTS}")
+            return itertools.cycle(range(first, first + RANGE_SIZE)), claim
+    raise AssertionError(f"{len(PORTS) // RANGE_SIZE} other test runs have reserved all ports of {PORTS}")
 
 
 def free_port(address: str = "127.0.0.1") -> int:

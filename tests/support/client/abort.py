@@ -22,13 +22,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.client.rpc import must_be_next_door
 
-MOST = 5000
-LONGEST = 60.0
-AT_ONCE = 40
-PATIENCE = 5.0  # timeout for connecting and for the TLS handshake
+MAX_COUNT = 5000
+MAX_SECONDS = 60.0
+CONCURRENCY = 40
+CONNECT_TIMEOUT_S = 5.0  # timeout for connecting and for the TLS handshake
 LATE = 0.02  # seconds after which the balancer has forwarded a call
 # With this SO_LINGER value, closing a socket sends RST instead of FIN.
-LINGER_NOT = struct.pack("ii", 1, 0)
+LINGER_RESET = struct.pack("ii", 1, 0)
 
 
 class Target:
@@ -47,13 +47,13 @@ class Target:
     @contextlib.contextmanager
     def connected(self) -> Iterator[socket.socket]:
         """Open a connection that is closed with a reset."""
-        with socket.create_connection((self.host, self.port), PATIENCE) as connection:
+        with socket.create_connection((self.host, self.port), CONNECT_TIMEOUT_S) as connection:
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, LINGER_NOT)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, LINGER_RESET)
             yield connection
 
     @contextlib.contextmanager
-    def greeted(self) -> Iterator[socket.socket]:
+    def connected_with_tls(self) -> Iterator[socket.socket]:
         """Open a connection like `connected`, and complete the TLS handshake if the URL is https."""
         with self.connected() as connection:
             if self._context is None:
@@ -71,31 +71,31 @@ def connect(target: Target) -> None:
 
 def handshake(target: Target) -> None:
     """Reset right after the TLS handshake."""
-    with target.greeted():
+    with target.connected_with_tls():
         pass
 
 
 def half(target: Target) -> None:
     """Reset in the middle of the headers."""
-    with target.greeted() as connection:
+    with target.connected_with_tls() as connection:
         connection.sendall(target.call[:30])
 
 
 def headers(target: Target) -> None:
     """Reset in the middle of the body."""
-    with target.greeted() as connection:
+    with target.connected_with_tls() as connection:
         connection.sendall(target.call[:-20])
 
 
 def whole(target: Target) -> None:
     """Reset right after a complete request."""
-    with target.greeted() as connection:
+    with target.connected_with_tls() as connection:
         connection.sendall(target.call)
 
 
 def late(target: Target) -> None:
     """Reset while a complete request is being forwarded or answered."""
-    with target.greeted() as connection:
+    with target.connected_with_tls() as connection:
         connection.sendall(target.call)
         time.sleep(LATE)
 
@@ -109,12 +109,12 @@ def abort(
     url: str, ca: str = "", count: int = 600, seconds: float = 20.0, kinds: Sequence[str] = tuple(KINDS)
 ) -> Counter[str]:
     """Abort `count` calls, or as many as fit in `seconds`. Return the counts by kind, with failures as `refused`."""
-    if not 0 < count <= MOST or not 0 < seconds <= LONGEST:
-        raise ValueError(f"{count} aborts in {seconds:g} s: the limit is {MOST} in {LONGEST:g} s")
+    if not 0 < count <= MAX_COUNT or not 0 < seconds <= MAX_SECONDS:
+        raise ValueError(f"{count} aborts in {seconds:g} s: the limit is {MAX_COUNT} in {MAX_SECONDS:g} s")
     target = Target(url, ca)
     end = time.monotonic() + seconds
     turns = itertools.islice(itertools.cycle(kinds), count)
-    told: Counter[str] = Counter()
+    counts: Counter[str] = Counter()
     lock = threading.Lock()
 
     def work() -> None:
@@ -128,12 +128,12 @@ def abort(
             except OSError:
                 kind = "refused"
             with lock:
-                told[kind] += 1
+                counts[kind] += 1
 
-    with ThreadPoolExecutor(AT_ONCE) as pool:
-        for future in [pool.submit(work) for _ in range(AT_ONCE)]:
+    with ThreadPoolExecutor(CONCURRENCY) as pool:
+        for future in [pool.submit(work) for _ in range(CONCURRENCY)]:
             future.result()
-    return told
+    return counts
 
 
 def main() -> int:
@@ -141,8 +141,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.support.client.abort", description=__doc__)
     parser.add_argument("--url", required=True, help="endpoint of the API, at a lab's address")
     parser.add_argument("--ca", default="", help="CA certificate file for HTTPS")
-    parser.add_argument("--count", type=int, default=600, help=f"number of aborts, at most {MOST}")
-    parser.add_argument("--seconds", type=float, default=20.0, help=f"maximum duration in seconds, at most {LONGEST:g}")
+    parser.add_argument("--count", type=int, default=600, help=f"number of aborts, at most {MAX_COUNT}")
+    parser.add_argument(
+        "--seconds", type=float, default=20.0, help=f"maximum duration in seconds, at most {MAX_SECONDS:g}"
+    )
     parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS), help="kinds of abort, used in turn")
     options = parser.parse_args()
     print(dict(abort(options.url, options.ca, options.count, options.seconds, options.kinds)))

@@ -48,10 +48,10 @@ class Ledger:
 
 def judge_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
     """Measure one kind of call around a fault."""
-    mine = sorted((call for call in calls if call.kind == kind), key=lambda call: call.sent)
-    good = [call for call in mine if call.outcome == "acknowledged"]
+    selected = sorted((call for call in calls if call.kind == kind), key=lambda call: call.sent)
+    good = [call for call in selected if call.outcome == "acknowledged"]
     afterwards = [call.done for call in good if call.sent >= fault.hit]
-    end = max((call.done for call in mine), default=fault.hit)
+    end = max((call.done for call in selected), default=fault.hit)
     marks = sorted([fault.ordered, *(call.done for call in good if call.done > fault.ordered), max(end, fault.ordered)])
     return Service(
         kind=kind,
@@ -59,7 +59,7 @@ def judge_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
         longest_gap=max(later - earlier for earlier, later in itertools.pairwise(marks)),
         watched=max(0.0, end - fault.hit),
         before=sum(call.done < fault.ordered for call in good),
-        counts=Counter(call.outcome for call in mine),
+        counts=Counter(call.outcome for call in selected),
     )
 
 
@@ -85,22 +85,22 @@ def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
 
     The first run is not enough, because a server that stops gracefully still answers some calls between failures.
     """
-    mine = sorted(
+    selected = sorted(
         (call for call in calls if call.kind == kind and call.done >= fault.ordered), key=lambda call: call.sent
     )
     failing = back = 0.0
     since: float | None = None
-    for call in mine:
+    for call in selected:
         if call.outcome != "acknowledged":
             since = call.sent if since is None else since
         elif since is not None:
             if call.done - since > failing:
                 failing, back = call.done - since, call.done - fault.ordered
             since = None
-    failed = sum(call.outcome != "acknowledged" for call in mine)
+    failed = sum(call.outcome != "acknowledged" for call in selected)
     gap = judge_service(calls, kind, fault).longest_gap
-    came_back = any(call.outcome == "acknowledged" for call in mine)
-    lasting = since is not None and (not came_back or max(call.done for call in mine) - since > TAIL)
+    came_back = any(call.outcome == "acknowledged" for call in selected)
+    lasting = since is not None and (not came_back or max(call.done for call in selected) - since > TAIL)
     return Pause(None, None, gap, failed) if lasting else Pause(failing, back, gap, failed)
 
 

@@ -28,7 +28,7 @@ class Person:
 
     def look(self, timeout: float = 5) -> int:
         """Request a resource that requires a login, and return the HTTP status."""
-        return self._ask("GET", "zonepool/info", timeout=timeout).status
+        return self._request("GET", "zonepool/info", timeout=timeout).status
 
     def logout(self) -> int:
         """Log out but keep the cookie, which a real page would drop. Return the HTTP status."""
@@ -41,15 +41,15 @@ class Person:
         """Upload a file, and return the path at which OpenNebula will read it."""
         head = f'--drill\r\nContent-Disposition: form-data; name="files"; filename="{name}"\r\n'
         body = f"{head}Content-Type: application/octet-stream\r\n\r\n".encode() + data + b"\r\n--drill--\r\n"
-        response = self._ask("POST", "image/upload", body, "multipart/form-data; boundary=drill", 60)
+        response = self._request("POST", "image/upload", body, "multipart/form-data; boundary=drill", 60)
         assert response.status == 200, (response.status, response.body[:200])
         (path,) = json.loads(response.body)["data"]
         return str(path)
 
     def _send(self, name: str, body: bytes) -> Response:
-        return self._ask("POST", name, body, "application/json")
+        return self._request("POST", name, body, "application/json")
 
-    def _ask(self, method: str, name: str, body: bytes = b"", kind: str = "", timeout: float = 10) -> Response:
+    def _request(self, method: str, name: str, body: bytes = b"", kind: str = "", timeout: float = 10) -> Response:
         headers: dict[str, Any] = {"Cookie": "; ".join(f"{key}={value}" for key, value in self.cookies.items())}
         if kind:
             headers["Content-Type"] = kind

@@ -22,31 +22,31 @@ Wait = Callable[[float], bool]
 @contextmanager
 def held(web: str, api: str, ca: str) -> Iterator[Counter[str]]:
     """Keep the connections busy during the block. The outcomes of all requests are counted when it ends."""
-    over, told = threading.Event(), Counter[str]()
+    stop, outcomes = threading.Event(), Counter[str]()
 
-    def count(kind: str, ask: Callable[[], int]) -> None:
+    def count(kind: str, send: Callable[[], int]) -> None:
         try:
-            told[f"{kind}: {ask()}"] += 1
+            outcomes[f"{kind}: {send()}"] += 1
         except (OSError, http.client.HTTPException) as error:
-            told[f"{kind}: {type(error).__name__} {error}"] += 1
+            outcomes[f"{kind}: {type(error).__name__} {error}"] += 1
 
     def pages() -> None:
         with closing(_connection(web, ca)) as connection:
-            while not over.wait(PAUSE):
+            while not stop.wait(PAUSE):
                 count("page", lambda: _page(connection, urllib.parse.urlsplit(web).path or "/"))
 
     def calls(number: int) -> None:
-        over.wait(number * PAUSE / CALLS)
-        while not over.is_set():
+        stop.wait(number * PAUSE / CALLS)
+        while not stop.is_set():
             with closing(_connection(api, ca)) as connection:
-                count("call", lambda: _call(connection, over.wait))
+                count("call", lambda: _call(connection, stop.wait))
 
     with ThreadPoolExecutor(CALLS + 1) as pool:
         jobs = [pool.submit(pages), *(pool.submit(calls, number) for number in range(CALLS))]
         try:
-            yield told
+            yield outcomes
         finally:
-            over.set()
+            stop.set()
     for job in jobs:
         job.result()
 

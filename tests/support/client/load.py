@@ -11,13 +11,13 @@ from concurrent.futures import Future, ThreadPoolExecutor
 
 from tests.support.client.rpc import SERVED_BY, request
 
-AT_ONCE = 40
-MOST_PER_SECOND = 50
-LONGEST = 600.0
+CONCURRENCY = 40
+MAX_RATE = 50
+MAX_SECONDS = 600.0
 
 
 @dataclasses.dataclass(frozen=True)
-class Asked:
+class Result:
     """One request: its send time and duration, the responding host, and the error (empty on success)."""
 
     sent: float
@@ -31,41 +31,41 @@ class Load:
 
     def __init__(self, url: str, ca: str, per_second: int, timeout: float) -> None:
         """Reject a rate outside the limit for tests."""
-        if not 0 < per_second <= MOST_PER_SECOND:
-            raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MOST_PER_SECOND}")
+        if not 0 < per_second <= MAX_RATE:
+            raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MAX_RATE}")
         self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
         self._stop = threading.Event()
-        self._under_way: list[Future[Asked]] = []
+        self._futures: list[Future[Result]] = []
 
-    def ask(self) -> Asked:
+    def ask(self) -> Result:
         """Send one request. Only a complete response with status 200 is a success."""
         sent = time.time()
         try:
             response = request("GET", self._url, self._timeout, ca=self._ca)
         except OSError as error:
-            return Asked(sent, time.time() - sent, "", str(error))
+            return Result(sent, time.time() - sent, "", str(error))
         wrong = "" if response.status == 200 else f"HTTP {response.status}"
-        return Asked(sent, time.time() - sent, response.headers.get(SERVED_BY, ""), wrong)
+        return Result(sent, time.time() - sent, response.headers.get(SERVED_BY, ""), wrong)
 
     def pace(self) -> None:
         """Send requests at the fixed rate until stopped, without waiting for responses."""
         start = time.monotonic()
-        with ThreadPoolExecutor(AT_ONCE) as pool:
-            while not self._stop.is_set() and time.monotonic() - start < LONGEST:
-                self._under_way.append(pool.submit(self.ask))
-                self._stop.wait(max(0.0, start + len(self._under_way) * self._pause - time.monotonic()))
+        with ThreadPoolExecutor(CONCURRENCY) as pool:
+            while not self._stop.is_set() and time.monotonic() - start < MAX_SECONDS:
+                self._futures.append(pool.submit(self.ask))
+                self._stop.wait(max(0.0, start + len(self._futures) * self._pause - time.monotonic()))
 
     def stop(self) -> None:
         """Stop sending requests."""
         self._stop.set()
 
     @property
-    def asked(self) -> list[Asked]:
+    def asked(self) -> list[Result]:
         """All completed requests."""
-        return [one.result() for one in self._under_way if one.done()]
+        return [one.result() for one in self._futures if one.done()]
 
     @property
-    def wrong(self) -> list[Asked]:
+    def wrong(self) -> list[Result]:
         """The failed requests."""
         return [one for one in self.asked if one.wrong]
 
@@ -77,11 +77,11 @@ class Load:
 @contextlib.contextmanager
 def load(url: str, ca: str, per_second: int, timeout: float = 10.0) -> Iterator[Load]:
     """Send requests for the duration of the block. All have completed when it exits."""
-    asking = Load(url, ca, per_second, timeout)
-    thread = threading.Thread(target=asking.pace)
+    generator = Load(url, ca, per_second, timeout)
+    thread = threading.Thread(target=generator.pace)
     thread.start()
     try:
-        yield asking
+        yield generator
     finally:
-        asking.stop()
+        generator.stop()
         thread.join()

@@ -18,7 +18,7 @@ from tests.support.client.web import open_browser
 DOCUMENT_TYPE = 4200
 REPLICATES_WITHIN = 1.0
 LONGEST_S = 1800  # covers a takeover on a busy host
-AT_ONCE = 10  # minimum concurrency per kind of call, so that a hung call does not delay the next
+MIN_CONCURRENCY = 10  # minimum concurrency per kind of call, so that a hung call does not delay the next
 
 
 @dataclasses.dataclass(frozen=True)
@@ -47,9 +47,9 @@ class Plan:
         """Seconds between two reads."""
         return self.read_interval or self.interval
 
-    def at_once(self, interval: float) -> int:
+    def concurrency(self, interval: float) -> int:
         """Return the concurrency needed to keep the interval while calls hang until their timeout."""
-        return max(AT_ONCE, math.ceil(self.timeout / interval) + 1)
+        return max(MIN_CONCURRENCY, math.ceil(self.timeout / interval) + 1)
 
 
 class Client:
@@ -62,7 +62,7 @@ class Client:
         self._lock = threading.Lock()
         self._first: tuple[float, int] | None = None  # acknowledgment time and ID of the first document
         self._browser = open_browser(plan.web, plan.session, plan.ca, plan.timeout) if plan.web else None
-        self._inside = False
+        self._logged_in = False
         self._sessions = 0  # a lost session's requests may still be in progress when the next one starts
         self._logging_in = threading.Lock()
 
@@ -70,7 +70,7 @@ class Client:
         """Run all loops until the end of the plan."""
         plan, end = self._plan, time.time() + self._plan.seconds
         steps: list[tuple[Callable[[int], None], float]] = [(self._write, plan.interval), (self._read, plan.read_pace)]
-        steps += [(self._look, plan.read_pace)] * bool(plan.web)
+        steps += [(self._poll_web, plan.read_pace)] * bool(plan.web)
         threads = [threading.Thread(target=self._loop, args=(*step, end)) for step in steps]
         for thread in threads:
             thread.start()
@@ -81,30 +81,30 @@ class Client:
         """Yield a counter every `interval` seconds."""
         start = time.monotonic()
         tick = 0
-        while time.time() < min(end, self._asked_to_end()):
+        while time.time() < min(end, self._read_stop_time()):
             yield tick
             tick += 1
             time.sleep(max(0.0, start + tick * interval - time.monotonic()))
 
-    def _asked_to_end(self) -> float:
+    def _read_stop_time(self) -> float:
         path = self._plan.stop_file
         text = path.read_text().strip() if path and path.exists() else ""
         return float(text) if text else float("inf")
 
     def _loop(self, step: Callable[[int], None], interval: float, end: float) -> None:
-        with ThreadPoolExecutor(self._plan.at_once(interval)) as pool:
-            under_way = [pool.submit(step, tick) for tick in self._ticks(interval, end)]
-        for done in under_way:
+        with ThreadPoolExecutor(self._plan.concurrency(interval)) as pool:
+            futures = [pool.submit(step, tick) for tick in self._ticks(interval, end)]
+        for done in futures:
             done.result()
 
     def _write(self, tick: int) -> None:
         name, sent = f"{self._plan.prefix}{tick:06d}", time.time()
-        answer = self._ask(self._plan.server, "one.document.allocate", f'NAME = "{name}"', DOCUMENT_TYPE)
+        answer = self._call(self._plan.server, "one.document.allocate", f'NAME = "{name}"', DOCUMENT_TYPE)
         document = answer.payload if isinstance(answer.payload, int) else None
         if answer.outcome == "acknowledged" and document is not None:
             with self._lock:
                 self._first = self._first or (time.time(), document)
-        self._note("write", name, self._plan.server, sent, answer, document)
+        self._log_call("write", name, self._plan.server, sent, answer, document)
 
     def _read(self, tick: int) -> None:
         """Read the run's first document. Every server has it, so an error means an outage and not replication lag."""
@@ -112,31 +112,33 @@ class Client:
             since, document = self._first or (float("inf"), -1)
         if since <= time.time() - REPLICATES_WITHIN:
             server, sent = self._plan.read_server or self._plan.server, time.time()
-            self._note("read", f"read {tick}", server, sent, self._ask(server, "one.document.info", document, False))
+            self._log_call(
+                "read", f"read {tick}", server, sent, self._call(server, "one.document.info", document, False)
+            )
 
-    def _look(self, _tick: int) -> None:
+    def _poll_web(self, _tick: int) -> None:
         """Request the page that requires a login. Log in again only if the session is lost, one login at a time."""
         sent = time.time()
         session = self._sessions
-        if self._inside:
+        if self._logged_in:
             answer = self._browser.page()
             if answer.outcome == "logged out" and session == self._sessions:
-                self._inside = False
-            self._note("page", f"session {session}", self._plan.web, sent, answer)
+                self._logged_in = False
+            self._log_call("page", f"session {session}", self._plan.web, sent, answer)
         elif self._logging_in.acquire(blocking=False):
             try:
                 answer = self._browser.login()
                 self._sessions += 1
-                self._inside = answer.outcome == "acknowledged"
+                self._logged_in = answer.outcome == "acknowledged"
             finally:
                 self._logging_in.release()
-            self._note("login", f"session {self._sessions}", self._plan.web, sent, answer)
+            self._log_call("login", f"session {self._sessions}", self._plan.web, sent, answer)
 
-    def _ask(self, server: str, method: str, *arguments: object) -> Answer:
+    def _call(self, server: str, method: str, *arguments: object) -> Answer:
         plan = self._plan
         return call(server, method, (plan.session, *arguments), plan.timeout, plan.ca)
 
-    def _note(
+    def _log_call(
         self, kind: Kind, name: str, server: str, sent: float, answer: Answer, document: int | None = None
     ) -> None:
         entry = Call(

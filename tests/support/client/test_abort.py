@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from tests.support.client.abort import KINDS, LONGEST, abort
+from tests.support.client.abort import KINDS, MAX_SECONDS, abort
 from tests.support.client.rpc import NotReachedError
 from tests.support.pace import TIMEOUT_S
 
@@ -43,9 +43,9 @@ def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
 
         thread = threading.Thread(target=take)
         thread.start()
-        assert abort(f"http://127.0.0.1:{server.getsockname()[1]}/RPC2", count=1, seconds=LONGEST, kinds=[kind]) == {
-            kind: 1
-        }
+        assert abort(
+            f"http://127.0.0.1:{server.getsockname()[1]}/RPC2", count=1, seconds=MAX_SECONDS, kinds=[kind]
+        ) == {kind: 1}
         thread.join(TIMEOUT_S)
     assert ends == ["a reset"]
 
@@ -53,4 +53,6 @@ def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
 def test_refused_connections_are_counted() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
-        assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=LONGEST) == {"refused": 50}
+        assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=MAX_SECONDS) == {
+            "refused": 50
+        }

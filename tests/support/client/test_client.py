@@ -186,7 +186,7 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
     assert set(reads.reads) == {"one.document.info"}
     assert len(zone.names) <= (time.monotonic() - started) / 0.1 + 1
     assert {(call.kind, call.server) for call in calls} == {("write", endpoint), ("read", other)}
-    assert Plan(endpoint, SESSION, "p-", timeout=1.5).at_once(0.02) >= 15
+    assert Plan(endpoint, SESSION, "p-", timeout=1.5).concurrency(0.02) >= 15
 
 
 @pytest.mark.parametrize(

@@ -28,21 +28,21 @@ def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
 
     with served(Handler) as base:
         began = time.monotonic()
-        with load(base, "", 20, TIMEOUT_S) as asking:
+        with load(base, "", 20, TIMEOUT_S) as generator:
             wait_until("20 open requests", lambda: len(received) >= 20)
             # After a stall, the generator catches up.
-            wait_until("the rate", lambda: len(asking._under_way) > 15 * (time.monotonic() - began))
+            wait_until("the rate", lambda: len(generator._futures) > 15 * (time.monotonic() - began))
             status[0] = 503
             turned = time.time()
             release.set()
-            wait_until("a later response", lambda: asking.served(turned))
-    assert len(asking.asked) <= 20 * (time.monotonic() - began) + 1
-    assert {one.wrong for one in asking.asked} == {"", "HTTP 503"}
-    assert {one.wrong for one in asking.wrong} == {"HTTP 503"}
-    assert (asking.served(), asking.served(turned)) == ({"fe200", "fe503"}, {"fe503"})
-    with load(base, "", 20) as asking:
-        wait_until("a result", lambda: asking.asked)
-    assert all("not reached" in one.wrong for one in asking.asked)
+            wait_until("a later response", lambda: generator.served(turned))
+    assert len(generator.asked) <= 20 * (time.monotonic() - began) + 1
+    assert {one.wrong for one in generator.asked} == {"", "HTTP 503"}
+    assert {one.wrong for one in generator.wrong} == {"HTTP 503"}
+    assert (generator.served(), generator.served(turned)) == ({"fe200", "fe503"}, {"fe503"})
+    with load(base, "", 20) as generator:
+        wait_until("a result", lambda: generator.asked)
+    assert all("not reached" in one.wrong for one in generator.asked)
 
 
 @pytest.mark.parametrize("pace", [0, 51])

@@ -21,7 +21,7 @@ from tests.support.client.rpc import (
     request,
 )
 
-BEHIND = re.compile(rb"csrftoken\s*=")  # only the page behind the login carries a token
+CSRF_TOKEN = re.compile(rb"csrftoken\s*=")  # only the page behind the login carries a token
 LOGIN_FORM = b"login_form"
 
 
@@ -45,7 +45,12 @@ class Browser:
         return self._send("GET", "/", by_content, {})
 
     def _send(
-        self, method: str, path: str, judge: Callable[[Response], Outcome], headers: dict[str, str], body: bytes = b""
+        self,
+        method: str,
+        path: str,
+        classify: Callable[[Response], Outcome],
+        headers: dict[str, str],
+        body: bytes = b"",
     ) -> Answer:
         cookie = "; ".join(f"{name}={value}" for name, value in self._cookies.items())
         if cookie:
@@ -59,7 +64,7 @@ class Browser:
         for line in response.headers.get_all("Set-Cookie", []):
             received = {name: morsel.value for name, morsel in http.cookies.SimpleCookie(line).items()}
             self._cookies = self._cookies | received  # a new dictionary: other threads iterate over the old one
-        outcome = judge(response)
+        outcome = classify(response)
         reason = "" if outcome == "acknowledged" else f"{method} {path}: HTTP {response.status} {response.body[:80]!r}"
         return Answer(outcome, None, reason, response.headers.get(SERVED_BY, ""), response.headers.get(BALANCED_BY, ""))
 
@@ -84,7 +89,7 @@ def by_status(outcomes: dict[int, Outcome]) -> Callable[[Response], Outcome]:
 def by_content(response: Response) -> Outcome:
     if response.status != 200:
         return "failed"
-    if BEHIND.search(response.body):
+    if CSRF_TOKEN.search(response.body):
         return "acknowledged"
     return "logged out" if LOGIN_FORM in response.body else "failed"
 

@@ -52,15 +52,15 @@ def install_template() -> Path:
 class Server:
     """A private MariaDB server in a directory."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.socket = folder / "s.sock"
+    def __init__(self, directory: Path) -> None:
+        self.folder = directory
+        self.socket = directory / "s.sock"
         self.port = free_port()
-        folder.mkdir(mode=0o755)
-        shutil.copytree(install_template(), folder / "data")
+        directory.mkdir(mode=0o755)
+        shutil.copytree(install_template(), directory / "data")
         self.process = subprocess.Popen(
-            ["mariadbd", *list_options(folder), f"--socket={self.socket}", f"--port={self.port}", "--skip-log-bin"]
-            + ["--bind-address=127.0.0.1", f"--pid-file={folder}/pid"],
+            ["mariadbd", *list_options(directory), f"--socket={self.socket}", f"--port={self.port}", "--skip-log-bin"]
+            + ["--bind-address=127.0.0.1", f"--pid-file={directory}/pid"],
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
@@ -108,13 +108,13 @@ INSERT INTO db_versioning VALUES (0, '6.10.0', 1765000000);
 class Machine:
     """A host as the module sees it: programs on PATH, oned.conf, and a directory for the dump."""
 
-    def __init__(self, folder: Path, port: int, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.bin = folder / "bin"
+    def __init__(self, directory: Path, port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.bin = directory / "bin"
         self.bin.mkdir()
-        self.seen = folder / "seen"
-        self.scratch = folder / "scratch"
+        self.seen = directory / "seen"
+        self.scratch = directory / "scratch"
         self.scratch.mkdir()
-        self.config = folder / "oned.conf"
+        self.config = directory / "oned.conf"
         self.config.write_text(
             f'DB = [ BACKEND = "mysql", SERVER = "127.0.0.1", PORT = {port}, USER = "oneadmin",\n'
             f'  PASSWD = "{PASSWORD}", DB_NAME = "opennebula" ]\n'

@@ -149,9 +149,9 @@ def resets() -> Iterator[tuple[str, list[int]]]:
         listener.shutdown(socket.SHUT_RDWR)
 
 
-def self_signed(folder: Path) -> tuple[Path, Path]:
+def self_signed(directory: Path) -> tuple[Path, Path]:
     """Create a self-signed certificate for 127.0.0.1 and its key."""
-    certificate, key = folder / "crt", folder / "key"
+    certificate, key = directory / "crt", directory / "key"
     command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=x"
     files = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate)]
     subprocess.run([*command.split(), *files], check=True, capture_output=True)

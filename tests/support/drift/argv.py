@@ -38,13 +38,13 @@ class Watch:
         known: dict[Path, bytes] = {}
         while True:
             ending = self._end.is_set()
-            known = self._look(known)
+            known = self._scan(known)
             self.looks += 1
             if ending:
                 return
             self._end.wait(self._pause)
 
-    def _look(self, known: dict[Path, bytes]) -> dict[Path, bytes]:
+    def _scan(self, known: dict[Path, bytes]) -> dict[Path, bytes]:
         lines: dict[Path, bytes] = {}
         for process in Path("/proc").glob("[0-9]*"):
             try:

@@ -93,8 +93,8 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
     stats = document["stats"]
     bad = {host for host, numbers in stats.items() if numbers["failures"] or numbers["unreachable"]}
     # Drop rescued failures, which are in the report but not in the recap.
-    told = tuple(text for text in failures if text.split(":")[0] in bad)
-    return Run(returncode, tuple(changes), stats, told, stderr, tuple(said), tuple(times))
+    unrescued = tuple(text for text in failures if text.split(":")[0] in bad)
+    return Run(returncode, tuple(changes), stats, unrescued, stderr, tuple(said), tuple(times))
 
 
 def run(

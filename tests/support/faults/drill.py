@@ -51,14 +51,14 @@ SERVICES = ("opennebula-flow.service", "opennebula-gate.service", "opennebula-he
 BALANCERS_SOCKET = "/run/haproxy/admin.sock"
 HOOK, HOOKS_LOG = "/usr/local/bin/drill-hook", "/var/lib/one/drill-hook.log"
 
-WHOLE_WITHIN = 90.0
+HEALTHY_WITHIN = 90.0
 # A newly started server does not request votes yet, so its election timeout would not determine the outage.
 WARMED_UP = 18.0
 SERVICES_WITHIN = 15.0
-STAYS_STRUCK = 8.0  # minimum seconds before the fault is undone
+MIN_FAULT_S = 8.0  # minimum seconds before the fault is undone
 FOLLOWS_WITHIN = 30.0
 LATE = 15.0  # extra seconds to wait beyond a guaranteed limit; the test decides whether the limit was met
-PATIENCE = 15.0  # timeout in seconds of the second, long-timeout client
+LONG_TIMEOUT_S = 15.0  # timeout in seconds of the second, long-timeout client
 AFTERWARDS = 5.0  # seconds that the clients keep running after the old leader has rejoined
 HOOK_WITHIN = 30.0
 MONITORED_WITHIN = 300.0
@@ -188,7 +188,7 @@ class Drill:
     def strike(self, fault: str, name: str) -> Strike:
         """Prepare the fault."""
         host, machine = self._site.lab.host(name), self._site.machines[name]
-        ways: dict[str, Callable[[], Strike]] = {
+        injectors: dict[str, Callable[[], Strike]] = {
             KILLED: lambda: kill_unit(machine, ONED),
             STOPPED: lambda: stop_unit(machine, ONED, wait=False),
             CUT: lambda: cut_link(host),
@@ -196,12 +196,12 @@ class Drill:
             HUNG: lambda: freeze_unit(machine, ONED),
             ABORTS: lambda: kill_machine(self._site.lab, host),
         }
-        return ways[fault]()
+        return injectors[fault]()
 
-    def trial(self, case: Case, folder: Path) -> Trial:
+    def trial(self, case: Case, directory: Path) -> Trial:
         """Run one trial: check that the zone is healthy, inject the fault under load, undo it, and await recovery."""
         site = self._site
-        before = self._look_before(case)
+        before = self._observe_before(case)
         struck, prefix = before.leading, f"drill-{case}-{time.time_ns()}-"
         survivors = {name: endpoint for name, endpoint in site.endpoints.items() if name != struck}
         balancer = site.lab.host(site.active())
@@ -220,16 +220,16 @@ class Drill:
                 for name in site.endpoints
             }
             balanced = stack.enter_context(watch(balancer, SERVERS, BALANCERS_SOCKET, every=0.1))
-            question = (address, str(self._health_port), "/leader")
-            agent = stack.enter_context(watch(site.lab.host(struck), ANSWER, *question, every=0.1))
+            leader_check = (address, str(self._health_port), "/leader")
+            agent = stack.enter_context(watch(site.lab.host(struck), ANSWER, *leader_check, every=0.1))
             states = stack.enter_context(asking(lambda: api.raft_states(survivors, site.session), 0.25))
             if case.thorough:
                 stack.enter_context(self._hook(struck))
-            client = stack.enter_context(trial.client(folder, prefix, asked))
-            waits = dataclasses.replace(asked, timeout=PATIENCE, read_interval=1.0)
-            (folder / "patient").mkdir()
+            client = stack.enter_context(trial.client(directory, prefix, asked))
+            waits = dataclasses.replace(asked, timeout=LONG_TIMEOUT_S, read_interval=1.0)
+            (directory / "patient").mkdir()
             patient = stack.enter_context(
-                trial.client(folder / "patient", f"{prefix}patient-", waits, kinds=("write",))
+                trial.client(directory / "patient", f"{prefix}patient-", waits, kinds=("write",))
             )
             if case.thorough:
                 assert api.wait_for(lambda: self._ran(struck), bool, HOOK_WITHIN), (
@@ -244,11 +244,13 @@ class Drill:
                 strike.do()
                 fault = Fault(ordered, time.time())
                 proof = strike.prove()
-                seen = api.wait_for(lambda: evaluation.elected(states.looks, term(before.servers)), bool, WHOLE_WITHIN)
-                assert seen, f"no survivor leads within {WHOLE_WITHIN:g} s"
+                seen = api.wait_for(
+                    lambda: evaluation.elected(states.looks, term(before.servers)), bool, HEALTHY_WITHIN
+                )
+                assert seen, f"no survivor leads within {HEALTHY_WITHIN:g} s"
                 self._wait_for_services(case, struck, seen, units)
                 # The fault must last for a minimum time, so this is a fixed wait.
-                time.sleep(max(0.0, fault.hit + STAYS_STRUCK - time.time()))
+                time.sleep(max(0.0, fault.hit + MIN_FAULT_S - time.time()))
                 during, holding = site.servers(but=struck), site.holders()
             finally:
                 strike.heal()
@@ -261,27 +263,29 @@ class Drill:
             client.stop_at(end)
             patient.stop_at(end)
             calls = client.ended(AFTERWARDS + trial.SLACK)
-            patience = patient.ended(AFTERWARDS + trial.SLACK)
+            patient_calls = patient.ended(AFTERWARDS + trial.SLACK)
             ran = self._ran(seen[0]) if case.thorough else []
         servers = api.wait_for(
-            site.servers, lambda found: all(found.values()) and leader(found) is not None, WHOLE_WITHIN
+            site.servers, lambda found: all(found.values()) and leader(found) is not None, HEALTHY_WITHIN
         )
         leading = leader(servers)
         assert leading, servers
         # In an idle zone, a lagging server catches up only with the next write.
         self._write(site.endpoints[leading], "settle")
-        wrong = site.wrong(WHOLE_WITHIN)
+        wrong = site.wrong(HEALTHY_WITHIN)
         after = site.servers()
         unapplied = {name: database.unapplied(host) for name, host in self._frontends().items()}
         skipping = {name for name, records in unapplied.items() if records}
-        named = api.wait_for(self._named, lambda found: all(names == skipping for names in found.values()), 10)
+        named = api.wait_for(
+            self._list_reported_servers, lambda found: all(names == skipping for names in found.values()), 10
+        )
         result = Trial(
             case=case,
             before=before,
             struck=struck,
             proof=proof,
             calls=calls,
-            patient=patience,
+            patient=patient_calls,
             prefix=prefix,
             fault=fault,
             healed=healed,
@@ -298,7 +302,7 @@ class Drill:
             processes=self._processes(),
             held={name: database.documents(host, prefix) for name, host in self._frontends().items()},
             unapplied=unapplied,
-            said={name: self._told(name, "/status")["machine"]["log"] for name in site.endpoints},
+            said={name: self._query_agent(name, "/status")["machine"]["log"] for name in site.endpoints},
             named=named,
             aborted=Counter(storm),
             ran=ran,
@@ -308,7 +312,7 @@ class Drill:
         )
         for name in skipping - {leading}:
             self.rebuild(name, leading)
-        result.wrong += site.wrong(WHOLE_WITHIN)
+        result.wrong += site.wrong(HEALTHY_WITHIN)
         contents = api.wait_for(
             lambda: {name: database.contents(host) for name, host in self._frontends().items()},
             lambda found: not database.differing(found),
@@ -339,9 +343,9 @@ class Drill:
         api.ask(endpoint, self._site.session, "one.zone.resetserver", 0, server.server_id)
         self._write(endpoint, "rebuilt")
 
-    def _look_before(self, case: Case) -> Before:
+    def _observe_before(self, case: Case) -> Before:
         site = self._site
-        assert site.wrong(WHOLE_WITHIN) == [], "the zone was not healthy before the fault"
+        assert site.wrong(HEALTHY_WITHIN) == [], "the zone was not healthy before the fault"
         ages = api.wait_for(self._ages, lambda found: min(found.values()) > WARMED_UP, 2 * WARMED_UP)
         assert min(ages.values()) > WARMED_UP, ages
         servers = site.servers()
@@ -373,8 +377,8 @@ class Drill:
     def _units(self) -> dict[str, dict[str, str]]:
         """Return the state of the leader's services on every front-end."""
         command = f"systemctl show --property ActiveState --value {' '.join(SERVICES)}"
-        told = {name: host.check_output(command).split() for name, host in self._frontends().items()}
-        return {name: dict(zip(SERVICES, found, strict=True)) for name, found in told.items()}
+        results = {name: host.check_output(command).split() for name, host in self._frontends().items()}
+        return {name: dict(zip(SERVICES, found, strict=True)) for name, found in results.items()}
 
     def _logs(self, before: Before) -> dict[str, str]:
         """Return the lines that each survivor's oned has logged since `before`."""
@@ -392,25 +396,25 @@ class Drill:
 
     def _wait_for_services(self, case: Case, struck: str, seen: tuple[str, float], units: Mapping[str, Any]) -> None:
         """Wait until the leader's services run on the new leader and nowhere else, or until the timeout."""
-        silent = [name for name in units if name != seen[0] and (name != struck or case.fault not in (FROZEN, ABORTS))]
+        others = [name for name in units if name != seen[0] and (name != struck or case.fault not in (FROZEN, ABORTS))]
 
         def settled() -> bool:
             last = {name: found.looks[-1].saw if found.looks else None for name, found in units.items()}
-            return evaluation.all_run(last[seen[0]]) and all(none_runs(last[name]) for name in silent)
+            return evaluation.all_run(last[seen[0]]) and all(none_runs(last[name]) for name in others)
 
         api.wait_for(settled, bool, seen[1] + SERVICES_WITHIN + LATE - time.time())
 
-    def _told(self, name: str, path: str) -> Any:
+    def _query_agent(self, name: str, path: str) -> Any:
         """Query an agent from the lab's bridge, which is one of the cloud's trusted sources."""
         url = f"http://{self._site.lab.host(name).address}:{self._health_port}{path}"
         return json.loads(rpc.request("GET", url, 3).body)
 
-    def _named(self) -> dict[str, set[str]]:
+    def _list_reported_servers(self) -> dict[str, set[str]]:
         """Return, for each agent, the servers that it reports for skipped records."""
         return {
             name: {
                 problem["server"]
-                for problem in self._told(name, "/health")["problems"]
+                for problem in self._query_agent(name, "/health")["problems"]
                 if problem["code"] == "record_skipped"
             }
             for name in self._site.endpoints
@@ -449,20 +453,20 @@ class Drill:
         )
 
     @contextlib.contextmanager
-    def _aborts(self, told: Counter[str]) -> Iterator[None]:
+    def _aborts(self, results: Counter[str]) -> Iterator[None]:
         """Abort calls to the virtual IP for the duration of the block, in batches of one second."""
         stop = threading.Event()
 
         def storm() -> None:
             while not stop.is_set():
                 began = time.monotonic()
-                told.update(abort(self._site.cloud.api, self._site.cloud.ca, ABORTS_PER_SECOND, 5))
+                results.update(abort(self._site.cloud.api, self._site.cloud.ca, ABORTS_PER_SECOND, 5))
                 stop.wait(max(0.0, began + 1 - time.monotonic()))
 
         with ThreadPoolExecutor(1) as pool:
-            under_way = pool.submit(storm)
+            future = pool.submit(storm)
             try:
                 yield
             finally:
                 stop.set()
-            under_way.result()
+            future.result()

@@ -113,16 +113,16 @@ class Record:
         return float("inf") if self.failing is None else self.failing / self.timer
 
 
-def broken(records: Iterable[Record], profile: str, bars: Mapping[str, float]) -> list[str]:
+def broken(records: Iterable[Record], profile: str, limits: Mapping[str, float]) -> list[str]:
     """Describe each fault of the profile that has no trial, or whose median ratio exceeds its limit."""
     found = []
-    for fault, bar in bars.items():
+    for fault, limit in limits.items():
         ratios = [record.ratio for record in records if (record.profile, record.fault) == (profile, fault)]
         if not ratios:
             found.append(f"{profile}, {fault}: no trial")
-        elif statistics.median(ratios) > bar:
+        elif statistics.median(ratios) > limit:
             found.append(
                 f"{profile}, {fault}: the median of {len(ratios)} trials is {statistics.median(ratios):.2f} election "
-                f"timeouts, more than {bar:g}"
+                f"timeouts, more than {limit:g}"
             )
     return found

@@ -24,7 +24,7 @@ OTHER = [ ELECTION_TIMEOUT_MS = 8000 ]
 """
 
 
-def says(state: int, term: int) -> Server:
+def raft_status(state: int, term: int) -> Server:
     """Build a server's Raft status."""
     return Server(0, state, term, 9, 9, {})
 
@@ -66,10 +66,10 @@ def test_split_vote_is_detected_in_the_logs(logs: Mapping[str, str], expected: b
 def test_elected_server_is_the_first_leader_in_a_higher_term() -> None:
     """Candidates, leaders of the old term and unresponsive servers are ignored."""
     seen = looks(
-        {"a": None, "b": says(FOLLOWER, 4)},
-        {"a": says(LEADER, 4), "b": says(CANDIDATE, 5)},
-        {"a": None, "b": says(LEADER, 5)},
-        {"a": says(LEADER, 6), "b": says(FOLLOWER, 6)},
+        {"a": None, "b": raft_status(FOLLOWER, 4)},
+        {"a": raft_status(LEADER, 4), "b": raft_status(CANDIDATE, 5)},
+        {"a": None, "b": raft_status(LEADER, 5)},
+        {"a": raft_status(LEADER, 6), "b": raft_status(FOLLOWER, 6)},
     )
     assert evaluation.elected(seen, 4) == ("b", 102.0)
     assert evaluation.elected(seen[:2], 4) is None
@@ -107,11 +107,11 @@ def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
     """Other profiles and faults are ignored. Having no trials fails, and so does an outage that never ended."""
     slow, never = dataclasses.replace(RECORD, failing=5.2), dataclasses.replace(RECORD, failing=None)
     assert RECORD.ratio == pytest.approx(1.1)
-    bars = {KILLED: 1.2}
-    assert evaluation.broken([RECORD, RECORD, slow], "default", bars) == []
-    assert "1.30" in evaluation.broken([RECORD, slow, slow], "default", bars)[0]
-    assert evaluation.broken([RECORD, never, never], "default", bars)
-    assert "no trial" in evaluation.broken([dataclasses.replace(RECORD, profile="fast")], "default", bars)[0]
+    limits = {KILLED: 1.2}
+    assert evaluation.broken([RECORD, RECORD, slow], "default", limits) == []
+    assert "1.30" in evaluation.broken([RECORD, slow, slow], "default", limits)[0]
+    assert evaluation.broken([RECORD, never, never], "default", limits)
+    assert "no trial" in evaluation.broken([dataclasses.replace(RECORD, profile="fast")], "default", limits)[0]
     assert "no trial" in evaluation.broken([RECORD], "default", {FROZEN: 1.5})[0]
 
 

@@ -20,7 +20,7 @@ from lab.hosts import cgroups
 from lab.hosts.plan import Host
 from tests.support.faults.evaluation import Look
 
-LONGEST = 240.0
+MAX_SECONDS = 240.0
 # The prelude of every probe program. Its loop ends when stdin closes, or at the time limit.
 LOOKS = """
 import json, select, sys, time
@@ -38,10 +38,10 @@ import subprocess
 def look():
     command = ["systemctl", "show", "--property", "Id,ActiveState", *sys.argv[1:]]
     try:
-        told = subprocess.run(command, capture_output=True, text=True, timeout=2, check=True).stdout
+        output = subprocess.run(command, capture_output=True, text=True, timeout=2, check=True).stdout
     except subprocess.SubprocessError:
         return None
-    blocks = [dict(line.split("=", 1) for line in block.splitlines()) for block in told.strip().split("\\n\\n")]
+    blocks = [dict(line.split("=", 1) for line in block.splitlines()) for block in output.strip().split("\\n\\n")]
     return {block["Id"]: block["ActiveState"] for block in blocks}
 """
 # Probe: the health agent's response to a balancer check, as status and body, or 0 and the error.
@@ -67,10 +67,10 @@ def look():
         try:
             wire.connect(sys.argv[1])
             wire.sendall(b"show stat -1 4 -1\\n")
-            told = b"".join(iter(lambda: wire.recv(65536), b"")).decode()
+            output = b"".join(iter(lambda: wire.recv(65536), b"")).decode()
         except OSError:
             return None
-    rows = csv.DictReader(io.StringIO(told.lstrip("# ")))
+    rows = csv.DictReader(io.StringIO(output.lstrip("# ")))
     return {row["pxname"] + "/" + row["svname"]: row["status"] for row in rows}
 """
 
@@ -111,14 +111,14 @@ class Watch:
 @contextlib.contextmanager
 def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[Watch]:
     """Run a probe inside the host for the duration of the block."""
-    text = f"{LOOKS}{program}\nlooks(look, {every}, {LONGEST})\n"
+    text = f"{LOOKS}{program}\nlooks(look, {every}, {MAX_SECONDS})\n"
     command = inside(host, "python3", "-c", text, *arguments)
     seen = Watch()
 
     def read(lines: IO[str]) -> None:
         for line in lines:
-            told = json.loads(line)
-            seen.add(Look(told["at"], told["saw"]))
+            output = json.loads(line)
+            seen.add(Look(output["at"], output["saw"]))
 
     with (
         subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd="/") as process,
@@ -139,20 +139,20 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
 
 
 @contextlib.contextmanager
-def asking(question: Callable[[], Any], every: float) -> Iterator[Watch]:
+def asking(query: Callable[[], Any], every: float) -> Iterator[Watch]:
     """Poll from the controller for the duration of the block."""
     seen, stop = Watch(), threading.Event()
 
-    def ask() -> None:
+    def loop() -> None:
         while not stop.is_set():
             began = time.time()
-            seen.add(Look(began, question()))
+            seen.add(Look(began, query()))
             stop.wait(max(0.01, began + every - time.time()))
 
     with ThreadPoolExecutor(1) as pool:
-        under_way = pool.submit(ask)
+        future = pool.submit(loop)
         try:
             yield seen
         finally:
             stop.set()
-        under_way.result()
+        future.result()

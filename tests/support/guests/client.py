@@ -36,10 +36,10 @@ def parse(line: str) -> Record:
     return Record(int(number), boot)
 
 
-def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
+def ask(address: str, what: str, timeout: float = PATIENCE_S) -> str:
     """Send one request. Return the body, or an empty string without a complete, successful response."""
     try:
-        response = request("GET", f"http://{address}/cgi-bin/{what}", patience)
+        response = request("GET", f"http://{address}/cgi-bin/{what}", timeout)
     except (NotReachedError, NotAnsweredError):
         return ""
     return response.body.decode() if response.status == 200 else ""
@@ -48,9 +48,9 @@ def ask(address: str, what: str, patience: float = PATIENCE_S) -> str:
 class Client:
     """Request records in a background thread until stopped."""
 
-    def __init__(self, address: str, patience: float = PATIENCE_S, interval: float = EVERY_S) -> None:
+    def __init__(self, address: str, timeout: float = PATIENCE_S, interval: float = EVERY_S) -> None:
         self.address = address
-        self._patience = patience
+        self._timeout = timeout
         self.interval = interval
         self.answers: list[Answer] = []
         self._ends = threading.Event()
@@ -59,8 +59,8 @@ class Client:
 
     def _run(self) -> None:
         while not self._ends.wait(self.interval):
-            if told := ask(self.address, "record", self._patience).strip():
-                self.answers.append(Answer(time.monotonic(), parse(told)))
+            if received := ask(self.address, "record", self._timeout).strip():
+                self.answers.append(Answer(time.monotonic(), parse(received)))
 
     def __enter__(self) -> Client:
         return self
@@ -85,14 +85,14 @@ def pause(answers: Sequence[Answer]) -> float:
 
 def wrong(answers: Sequence[Answer], disk: Sequence[Record]) -> list[str]:
     """Return the violations: acknowledged records missing from the disk, or signs of two concurrent instances."""
-    told = [answer.record for answer in answers]
-    found = [f"record {one.number} was acknowledged but is not on the disk" for one in told if one not in disk]
-    boots = [boot for boot, _group in itertools.groupby(one.boot for one in told)]
+    received = [answer.record for answer in answers]
+    found = [f"record {one.number} was acknowledged but is not on the disk" for one in received if one not in disk]
+    boots = [boot for boot, _group in itertools.groupby(one.boot for one in received)]
     if len(boots) > len(set(boots)):
         found.append("two instances of the VM responded alternately")
     written = [boot for boot, _group in itertools.groupby(one.boot for one in disk)]
     if len(written) > len(set(written)):
         found.append("two instances of the VM wrote alternately")
-    if [one.number for one in told] != sorted({one.number for one in told}):
+    if [one.number for one in received] != sorted({one.number for one in received}):
         found.append("a record number was repeated")
     return found

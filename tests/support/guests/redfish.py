@@ -51,7 +51,7 @@ class Handler(BaseHTTPRequestHandler):
 
     server: Boards
 
-    def _machine(self) -> str:
+    def _start_response(self) -> str:
         """Send the response headers. Return the requested host, or an empty string after an error."""
         name = self.path.removeprefix(SYSTEMS).partition("/")[0]
         known = name in {host.name for host in self.server.lab.hosts}
@@ -64,7 +64,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Report the host's power state."""
-        if name := self._machine():
+        if name := self._start_response():
             actions = {"#ComputerSystem.Reset": {"target": f"{SYSTEMS}{name}{RESET}"}}
             state = {"PowerState": "On" if self.server.runs(name) else "Off", "Actions": actions}
             self.wfile.write(json.dumps(state).encode())
@@ -72,7 +72,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         """Change the power state before the response ends."""
         order = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        if name := self._machine():
+        if name := self._start_response():
             self.server.reset(name, order["ResetType"])
 
     def log_message(self, format: str, *args: object) -> None:  # noqa: A002
@@ -80,9 +80,9 @@ class Handler(BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def serving(lab: Lab, user: str, password: str, folder: Path) -> Iterator[Boards]:
+def serving(lab: Lab, user: str, password: str, directory: Path) -> Iterator[Boards]:
     """Serve the BMCs over TLS with a self-signed certificate, like a factory-new BMC."""
-    key, certificate = folder / "board.key", folder / "board.crt"
+    key, certificate = directory / "board.key", directory / "board.crt"
     subject = ["-subj", "/CN=board", "-days", "1", "-keyout", str(key), "-out", str(certificate)]
     subprocess.run(
         ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", *subject],
@@ -91,10 +91,10 @@ def serving(lab: Lab, user: str, password: str, folder: Path) -> Iterator[Boards
     )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
-    with Boards(lab, user, password) as boards:
-        boards.socket = context.wrap_socket(boards.socket, server_side=True)
-        thread = threading.Thread(target=boards.serve_forever, daemon=True)
+    with Boards(lab, user, password) as bmcs:
+        bmcs.socket = context.wrap_socket(bmcs.socket, server_side=True)
+        thread = threading.Thread(target=bmcs.serve_forever, daemon=True)
         thread.start()
-        yield boards
-        boards.shutdown()
+        yield bmcs
+        bmcs.shutdown()
         thread.join()

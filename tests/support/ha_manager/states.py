@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
 )
 
 GIB = 1024 * 1024
-ACTS = Policy(reports=False)
+ACT_POLICY = Policy(reports=False)
 NODES = [Node(number, f"node{number}", 0, True, 8 * GIB, 800) for number in (1, 2, 3)]
 NAMES = frozenset(node.name for node in NODES)
 NOW = 100_000
@@ -66,7 +66,7 @@ def cloud(*guests: Guest, **given: Report | None) -> ClusterState:
     )
 
 
-def silence(state: ClusterState, mark: str = "", name: str = "node1", seconds: float = 9.0) -> ClusterState:
+def make_unresponsive(state: ClusterState, mark: str = "", name: str = "node1", seconds: float = 9.0) -> ClusterState:
     """Make a node unresponsive for all front-ends. Its last report stays."""
     return replace(
         state,
@@ -77,7 +77,7 @@ def silence(state: ClusterState, mark: str = "", name: str = "node1", seconds: f
     )
 
 
-def steps(state: ClusterState, policy: Policy = ACTS) -> list[tuple[Action, str]]:
+def steps(state: ClusterState, policy: Policy = ACT_POLICY) -> list[tuple[Action, str]]:
     """Return each step's action, with the name of its VM or node."""
     return [(step.action, (step.guest or step.node).name) for step in decide(state, policy).steps]
 
@@ -88,14 +88,14 @@ def only(found: Decision) -> Step:
     return step
 
 
-def messages(state: ClusterState, policy: Policy = ACTS) -> str:
+def messages(state: ClusterState, policy: Policy = ACT_POLICY) -> str:
     """Return the messages of a decision that must have no steps."""
     found = decide(state, policy)
     assert found.steps == (), found
     return " ".join(found.messages)
 
 
-def why_down(state: ClusterState, policy: Policy = ACTS) -> str:
+def why_down(state: ClusterState, policy: Policy = ACT_POLICY) -> str:
     """Return why VMs are down, by a decision that must have no steps."""
     found = decide(state, policy)
     assert found.steps == (), found

@@ -27,7 +27,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import Server
 
 NODE = "node1"
 FRONTENDS = ("fe1", "fe2", "fe3")
-SILENCE_S = 8
+UNRESPONSIVE_S = 8
 BOOT_S = 15
 
 
@@ -143,7 +143,7 @@ class Frontend:
         silence = world.now - self.contact
         if lease and lease.revoked and not silence:
             self.leases.request(NODE, False)
-        elif lease and silence >= SILENCE_S and not world.paused:
+        elif lease and silence >= UNRESPONSIVE_S and not world.paused:
             if lease.expired:
                 assert not world.has_vms, f"{self.name} considers the node reset while it runs a VM"
                 world.fenced.append(world.now)

@@ -17,7 +17,7 @@ LINE = re.compile(
 
 
 @dataclasses.dataclass(frozen=True)
-class Moment:
+class KillPoint:
     """A delay after a task began, had some results or started a program. The host `off` loses power then."""
 
     task: str
@@ -33,7 +33,7 @@ class Moment:
         return f"{self.task}{results}{program} + {self.delay:.2f} s{f', {self.off} off' if self.off else ''}"
 
     @classmethod
-    def read(cls, words: str) -> Moment:
+    def read(cls, words: str) -> KillPoint:
         """Parse a formatted kill point."""
         found = LINE.fullmatch(words.strip())
         if not found:
@@ -49,7 +49,7 @@ class Trial:
     """An operation and the kill points of its successive runs. One more run then completes the operation."""
 
     of: str
-    moments: tuple[Moment, ...]
+    moments: tuple[KillPoint, ...]
 
     def __str__(self) -> str:
         """Format the trial so that `read` can parse it."""
@@ -59,13 +59,15 @@ class Trial:
     def read(cls, words: str) -> Trial:
         """Parse a formatted trial."""
         of, _, moments = words.partition(": ")
-        if of not in DELICATE:
-            raise ValueError(f"{words!r} is not a trial: begin with {' or '.join(DELICATE)}, a colon and a kill point")
-        return cls(of, tuple(map(Moment.read, moments.split(";"))))
+        if of not in CRITICAL_STEPS:
+            raise ValueError(
+                f"{words!r} is not a trial: begin with {' or '.join(CRITICAL_STEPS)}, a colon and a kill point"
+            )
+        return cls(of, tuple(map(KillPoint.read, moments.split(";"))))
 
 
 @dataclasses.dataclass(frozen=True)
-class Stretch:
+class KillRange:
     """A range of kill points in a task: after a number of its results, or within some seconds of its start."""
 
     task: str
@@ -73,39 +75,41 @@ class Stretch:
     seconds: float = 0.0
     program: str = ""
 
-    def draw(self, dice: random.Random, off: str = "") -> Moment:
+    def draw(self, rng: random.Random, off: str = "") -> KillPoint:
         """Choose a random kill point in the range."""
-        results = dice.randint(*self.results)
-        return Moment(self.task, results, round(dice.uniform(0, self.seconds), 2), off, self.program)
+        results = rng.randint(*self.results)
+        return KillPoint(self.task, results, round(rng.uniform(0, self.seconds), 2), off, self.program)
 
 
 # dpkg runs dpkg-deb for each package that it unpacks.
-UNPACKING = Stretch("repository : Install all packages that a new host needs", seconds=4.0, program="dpkg-deb")
+UNPACKING = KillRange("repository : Install all packages that a new host needs", seconds=4.0, program="dpkg-deb")
 # The critical steps in run order: during package installation, after a second server was added to the zone, during the
 # dump, and before oned starts. A joining server gets its database copy before its zone entry.
-DELICATE = {
+CRITICAL_STEPS = {
     DEPLOYMENT: (
         UNPACKING,
-        Stretch("frontend : Add the front-ends to the new zone", results=(2, 3)),
-        Stretch("frontend : Copy the first front-end's database", seconds=1.0),
-        Stretch("frontend : Write SERVER_ID of the first front-end", results=(1, 1)),
+        KillRange("frontend : Add the front-ends to the new zone", results=(2, 3)),
+        KillRange("frontend : Copy the first front-end's database", seconds=1.0),
+        KillRange("frontend : Write SERVER_ID of the first front-end", results=(1, 1)),
     ),
     JOIN: (
         UNPACKING,
-        Stretch("frontend : Copy the zone's database to the joining front-end", seconds=1.0),
-        Stretch("frontend : Add the joining front-end to the zone", results=(1, 1)),
-        Stretch("frontend : Write SERVER_ID of the joining front-end", results=(1, 1)),
+        KillRange("frontend : Copy the zone's database to the joining front-end", seconds=1.0),
+        KillRange("frontend : Add the joining front-end to the zone", results=(1, 1)),
+        KillRange("frontend : Write SERVER_ID of the joining front-end", results=(1, 1)),
     ),
 }
 
 
 def few(seed: int, machines: Sequence[str]) -> list[Trial]:
     """Return one deployment that is killed at each critical step in turn. At one of them, a host also loses power."""
-    dice = random.Random(seed)
-    stretches = DELICATE[DEPLOYMENT]
-    dark = dice.randrange(len(stretches))
-    off = dice.choice(machines)
-    moments = tuple(stretch.draw(dice, off if number == dark else "") for number, stretch in enumerate(stretches))
+    rng = random.Random(seed)
+    ranges = CRITICAL_STEPS[DEPLOYMENT]
+    power_cut_index = rng.randrange(len(ranges))
+    off = rng.choice(machines)
+    moments = tuple(
+        kill_range.draw(rng, off if number == power_cut_index else "") for number, kill_range in enumerate(ranges)
+    )
     return [Trial(DEPLOYMENT, moments)]
 
 
@@ -114,13 +118,13 @@ def many(seed: int, count: int, runs: Mapping[str, Sequence[Step]], machines: Se
 
     In every third trial a host also loses power.
     """
-    dice = random.Random(seed)
-    stretches = [(of, stretch) for of, known in DELICATE.items() for stretch in known]
+    rng = random.Random(seed)
+    ranges = [(of, kill_range) for of, known in CRITICAL_STEPS.items() for kill_range in known]
     for of, steps in runs.items():
-        left = [Stretch(step.task, seconds=step.seconds) for step in steps if step.changed]
-        wanted = (count - len(stretches)) // (len(runs) - list(runs).index(of))
-        stretches += [(of, stretch) for stretch in dice.sample(left, min(wanted, len(left)))]
+        left = [KillRange(step.task, seconds=step.seconds) for step in steps if step.changed]
+        wanted = (count - len(ranges)) // (len(runs) - list(runs).index(of))
+        ranges += [(of, kill_range) for kill_range in rng.sample(left, min(wanted, len(left)))]
     return [
-        Trial(of, (stretch.draw(dice, dice.choice(machines) if number % 3 == 2 else ""),))
-        for number, (of, stretch) in enumerate(stretches[:count])
+        Trial(of, (kill_range.draw(rng, rng.choice(machines) if number % 3 == 2 else ""),))
+        for number, (of, kill_range) in enumerate(ranges[:count])
     ]

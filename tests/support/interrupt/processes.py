@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 MARK = "LC_NEBULA_RUN"
-DIES_WITHIN = 60.0
+KILL_TIMEOUT_S = 60.0
 
 
 class Process(NamedTuple):
@@ -27,7 +27,7 @@ class Process(NamedTuple):
     marked: bool
 
 
-def below(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
+def find_descendants(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
     """Return the given processes and all their descendants."""
     found = set(roots) & processes.keys()
     while more := {pid for pid, process in processes.items() if process.parent in found} - found:
@@ -35,18 +35,18 @@ def below(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
     return found
 
 
-def look(mark: str) -> dict[int, Process]:
+def list_processes(mark: str) -> dict[int, Process]:
     """Return all processes on this host, including those in its containers."""
     wanted = f"{MARK}={mark}".encode()
     found = {}
-    for folder in Path("/proc").glob("[0-9]*"):
+    for directory in Path("/proc").glob("[0-9]*"):
         # A process may exit during the scan.
         with contextlib.suppress(OSError):
-            status = dict(line.split(":\t", 1) for line in (folder / "status").read_text().splitlines())
+            status = dict(line.split(":\t", 1) for line in (directory / "status").read_text().splitlines())
             if status["State"].startswith("Z"):
                 continue
-            marked = wanted in (folder / "environ").read_bytes().split(b"\0")
-            found[int(folder.name)] = Process(
+            marked = wanted in (directory / "environ").read_bytes().split(b"\0")
+            found[int(directory.name)] = Process(
                 int(status["PPid"]), status["Name"], len(status["NSpid"].split()) > 1, marked
             )
     return found
@@ -55,17 +55,19 @@ def look(mark: str) -> dict[int, Process]:
 def kill(mark: str) -> list[Process]:
     """Kill all processes of the run, including any that they start meanwhile, and return them."""
     killed = {}
-    end = time.monotonic() + DIES_WITHIN
+    end = time.monotonic() + KILL_TIMEOUT_S
     while found := of_run(mark):
         killed.update(found)
         for pid in found:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        assert time.monotonic() < end, f"still running {DIES_WITHIN:g} s after SIGKILL: {found}"
+        assert time.monotonic() < end, f"still running {KILL_TIMEOUT_S:g} s after SIGKILL: {found}"
     return list(killed.values())
 
 
 def of_run(mark: str) -> dict[int, Process]:
     """Return the marked processes and their descendants."""
-    there = look(mark)
-    return {pid: there[pid] for pid in below(there, [pid for pid, process in there.items() if process.marked])}
+    there = list_processes(mark)
+    return {
+        pid: there[pid] for pid in find_descendants(there, [pid for pid, process in there.items() if process.marked])
+    }

@@ -33,9 +33,9 @@ def read(text: str) -> list[Event]:
 
 def reached(events: Sequence[Event], task: str, results: int) -> float | None:
     """Return when the task had this many results (0 means its start), or None if it has not yet."""
-    told = [event.at for event in events if event.task == task and bool(event.host) == bool(results)]
+    times = [event.at for event in events if event.task == task and bool(event.host) == bool(results)]
     needed = max(results, 1)
-    return told[needed - 1] if len(told) >= needed else None
+    return times[needed - 1] if len(times) >= needed else None
 
 
 def due(events: Sequence[Event], task: str, results: int, delay: float) -> float | None:

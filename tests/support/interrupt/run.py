@@ -12,18 +12,18 @@ from typing import NamedTuple
 
 from tests.support.drift.play import ROOT
 from tests.support.interrupt import processes
-from tests.support.interrupt.moments import Moment
+from tests.support.interrupt.moments import KillPoint
 from tests.support.interrupt.processes import MARK, Process
 from tests.support.interrupt.progress import due, read
 
 LONGEST = 1800.0  # long enough for a busy host
-LOOKS_EVERY = 0.02
+POLL_INTERVAL_S = 0.02
 
 
 class Killed(NamedTuple):
     """The state of a run when it was killed."""
 
-    moment: Moment
+    moment: KillPoint
     seconds: float  # run time until the kill
     processes: list[Process]
 
@@ -33,7 +33,7 @@ class Killed(NamedTuple):
         return f"killed at {self.moment}, after {self.seconds:.0f} s; killed on the hosts: {remote}"
 
 
-def telling(log: Path) -> dict[str, str]:
+def progress_environment(log: Path) -> dict[str, str]:
     """Return the environment variables that make a run log its progress to this file."""
     return {
         "ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests" / "support" / "interrupt" / "callback"),
@@ -42,10 +42,10 @@ def telling(log: Path) -> dict[str, str]:
     }
 
 
-def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options: str) -> Killed:
+def kill(playbook: str, inventory: Path, moment: KillPoint, directory: Path, *options: str) -> Killed:
     """Run a playbook, and at `moment` kill it with all processes that it started locally and on the hosts."""
     mark = uuid.uuid4().hex
-    log, output = folder / f"{mark}.reached", folder / f"{mark}.log"
+    log, output = directory / f"{mark}.reached", directory / f"{mark}.log"
     log.touch()
     marked = {MARK: mark, "ANSIBLE_SSH_EXTRA_ARGS": f"-o SendEnv={MARK}"}
     began = time.monotonic()
@@ -53,7 +53,7 @@ def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options:
         process = subprocess.Popen(
             ["ansible-playbook", f"--inventory={inventory}", playbook, *options],
             cwd=ROOT,
-            env={**os.environ, "ANSIBLE_NOCOLOR": "1", **telling(log), **marked},
+            env={**os.environ, "ANSIBLE_NOCOLOR": "1", **progress_environment(log), **marked},
             stdin=subprocess.DEVNULL,
             stdout=stream,
             stderr=subprocess.STDOUT,
@@ -69,7 +69,7 @@ def kill(playbook: str, inventory: Path, moment: Moment, folder: Path, *options:
                 at = started + moment.delay if started else None
             if at is not None and time.time() >= at:
                 break
-            time.sleep(LOOKS_EVERY)
+            time.sleep(POLL_INTERVAL_S)
         missed = process.poll() is not None or time.monotonic() >= began + LONGEST
     finally:
         if process.poll() is None:

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.support.interrupt.moments import DELICATE, DEPLOYMENT, JOIN, Moment, Trial, few, many
+from tests.support.interrupt.moments import CRITICAL_STEPS, DEPLOYMENT, JOIN, KillPoint, Trial, few, many
 from tests.support.interrupt.progress import Event, Step, due, reached, read, steps
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
-MACHINES = ("a", "b", "c")
+HOSTS = ("a", "b", "c")
 STEPS = [Step(f"common : step {number}", number / 10, number % 2 == 0) for number in range(40)]
 EVENTS = [
     Event(10.0, "one : first"),
@@ -32,7 +32,7 @@ def names(tasks: object) -> set[str]:
     return {str(tasks.get("name"))} | names(tasks.get("block", [])) if isinstance(tasks, dict) else set()
 
 
-@pytest.mark.parametrize("task", [stretch.task for known in DELICATE.values() for stretch in known])
+@pytest.mark.parametrize("task", [kill_range.task for known in CRITICAL_STEPS.values() for kill_range in known])
 def test_critical_tasks_exist_in_the_roles(task: str) -> None:
     """A run that never reaches its kill point proves nothing, so renaming such a task must fail here."""
     role, _, name = task.partition(" : ")
@@ -69,33 +69,33 @@ def test_progress_log_gives_each_task_once_with_its_duration() -> None:
 @pytest.mark.parametrize("seed", range(20))
 def test_default_trial_kills_one_deployment_at_each_critical_step(seed: int) -> None:
     """The kill points are in run order, and a host loses power at exactly one of them."""
-    (trial,) = few(seed, MACHINES)
-    assert [moment.task for moment in trial.moments] == [stretch.task for stretch in DELICATE[DEPLOYMENT]]
+    (trial,) = few(seed, HOSTS)
+    assert [moment.task for moment in trial.moments] == [kill_range.task for kill_range in CRITICAL_STEPS[DEPLOYMENT]]
     assert Counter(bool(moment.off) for moment in trial.moments) == {True: 1, False: 3}
-    assert few(seed, MACHINES) == [trial]
+    assert few(seed, HOSTS) == [trial]
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_kill_point_follows_the_addition_of_a_second_server(seed: int) -> None:
     """The first result adds the first server. With no other, the next run would skip the database copy."""
-    (trial,) = few(seed, MACHINES)
+    (trial,) = few(seed, HOSTS)
     results = {moment.task: moment.results for moment in trial.moments}
     assert results["frontend : Add the front-ends to the new zone"] > 1
 
 
 def test_different_seeds_give_different_trials() -> None:
-    assert len({str(few(seed, MACHINES)) for seed in range(20)}) > 15
+    assert len({str(few(seed, HOSTS)) for seed in range(20)}) > 15
 
 
 @pytest.mark.parametrize("count", [8, 20, 33])
 def test_random_trials_cover_the_critical_steps_and_steps_that_change_something(count: int) -> None:
     """Deployment and join get equal shares, no step repeats, and a host loses power in a third of the trials."""
-    trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
-    assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)
+    trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
+    assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
     assert len(trials) == count
     assert len({(trial.of, trial.moments[0].task) for trial in trials}) == count
-    delicate = {stretch.task for known in DELICATE.values() for stretch in known}
-    drawn = [trial for trial in trials if trial.moments[0].task not in delicate]
+    critical = {kill_range.task for known in CRITICAL_STEPS.values() for kill_range in known}
+    drawn = [trial for trial in trials if trial.moments[0].task not in critical]
     assert len(drawn) == count - 8
     changing = {step.task: step.seconds for step in STEPS if step.changed}
     assert all(trial.moments[0].delay <= changing[trial.moments[0].task] for trial in drawn)
@@ -105,9 +105,9 @@ def test_random_trials_cover_the_critical_steps_and_steps_that_change_something(
 
 def test_trial_round_trips_through_its_printed_form() -> None:
     """The printed form is how a trial is repeated."""
-    for trial in (*few(3, MACHINES), *many(3, 20, {DEPLOYMENT: STEPS, JOIN: STEPS}, MACHINES)):
+    for trial in (*few(3, HOSTS), *many(3, 20, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)):
         assert Trial.read(str(trial)) == trial
-    assert Moment.read("one : first + 0.5 s") == Moment("one : first", 0, 0.5)
+    assert KillPoint.read("one : first + 0.5 s") == KillPoint("one : first", 0, 0.5)
 
 
 @pytest.mark.parametrize("words", ["", "upgrade: one : first + 1 s", "join: one : first", "join: one : first, a off"])

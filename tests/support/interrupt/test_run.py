@@ -11,8 +11,8 @@ import pytest
 import yaml
 
 from tests.support.interrupt import processes
-from tests.support.interrupt.moments import Moment
-from tests.support.interrupt.processes import Process, below
+from tests.support.interrupt.moments import KillPoint
+from tests.support.interrupt.processes import Process, find_descendants
 from tests.support.interrupt.run import kill
 
 PLAY = """
@@ -44,17 +44,17 @@ def play(tmp_path: Path) -> Path:
     return path
 
 
-def commands(folder: Path, *second: str) -> None:
+def commands(directory: Path, *second: str) -> None:
     """Write an inventory with one host for each command of the second task."""
-    here = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "folder": str(folder)}
+    here = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "folder": str(directory)}
     hosts = {f"host{number}": {**here, "second": command} for number, command in enumerate(second)}
-    (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
+    (directory / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
 
 
 def sleepers() -> list[int]:
     """Find the second task's processes, regardless of their parent."""
     found = []
-    for pid in processes.look(""):
+    for pid in processes.list_processes(""):
         # A process may exit during the scan.
         with contextlib.suppress(OSError):
             if Path(f"/proc/{pid}/cmdline").read_text() == f"{SLEEP.replace(' ', chr(0))}\0":
@@ -64,7 +64,7 @@ def sleepers() -> list[int]:
 
 def test_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> None:
     """The run is killed in its second task, so the first completes and the third never starts."""
-    killed = kill(str(play), tmp_path / "hosts.yml", Moment("Second", 1), tmp_path)
+    killed = kill(str(play), tmp_path / "hosts.yml", KillPoint("Second", 1), tmp_path)
     assert (tmp_path / "first").exists()
     assert not (tmp_path / "third").exists()
     assert [process.command for process in killed.processes].count("sleep") == 2
@@ -75,11 +75,11 @@ def test_run_that_ends_before_its_kill_point_fails_the_test(play: Path, tmp_path
     """Nothing was interrupted. The error includes the run's output."""
     commands(tmp_path, "false")
     with pytest.raises(AssertionError, match=r"did not reach Third \+ 0.00 s: (?s:.*)Second"):
-        kill(str(play), tmp_path / "hosts.yml", Moment("Third"), tmp_path)
+        kill(str(play), tmp_path / "hosts.yml", KillPoint("Third"), tmp_path)
 
 
 def test_descendants_of_a_marked_process_belong_to_the_run() -> None:
     """Descendants count even if they have cleared their environment, and with it the marker."""
     tree = {1: 0, 2: 1, 3: 2, 4: 3, 5: 1, 6: 5}
     there = {pid: Process(parent, "", False, False) for pid, parent in tree.items()}
-    assert below(there, [2, 99]) == {2, 3, 4}
+    assert find_descendants(there, [2, 99]) == {2, 3, 4}

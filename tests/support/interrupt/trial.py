@@ -13,24 +13,24 @@ from lab.hosts import machines, snapshots
 from lab.hosts.plan import Lab
 from tests.support.client.calls import Call
 from tests.support.drift.play import Run, run
-from tests.support.interrupt.moments import DEPLOYMENT, JOIN, Moment, Trial
+from tests.support.interrupt.moments import DEPLOYMENT, JOIN, KillPoint, Trial
 from tests.support.interrupt.progress import Step, read, steps
-from tests.support.interrupt.run import LONGEST, Killed, kill, telling
+from tests.support.interrupt.run import LONGEST, Killed, kill, progress_environment
 from tests.support.interrupt.writer import Writer
 from tests.support.zone import api, database
 
 SITE = "playbooks/site.yml"
 BARE, CONVERGED = "bare", "converged"
-WHOLE_WITHIN = 60.0
+HEALTHY_TIMEOUT_S = 60.0
 CLONES = "find /var/tmp /tmp -name 'nebula-ha-clone-*'"
 
 
 class Stage:
     """The lab hosts, and the snapshots from which a trial starts."""
 
-    def __init__(self, lab: Lab, inventory: Path, folder: Path) -> None:
+    def __init__(self, lab: Lab, inventory: Path, directory: Path) -> None:
         """Start with freshly created hosts."""
-        self._lab, self._inventory, self._folder = lab, inventory, folder
+        self._lab, self._inventory, self._directory = lab, inventory, directory
         self._fresh = True
 
     def rehearse(self) -> dict[str, list[Step]]:
@@ -38,11 +38,11 @@ class Stage:
         for name in (CONVERGED, BARE):
             snapshots.forget(self._lab, name)
         self._keep(BARE)
-        deployment = self._whole_run()
+        deployment = self._full_run()
         self._keep(CONVERGED)
         self._fresh = False
         self.set(JOIN)
-        return {DEPLOYMENT: deployment, JOIN: self._whole_run()}
+        return {DEPLOYMENT: deployment, JOIN: self._full_run()}
 
     def set(self, of: str) -> None:
         """Reset all hosts to bare. For a join, reset only the last one, which the others still list in their zone."""
@@ -50,17 +50,17 @@ class Stage:
             self._fresh = False
             return
         for host in self._lab.hosts:
-            stands = of == JOIN and host != self._lab.hosts[-1]
-            snapshots.rewind(self._lab, host, CONVERGED if stands else BARE)
+            keeps_state = of == JOIN and host != self._lab.hosts[-1]
+            snapshots.rewind(self._lab, host, CONVERGED if keeps_state else BARE)
         machines.create(self._lab, self._inventory)
 
     def _keep(self, name: str) -> None:
         snapshots.take(self._lab, self._inventory, name)
         machines.create(self._lab, self._inventory)
 
-    def _whole_run(self) -> list[Step]:
-        log = self._folder / f"{time.time_ns()}.reached"
-        run(SITE, self._inventory, env=telling(log), seconds=LONGEST).must_succeed()
+    def _full_run(self) -> list[Step]:
+        log = self._directory / f"{time.time_ns()}.reached"
+        run(SITE, self._inventory, env=progress_environment(log), seconds=LONGEST).must_succeed()
         return steps(read(log.read_text()))
 
 
@@ -82,9 +82,9 @@ class Outcome:
     copies: Mapping[str, str]  # leftover database dumps, by host
 
 
-def interrupt(playbook: str, lab: Lab, inventory: Path, moment: Moment, folder: Path, *options: str) -> Killed:
+def interrupt(playbook: str, lab: Lab, inventory: Path, moment: KillPoint, directory: Path, *options: str) -> Killed:
     """Kill a run at `moment`, and power-cycle the host that it names, if any."""
-    killed = kill(playbook, inventory, moment, folder, *options)
+    killed = kill(playbook, inventory, moment, directory, *options)
     if moment.off:
         machines.power_cut(lab.host(moment.off))
         machines.power_on(lab, lab.host(moment.off))
@@ -92,20 +92,20 @@ def interrupt(playbook: str, lab: Lab, inventory: Path, moment: Moment, folder: 
 
 
 def conduct(
-    trial: Trial, lab: Lab, inventory: Path, frontends: Mapping[str, Machine], session: str, folder: Path
+    trial: Trial, lab: Lab, inventory: Path, frontends: Mapping[str, Machine], session: str, directory: Path
 ) -> Outcome:
     """Under continuous writes, kill a run at each kill point and let one complete. Then run the playbook again."""
     endpoints = [f"http://{host.address}:2633/RPC2" for host in lab.of("frontends")]
     with Writer(endpoints, session, f"killed-{time.time_ns()}-") as writer:
-        killed = [interrupt(SITE, lab, inventory, moment, folder) for moment in trial.moments]
+        killed = [interrupt(SITE, lab, inventory, moment, directory) for moment in trial.moments]
         began = time.monotonic()
         finished = run(SITE, inventory, seconds=LONGEST)
         took = time.monotonic() - began
-    wrong = api.wait_until_whole(endpoints, session, WHOLE_WITHIN)
+    wrong = api.wait_until_whole(endpoints, session, HEALTHY_TIMEOUT_S)
     contents = api.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),
-        WHOLE_WITHIN,
+        HEALTHY_TIMEOUT_S,
     )
     held = {name: database.documents(host, writer.prefix) for name, host in frontends.items()}
     began = time.monotonic()

@@ -24,11 +24,11 @@ class Writer:
         self.calls: list[Call] = []
         self._endpoints, self._session = endpoints, session
         self._stop = threading.Event()
-        self._lane = ThreadPoolExecutor(1)
+        self._executor = ThreadPoolExecutor(1)
 
     def __enter__(self) -> Writer:
         """Start writing."""
-        self._under_way = self._lane.submit(self._write)
+        self._future = self._executor.submit(self._write)
         return self
 
     def __exit__(
@@ -36,9 +36,9 @@ class Writer:
     ) -> None:
         """Stop writing, and raise any exception from the writer thread."""
         self._stop.set()
-        self._lane.shutdown()
+        self._executor.shutdown()
         if error is None:
-            self._under_way.result()
+            self._future.result()
 
     def _write(self) -> None:
         while not self._stop.wait(EVERY):

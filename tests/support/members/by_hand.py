@@ -67,11 +67,11 @@ class Frontend:
 
     def becomes(self, state: int, session: str) -> None:
         """Wait until oned reports this Raft state."""
-        told = api.wait_for(
+        status = api.wait_for(
             lambda: api.server(self.endpoint, session), lambda found: found is not None and found.state == state, 60
         )
-        assert told is not None, f"{self.name} does not respond"
-        assert told.state == state
+        assert status is not None, f"{self.name} does not respond"
+        assert status.state == state
 
 
 def secrets(inventory: Path) -> dict[str, str]:

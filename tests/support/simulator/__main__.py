@@ -15,6 +15,6 @@ score = run(case(seed) for seed in range(int(sys.argv[1]) if len(sys.argv) > 1 e
 print(f"{score.zones} zones in {time.monotonic() - start:.1f} s: {dict(score.states)}")
 print(f"{'code':<22}{'due':>8}{'right':>8}{'wrong':>8}{'undecided':>11}")
 for code in CODES:
-    print(f"{code:<22}{score.had_to[code]:>8}{score.right[code]:>8}{score.wrong[code]:>8}{score.undecided[code]:>11}")
+    print(f"{code:<22}{score.expected[code]:>8}{score.right[code]:>8}{score.wrong[code]:>8}{score.undecided[code]:>11}")
 print("\n".join(score.mistakes[:20]))
 sys.exit(bool(score.mistakes))

@@ -41,7 +41,7 @@ class Oracle:
         first = [world.servers[0], *inventory]
         if any(self.reads(server) for server in first):
             first += world.members
-        self.asked = [server for server in world.servers if server in first]
+        self.polled = [server for server in world.servers if server in first]
         self.seen = [server for server in world.members if self.visible(server)]
         self.leader = self.known_leader()
 
@@ -54,19 +54,19 @@ class Oracle:
         """Return whether the server returns a zone document."""
         return self.visible(server) and server.database is not DEAD
 
-    def told(self, server: Server) -> bool:
+    def agent_reports(self, server: Server) -> bool:
         """Return whether the server's agent reports its host facts."""
-        return server.link == "ok" and server.agent == "fresh" and server in self.asked
+        return server.link == "ok" and server.agent == "fresh" and server in self.polled
 
-    def log_told(self, server: Server) -> bool:
-        return self.told(server) and server.database is not DEAD
+    def agent_reports_log(self, server: Server) -> bool:
+        return self.agent_reports(server) and server.database is not DEAD
 
-    def behind_it(self, leader: Server) -> list[Server]:
+    def followers_of(self, leader: Server) -> list[Server]:
         return [server for server in self.seen if server.state is FOLLOWER and server.term == leader.term]
 
     def known_leader(self) -> Server | None:
         for server in self.seen:
-            if server.state is LEADER and len(self.behind_it(server)) + 1 >= self.world.quorum:
+            if server.state is LEADER and len(self.followers_of(server)) + 1 >= self.world.quorum:
                 return server
         return None
 
@@ -76,46 +76,46 @@ class Oracle:
 
     def name(self, server: Server) -> str:
         """Return the server's name from the zone document or the inventory, or else its address."""
-        if server in self.world.members and any(self.reads(item) for item in self.asked):
+        if server in self.world.members and any(self.reads(item) for item in self.polled):
             return server.name
         return server.name if server in self.inventory else f"10.0.0.{server.number + 1}"
 
     # Expected problems
 
-    def look(self) -> Truth:
+    def derive(self) -> Truth:
         world = self.world
-        if not any(self.reads(server) for server in self.asked):
+        if not any(self.reads(server) for server in self.polled):
             self.no_document_at_all()
             return self.truth
         self.truth.decidable = self.document_is_right()
         if not self.truth.decidable:
             return self.truth
-        alone = self.alone()
+        alone = self.solo_server()
         if alone is None:
-            self.leading()
-        elif self.told(alone) and alone.database is not OK:
+            self.check_leadership()
+        elif self.agent_reports(alone) and alone.database is not OK:
             self.add("leader_unable", alone)
             if not world.members:
                 self.add("database_dead", alone)
-        if alone is not None and not world.members and self.told(alone) and self.full(alone):
+        if alone is not None and not world.members and self.agent_reports(alone) and self.full(alone):
             self.add("disk_full", alone)
-        self.listing()
+        self.check_server_list()
         for server in world.members:
             self.server(server)
-            self.machine(server)
+            self.check_host(server)
         self.versions()
         self.credentials()
         if not world.enabled:
             self.add("zone_disabled")
-        followers = [] if self.leader is None else [self.leader, *self.behind_it(self.leader)]
-        self.truth.open = (alone is not None and self.told(alone)) or (
-            bool(followers) and all(map(self.log_told, followers)) and len(self.seen) == len(world.members)
+        followers = [] if self.leader is None else [self.leader, *self.followers_of(self.leader)]
+        self.truth.open = (alone is not None and self.agent_reports(alone)) or (
+            bool(followers) and all(map(self.agent_reports_log, followers)) and len(self.seen) == len(world.members)
         )
         return self.truth
 
     def document_is_right(self) -> bool:
         """Return whether the zone's true server list takes precedence among the documents returned."""
-        given = [server for server in self.asked if self.reads(server)]
+        given = [server for server in self.polled if self.reads(server)]
         if any(server.document == "old" for server in given):
             return any(server.state is LEADER for server in given)
         if not self.world.entries:
@@ -124,16 +124,16 @@ class Oracle:
 
     def no_document_at_all(self) -> None:
         self.add("no_zone")
-        for server in self.asked:
+        for server in self.polled:
             if not self.visible(server):
-                self.add(self.silence(server), server)
-            if self.told(server) and server.database is not OK:
+                self.add(self.unresponsive_code(server), server)
+            if self.agent_reports(server) and server.database is not OK:
                 self.add("database_dead", server)
-            if self.told(server) and self.full(server):
+            if self.agent_reports(server) and self.full(server):
                 self.add("disk_full", server)
 
-    def silence(self, server: Server) -> str:
-        if server.held and server.oned == "stopped" and self.told(server):
+    def unresponsive_code(self, server: Server) -> str:
+        if server.held and server.oned == "stopped" and self.agent_reports(server):
             return "held_back"
         refuses = server.link == "ok" and server.oned == "running"
         return "credentials_refused" if refuses else "server_unreachable"
@@ -142,14 +142,14 @@ class Oracle:
     def full(server: Server) -> bool:
         return server.disk_free < GIB and server.disk_free / server.disk_total < 0.05
 
-    def alone(self) -> Server | None:
+    def solo_server(self) -> Server | None:
         """Return the zone's only server, if it runs in solo mode."""
         if len(self.world.members) > 1:
             return None
         server = (self.world.members or self.world.servers)[0]
         return server if self.visible(server) and server.server_id < 0 else None
 
-    def leading(self) -> None:
+    def check_leadership(self) -> None:
         world, leader = self.world, self.leader
         claiming = sorted((server for server in self.seen if server.state is LEADER), key=lambda server: -server.term)
         few = len(self.seen) < world.quorum
@@ -162,27 +162,27 @@ class Oracle:
                 self.add("two_leaders", server)
         if leader is None:
             return
-        if self.told(leader) and leader.database is not OK:
+        if self.agent_reports(leader) and leader.database is not OK:
             self.add("leader_unable", leader)
             return
         if self.refusing(leader):
             self.add("record_refused")
         known = unknown = 0
-        for server in self.behind_it(leader):
+        for server in self.followers_of(leader):
             out, sure = self.out_of_window(server)
-            dead = self.told(server) and server.database is not OK
+            dead = self.agent_reports(server) and server.database is not OK
             known += dead or (out and sure)
             unknown += not dead and out and not sure
-        storing = 1 + len(self.behind_it(leader)) - known
+        storing = 1 + len(self.followers_of(leader)) - known
         if storing < world.quorum:
             self.add("no_quorum")
         elif storing - unknown < world.quorum:
             self.add("no_quorum", may=True)
 
-    def stands_still(self, server: Server) -> bool:
+    def is_stalled(self, server: Server) -> bool:
         """Return whether two polls show that the server lags and made no progress while the leader appended records."""
         world, leader = self.world, self.leader
-        if leader is None or server not in self.behind_it(leader) or world.looks < 2 or leader is not world.leads():
+        if leader is None or server not in self.followers_of(leader) or world.polls < 2 or leader is not world.leads():
             return False
         if server.pace != STUCK and server.side == leader.side:
             return False
@@ -194,15 +194,15 @@ class Oracle:
         if leader is None or server is leader or (server.server_id < 0 and self.visible(server)):
             return False, True
         lost = server.log.newest < leader.log.oldest
-        if not (self.visible(server) or self.log_told(server)):
+        if not (self.visible(server) or self.agent_reports_log(server)):
             return False, True
-        if self.log_told(leader):
+        if self.agent_reports_log(leader):
             return lost, True
-        if not self.stands_still(server) or (self.told(server) and server.database is not OK):
+        if not self.is_stalled(server) or (self.agent_reports(server) and server.database is not OK):
             return False, True
         return True, lost
 
-    def listing(self) -> None:
+    def check_server_list(self) -> None:
         world = self.world
         if len(world.members) <= 1:
             self.add("single")
@@ -225,11 +225,11 @@ class Oracle:
         if out:
             self.add("out_of_window", server, may=not sure)
         if not self.visible(server):
-            self.add(self.silence(server), server)
+            self.add(self.unresponsive_code(server), server)
             return
         if self.leader is not None and server.state is FOLLOWER and not (out and sure):
             lag = self.leader.log.newest - server.log.newest
-            if lag > MAX_LAG or self.stands_still(server):
+            if lag > MAX_LAG or self.is_stalled(server):
                 self.add("lagging", server, may=out)
         if server.database is DEAD:
             self.add("no_document", server)
@@ -241,7 +241,7 @@ class Oracle:
             self.add("wrong_server_id", server)
         if sum(other.server_id == server.server_id for other in self.seen) > 1:
             self.add("duplicate_server_id", server)
-        if server.state is CANDIDATE and (server.lasting or self.world.looks == 1):
+        if server.state is CANDIDATE and (server.lasting or self.world.polls == 1):
             self.add("candidate", server, may=not server.lasting)
 
     def solo(self, server: Server) -> None:
@@ -261,16 +261,16 @@ class Oracle:
 
     def shows_records(self, server: Server) -> bool:
         has = server.was_member or server.state is LEADER or server.log.newest > 0
-        return has and (self.visible(server) or (self.log_told(server) and server.log.newest > 0))
+        return has and (self.visible(server) or (self.agent_reports_log(server) and server.log.newest > 0))
 
     def unclear(self, server: Server) -> bool:
         """Return whether the server's log is unknown. A refused connection means no oned, as at a first start."""
         refused = server.link == "ok" and server.oned == "stopped"
-        return not (self.visible(server) or self.log_told(server) or refused)
+        return not (self.visible(server) or self.agent_reports_log(server) or refused)
 
-    def machine(self, server: Server) -> None:
-        if not self.told(server):
-            if self.visible(server) and any(map(self.told, self.asked)):
+    def check_host(self, server: Server) -> None:
+        if not self.agent_reports(server):
+            if self.visible(server) and any(map(self.agent_reports, self.polled)):
                 self.add("agent_silent", server)
             return
         if server.database is not OK:
@@ -278,12 +278,12 @@ class Oracle:
         if self.full(server):
             self.add("disk_full", server)
         known = self.leader is not None and self.refusing(self.leader)
-        if self.log_told(server) and (server.log.skipped or server.stands) and not (server.stands and known):
+        if self.agent_reports_log(server) and (server.log.skipped or server.stalled) and not (server.stalled and known):
             self.add("record_skipped", server)
 
     def refusing(self, leader: Server) -> bool:
         """Return whether the leader is known to have stalled on a rejected record."""
-        return leader.stands and self.log_told(leader) and leader.database is OK
+        return leader.stalled and self.agent_reports_log(leader) and leader.database is OK
 
     def gives_release(self, server: Server) -> bool:
         if not self.reads(server) or server.state is CANDIDATE:
@@ -300,7 +300,7 @@ class Oracle:
 
     def credentials(self) -> None:
         self.minority(
-            "credentials_differ", {s.number: s.credentials for s in self.world.members if self.told(s)}, False
+            "credentials_differ", {s.number: s.credentials for s in self.world.members if self.agent_reports(s)}, False
         )
 
     def minority(self, code: str, values: dict[int, str], leader_first: bool) -> None:
@@ -326,4 +326,4 @@ def counts_of(counts: list[tuple[str, int]], value: str) -> int:
 
 
 def consult(world: World) -> Truth:
-    return Oracle(world).look()
+    return Oracle(world).derive()

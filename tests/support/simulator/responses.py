@@ -25,7 +25,7 @@ NAMED = 20
 
 
 @dataclass(frozen=True)
-class Asked:
+class Responses:
     """The arguments of the health evaluation."""
 
     answers: list[ServerResponse]
@@ -34,20 +34,20 @@ class Asked:
     machines: dict[str, HostFacts]
 
 
-def ask(world: World) -> Asked:
+def poll(world: World) -> Responses:
     """Poll as zone_health does: the first server, those in the inventory, and those in the zone documents."""
     wanted = [server for server in world.servers if world.expects and server.wanted]
     numbers = {0} | {server.number for server in wanted}
-    if any(answer(world, world.servers[number], True).zone is not None for number in numbers):
+    if any(respond(world, world.servers[number], True).zone is not None for number in numbers):
         numbers |= {server.number for server in world.members}
-    asked = [world.servers[number] for number in sorted(numbers)]
-    answers = [answer(world, server, True) for server in asked]
-    earlier = [answer(world, server, False) for server in asked] if world.looks == 2 else []
+    polled = [world.servers[number] for number in sorted(numbers)]
+    answers = [respond(world, server, True) for server in polled]
+    earlier = [respond(world, server, False) for server in polled] if world.polls == 2 else []
     machines = {}
-    for server in asked:
+    for server in polled:
         if server.link == "ok" and server.agent == "fresh":
             machines[server.endpoint] = facts(server)
-    return Asked(
+    return Responses(
         answers,
         [ExpectedServer(server.name, server.endpoint) for server in wanted],
         [item for item in earlier if item.raft is not None],
@@ -55,7 +55,7 @@ def ask(world: World) -> Asked:
     )
 
 
-def answer(world: World, server: Server, later: bool) -> ServerResponse:
+def respond(world: World, server: Server, later: bool) -> ServerResponse:
     """Return the response of one server's oned to the first or the second poll."""
     failure = _failure(world, server)
     if failure is not None:
@@ -133,7 +133,7 @@ def _version(world: World, server: Server) -> str | None:
 def facts(server: Server) -> HostFacts:
     """Return the host facts that a server's agent reports. With a dead database it reports no log."""
     log = server.log
-    if server.stands:
+    if server.stalled:
         log = replace(log, applied=log.newest - 1, skipped=[log.newest])
     return HostFacts(
         database=server.database,

@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 
 from .oracle import ZONE_WIDE, Truth, consult
-from .responses import Asked, ask
+from .responses import Responses, poll
 from .world import World, make
 
-Judge = Callable[..., ZoneHealth]
+Evaluator = Callable[..., ZoneHealth]
 
 
 @dataclass(frozen=True)
@@ -24,7 +24,7 @@ class Case:
     """A world with its responses and expected result, reusable for several evaluation functions."""
 
     world: World
-    asked: Asked
+    responses: Responses
     truth: Truth
 
 
@@ -34,14 +34,14 @@ class Score:
 
     zones: int = 0
     states: Counter[str] = field(default_factory=Counter)
-    had_to: Counter[str] = field(default_factory=Counter)
+    expected: Counter[str] = field(default_factory=Counter)
     right: Counter[str] = field(default_factory=Counter)
     wrong: Counter[str] = field(default_factory=Counter)
     undecided: Counter[str] = field(default_factory=Counter)
     mistakes: list[str] = field(default_factory=list)
 
     def recall(self, code: str) -> float:
-        return self.right[code] / self.had_to[code]
+        return self.right[code] / self.expected[code]
 
     def precision(self, code: str) -> float:
         return self.right[code] / (self.right[code] + self.wrong[code])
@@ -49,34 +49,34 @@ class Score:
 
 def case(seed: int) -> Case:
     world = make(seed)
-    return Case(world, ask(world), consult(world))
+    return Case(world, poll(world), consult(world))
 
 
-def verdict_on(item: Case, by: Judge) -> ZoneHealth:
-    asked = item.asked
-    return by(asked.answers, asked.expected, earlier=asked.earlier, machines=asked.machines)
+def verdict_on(item: Case, by: Evaluator) -> ZoneHealth:
+    responses = item.responses
+    return by(responses.answers, responses.expected, earlier=responses.earlier, machines=responses.machines)
 
 
-def reported(verdict: ZoneHealth) -> set[tuple[str, str]]:
-    return {(problem.code, "" if problem.code in ZONE_WIDE else str(problem.server)) for problem in verdict.problems}
+def reported(health: ZoneHealth) -> set[tuple[str, str]]:
+    return {(problem.code, "" if problem.code in ZONE_WIDE else str(problem.server)) for problem in health.problems}
 
 
-def faults(item: Case, verdict: ZoneHealth) -> list[str]:
+def faults(item: Case, health: ZoneHealth) -> list[str]:
     """Return the errors in the overall health status, apart from missing or false problems."""
-    truth, state = item.truth, verdict.state.value
+    truth, state = item.truth, health.state.value
     found = []
-    if verdict.healthy and not truth.commits:
+    if health.healthy and not truth.commits:
         found.append("reported healthy, but a quorum could not commit")
-    if truth.decidable and truth.open and verdict.serving and not truth.commits:
+    if truth.decidable and truth.open and health.serving and not truth.commits:
         found.append("reported serving, but no write would commit")
     fatal = {code for code, _name in truth.must | truth.may} & FATAL
-    if truth.decidable and truth.commits and not fatal and not verdict.serving:
+    if truth.decidable and truth.commits and not fatal and not health.serving:
         found.append("reported not serving, but writes commit")
-    weights = {problem.severity.value for problem in verdict.problems}
+    weights = {problem.severity.value for problem in health.problems}
     wanted = (
-        "no_service" if "fatal" in weights or not verdict.serving else "degraded" if "warning" in weights else "healthy"
+        "no_service" if "fatal" in weights or not health.serving else "degraded" if "warning" in weights else "healthy"
     )
-    if state != wanted or verdict.healthy != (state == "healthy"):
+    if state != wanted or health.healthy != (state == "healthy"):
         found.append(f"{state} although its problems imply {wanted}")
     return found
 
@@ -84,39 +84,39 @@ def faults(item: Case, verdict: ZoneHealth) -> list[str]:
 FATAL = {"no_zone", "zone_disabled", "no_quorum", "no_leader", "leader_unable"}
 
 
-def differences(item: Case, verdict: ZoneHealth) -> tuple[set[tuple[str, str]], set[tuple[str, str]]]:
+def differences(item: Case, health: ZoneHealth) -> tuple[set[tuple[str, str]], set[tuple[str, str]]]:
     """Return the problems that the report misses, and those that it should not contain."""
     if not item.truth.decidable:
         return set(), set()
-    told = reported(verdict)
-    return item.truth.must - told, told - item.truth.must - item.truth.may
+    codes = reported(health)
+    return item.truth.must - codes, codes - item.truth.must - item.truth.may
 
 
-def run(cases: Iterable[Case], by: Judge = evaluate_zone) -> Score:
+def run(cases: Iterable[Case], by: Evaluator = evaluate_zone) -> Score:
     score = Score()
     for item in cases:
-        verdict = verdict_on(item, by)
+        health = verdict_on(item, by)
         score.zones += 1
-        score.states[verdict.state.value] += 1
-        missing, false = differences(item, verdict)
-        mistakes = faults(item, verdict) + [f"missing {found}" for found in sorted(missing)]
+        score.states[health.state.value] += 1
+        missing, false = differences(item, health)
+        mistakes = faults(item, health) + [f"missing {found}" for found in sorted(missing)]
         mistakes += [f"false {found}" for found in sorted(false)]
         if mistakes:
             score.mistakes.append(f"seed {item.world.seed} ({', '.join(item.world.faults)}): {'; '.join(mistakes)}")
         if not item.truth.decidable:
             score.states["undecidable"] += 1
             continue
-        score.had_to.update(code for code, _name in item.truth.must)
+        score.expected.update(code for code, _name in item.truth.must)
         score.right.update(code for code, _name in item.truth.must - missing)
         score.wrong.update(code for code, _name in false)
         score.undecided.update(code for code, _name in item.truth.may)
     return score
 
 
-def caught(cases: Iterable[Case], by: Judge) -> bool:
+def caught(cases: Iterable[Case], by: Evaluator) -> bool:
     """Return whether any case shows the evaluation function to be wrong."""
     for item in cases:
-        verdict = verdict_on(item, by)
-        if faults(item, verdict) or any(differences(item, verdict)):
+        health = verdict_on(item, by)
+        if faults(item, health) or any(differences(item, health)):
             return True
     return False

@@ -71,7 +71,7 @@ class Server:
         return f"http://10.0.0.{self.number + 1}:2633/RPC2"
 
     @property
-    def stands(self) -> bool:
+    def stalled(self) -> bool:
         """Whether the server has stalled on a rejected record."""
         return self.refuses and self.version == STANDING_RELEASE and self.log.newest > self.log.oldest
 
@@ -91,7 +91,7 @@ class World:
     index: int  # that leader's last log index
     oldest: int
     writes: int  # records that the leader appends between two polls
-    looks: int  # number of polls, 1 or 2
+    polls: int  # number of polls, 1 or 2
     enabled: bool = True
     expects: bool = True  # whether an inventory is given
     session: str = "a"  # the poller's password
@@ -113,11 +113,11 @@ class World:
     def leads(self) -> Server | None:
         """Return the zone member that a quorum follows, if any."""
         for server in self.members:
-            if server.alive and server.state is LEADER and len(self.company(server)) >= self.quorum:
+            if server.alive and server.state is LEADER and len(self.connected_to(server)) >= self.quorum:
                 return server
         return None
 
-    def company(self, leader: Server) -> list[Server]:
+    def connected_to(self, leader: Server) -> list[Server]:
         """Return the servers that are in contact with this leader, including itself."""
         return [
             server
@@ -138,35 +138,35 @@ class World:
             if alone.server_id < 0:
                 return alone.oned == "running" and alone.database is OK
         leader = self.leads()
-        if leader is None or leader.stands or not self.stores(leader, leader):
+        if leader is None or leader.stalled or not self.stores(leader, leader):
             return False
-        return sum(self.stores(server, leader) for server in self.company(leader)) >= self.quorum
+        return sum(self.stores(server, leader) for server in self.connected_to(leader)) >= self.quorum
 
 
 # World generation
 
 
-def whole(seed: int, dice: random.Random) -> World:
+def make_healthy(seed: int, rng: random.Random) -> World:
     """Generate a healthy zone."""
-    count = dice.choices((1, 2, 3, 4, 5, 7), (3, 4, 56, 4, 25, 8))[0]
-    term = dice.randint(1, 60)
-    index = dice.choice((dice.randint(40, 900), dice.randint(300_000, 900_000)))
-    oldest = 1 if index < 1000 else index - dice.randint(100_000, 250_000)
-    first = dice.choice((0, 0, 0, 3))  # server IDs grow when servers rejoin
-    leader = dice.randrange(count)
+    count = rng.choices((1, 2, 3, 4, 5, 7), (3, 4, 56, 4, 25, 8))[0]
+    term = rng.randint(1, 60)
+    index = rng.choice((rng.randint(40, 900), rng.randint(300_000, 900_000)))
+    oldest = 1 if index < 1000 else index - rng.randint(100_000, 250_000)
+    first = rng.choice((0, 0, 0, 3))  # server IDs grow when servers rejoin
+    leader = rng.randrange(count)
     servers = []
     for number in range(count):
         log = Log(oldest, index, term, index)
         servers.append(Server(number, server_id=first + number, term=term, log=log, voted_for=first + leader))
-    if dice.random() < 0.7:
+    if rng.random() < 0.7:
         for server in servers:
             server.agent = "fresh"
     entries = [(first + number, number) for number in range(count)]
-    writes = dice.choice((0, 0, 1, 2, 10, 40))
-    return World(seed, servers, entries, leader, term, index, oldest, writes, dice.choice((1, 2, 2)))
+    writes = rng.choice((0, 0, 1, 2, 10, 40))
+    return World(seed, servers, entries, leader, term, index, oldest, writes, rng.choice((1, 2, 2)))
 
 
-def settle(world: World, dice: random.Random) -> None:
+def settle(world: World, rng: random.Random) -> None:
     """Run the elections: a partition with a quorum gets a leader, and an isolated leader keeps claiming to lead."""
     voters = [server for server in world.members if server.alive]
     old = world.servers[world.leader]
@@ -174,31 +174,31 @@ def settle(world: World, dice: random.Random) -> None:
         # A leader that was removed from the zone but not stopped keeps leading.
         hearing = [server for server in voters if server.side == old.side]
         voters = [server for server in voters if server not in hearing]
-        _reign(world, hearing, old)
+        _keep_leader(world, hearing, old)
     for side in sorted({server.side for server in voters}):
         group = [server for server in voters if server.side == side]
         if old in group and not world.contested:
-            _reign(world, group, old)
-            if len(group) < world.quorum and dice.random() < 0.5:
+            _keep_leader(world, group, old)
+            if len(group) < world.quorum and rng.random() < 0.5:
                 # Records that the leader appended after the partition exist on no other server.
-                old.log.newest += dice.randint(1, 4)
+                old.log.newest += rng.randint(1, 4)
         elif len(group) >= world.quorum and not world.contested:
-            _elect(world, group, dice)
+            _elect(world, group, rng)
         else:
-            _ask_in_vain(world, group, dice)
-    _replicate(world, dice)
+            _fail_election(world, group, rng)
+    _replicate(world, rng)
 
 
-def _reign(world: World, group: list[Server], leader: Server) -> None:
+def _keep_leader(world: World, group: list[Server], leader: Server) -> None:
     for server in group:
         server.state, server.term, server.voted_for = FOLLOWER, world.term, leader.server_id
     leader.state, leader.pace = LEADER, FOLLOWS
 
 
-def _elect(world: World, group: list[Server], dice: random.Random) -> None:
-    leader = max(group, key=lambda server: (server.log.newest, dice.random()))
-    term = world.term + dice.randint(1, 3)
-    written = dice.choice((0, 3, 30)) if leader.database is OK else 0
+def _elect(world: World, group: list[Server], rng: random.Random) -> None:
+    leader = max(group, key=lambda server: (server.log.newest, rng.random()))
+    term = world.term + rng.randint(1, 3)
+    written = rng.choice((0, 3, 30)) if leader.database is OK else 0
     for server in group:
         server.state, server.term, server.voted_for = FOLLOWER, term, leader.server_id
     leader.state, leader.pace = LEADER, FOLLOWS
@@ -206,181 +206,184 @@ def _elect(world: World, group: list[Server], dice: random.Random) -> None:
     leader.log.term = term if written else leader.log.term
 
 
-def _replicate(world: World, dice: random.Random) -> None:
+def _replicate(world: World, rng: random.Random) -> None:
     """Advance each follower's log as far as it can follow the leader."""
     leader = world.leads()
     if leader is None:
         return
-    if sum(world.stores(server, leader) and server.pace != STUCK for server in world.company(leader)) < world.quorum:
+    if (
+        sum(world.stores(server, leader) and server.pace != STUCK for server in world.connected_to(leader))
+        < world.quorum
+    ):
         # A follower with an old dump or a dead database falls behind. Without agents, only writes reveal that.
-        world.looks, world.writes = 2, max(world.writes, 1)
+        world.polls, world.writes = 2, max(world.writes, 1)
     if leader.database is not OK:
         world.writes = 0
-    for server in world.company(leader):
+    for server in world.connected_to(leader):
         if server is leader or server.state is not FOLLOWER:
             continue
         lost = not world.stores(server, leader)
         if lost:
             server.pace = STUCK
         if server.pace == FOLLOWS:
-            server.log.newest = leader.log.newest - dice.randint(0, 1)
+            server.log.newest = leader.log.newest - rng.randint(0, 1)
             server.log.term = leader.log.term
         elif server.pace == STUCK:
-            server.log.newest = min(server.log.newest, leader.log.newest - world.writes - dice.randint(lost, 3))
+            server.log.newest = min(server.log.newest, leader.log.newest - world.writes - rng.randint(lost, 3))
         server.log.applied = min(server.log.applied, server.log.newest)
 
 
-def _ask_in_vain(world: World, group: list[Server], dice: random.Random) -> None:
-    term = world.term + dice.randint(1, 12)
+def _fail_election(world: World, group: list[Server], rng: random.Random) -> None:
+    term = world.term + rng.randint(1, 12)
     for server in group:
         first = server is group[0]
-        server.state = CANDIDATE if first or dice.random() < 0.6 else FOLLOWER
-        server.term = term if server.state is FOLLOWER else term + dice.randint(0, 1) * (not first)
+        server.state = CANDIDATE if first or rng.random() < 0.6 else FOLLOWER
+        server.term = term if server.state is FOLLOWER else term + rng.randint(0, 1) * (not first)
         server.voted_for = server.server_id if server.state is CANDIDATE else group[0].server_id
-        server.lasting = server.state is not CANDIDATE or len(group) == 1 or dice.random() < 0.8
-        server.commit_known = dice.random() < 0.6
+        server.lasting = server.state is not CANDIDATE or len(group) == 1 or rng.random() < 0.8
+        server.commit_known = rng.random() < 0.6
 
 
 # Faults
 
 
-def some(world: World, dice: random.Random) -> Server:
-    return dice.choice(world.members or world.servers)
+def any_member(world: World, rng: random.Random) -> Server:
+    return rng.choice(world.members or world.servers)
 
 
-def other(world: World, dice: random.Random) -> Server:
+def any_follower(world: World, rng: random.Random) -> Server:
     """Choose a server other than the original leader."""
     rest = [server for server in world.members if server.number != world.leader]
-    return dice.choice(rest or world.servers)
+    return rng.choice(rest or world.servers)
 
 
-def stop(world: World, dice: random.Random) -> None:
-    for server in dice.sample(world.members, min(len(world.members), dice.choice((1, 1, 1, 2)))):
-        server.oned = dice.choice(("stopped", "stopped", "frozen", "other"))
+def stop(world: World, rng: random.Random) -> None:
+    for server in rng.sample(world.members, min(len(world.members), rng.choice((1, 1, 1, 2)))):
+        server.oned = rng.choice(("stopped", "stopped", "frozen", "other"))
 
 
-def hold_back(world: World, dice: random.Random) -> None:
+def hold_back(world: World, rng: random.Random) -> None:
     """The start guard delays a server's oned. Its agent, if it has one, reports that."""
-    server = some(world, dice)
-    server.oned, server.held = "stopped", dice.choice(("majority", "leader"))
-    server.agent = dice.choice(("fresh", "fresh", "fresh", "none"))
+    server = any_member(world, rng)
+    server.oned, server.held = "stopped", rng.choice(("majority", "leader"))
+    server.agent = rng.choice(("fresh", "fresh", "fresh", "none"))
 
 
-def vanish(world: World, dice: random.Random) -> None:
+def vanish(world: World, rng: random.Random) -> None:
     """Power off one or two hosts."""
-    for server in dice.sample(world.members, min(len(world.members), dice.choice((1, 2)))):
-        server.oned, server.link, server.side = "stopped", dice.choice(("cut", "refused")), 20 + server.number
+    for server in rng.sample(world.members, min(len(world.members), rng.choice((1, 2)))):
+        server.oned, server.link, server.side = "stopped", rng.choice(("cut", "refused")), 20 + server.number
 
 
-def cut_leader(world: World, dice: random.Random) -> None:
+def cut_leader(world: World, rng: random.Random) -> None:
     """Partition the leader from its peers but not from the poller. In a larger zone it may keep a follower."""
     world.servers[world.leader].side = 1
-    if len(world.members) >= 5 and dice.random() < 0.4:
-        other(world, dice).side = 1
+    if len(world.members) >= 5 and rng.random() < 0.4:
+        any_follower(world, rng).side = 1
 
 
-def cut_follower(world: World, dice: random.Random) -> None:
-    for server in (other(world, dice), other(world, dice)):
+def cut_follower(world: World, rng: random.Random) -> None:
+    for server in (any_follower(world, rng), any_follower(world, rng)):
         server.side = 2 + server.number
 
 
-def blind(world: World, dice: random.Random) -> None:
+def blind(world: World, rng: random.Random) -> None:
     """Make some servers unreachable for the poller but not for their peers."""
-    for server in dice.sample(world.members, min(len(world.members), dice.choice((1, 1, 2, 3)))):
-        server.link = dice.choice(("cut", "refused"))
+    for server in rng.sample(world.members, min(len(world.members), rng.choice((1, 1, 2, 3)))):
+        server.link = rng.choice(("cut", "refused"))
 
 
-def collide(world: World, dice: random.Random) -> None:
+def collide(world: World, rng: random.Random) -> None:
     world.contested = True
 
 
-def lose_database(world: World, dice: random.Random) -> None:
-    server = dice.choice((some(world, dice), world.servers[world.leader]))
-    server.database = dice.choice((DEAD, READ_ONLY))
+def lose_database(world: World, rng: random.Random) -> None:
+    server = rng.choice((any_member(world, rng), world.servers[world.leader]))
+    server.database = rng.choice((DEAD, READ_ONLY))
 
 
-def lose_databases(world: World, dice: random.Random) -> None:
-    for server in dice.sample(world.members, min(len(world.members), world.quorum)):
-        server.database = dice.choice((DEAD, READ_ONLY))
+def lose_databases(world: World, rng: random.Random) -> None:
+    for server in rng.sample(world.members, min(len(world.members), world.quorum)):
+        server.database = rng.choice((DEAD, READ_ONLY))
 
 
-def fill_disk(world: World, dice: random.Random) -> None:
-    server = some(world, dice)
-    server.disk_free = dice.choice((0, 10 * 2**20, GIB - 1))
+def fill_disk(world: World, rng: random.Random) -> None:
+    server = any_member(world, rng)
+    server.disk_free = rng.choice((0, 10 * 2**20, GIB - 1))
     if server.disk_free < 2**20:
         server.database = READ_ONLY
 
 
-def small_disk(world: World, dice: random.Random) -> None:
+def small_disk(world: World, rng: random.Random) -> None:
     """Give a server a small disk with proportionate free space, which is not a problem."""
-    server = some(world, dice)
+    server = any_member(world, rng)
     server.disk_total, server.disk_free = GIB // 2, GIB // 4
 
 
-def change_credentials(world: World, dice: random.Random) -> None:
-    some(world, dice).credentials = dice.choice(("b", "b", "c"))
+def change_credentials(world: World, rng: random.Random) -> None:
+    any_member(world, rng).credentials = rng.choice(("b", "b", "c"))
 
 
-def change_password(world: World, dice: random.Random) -> None:
-    some(world, dice).password = "b"
+def change_password(world: World, rng: random.Random) -> None:
+    any_member(world, rng).password = "b"
 
 
-def lose_session(world: World, dice: random.Random) -> None:
+def lose_session(world: World, rng: random.Random) -> None:
     world.session = "z"
 
 
-def wrong_id(world: World, dice: random.Random) -> None:
+def wrong_id(world: World, rng: random.Random) -> None:
     if world.entries:
-        other(world, dice).server_id = dice.choice((9, 12, max(some(world, dice).server_id, 0)))
+        any_follower(world, rng).server_id = rng.choice((9, 12, max(any_member(world, rng).server_id, 0)))
 
 
-def fall_behind(world: World, dice: random.Random) -> None:
-    server = other(world, dice)
+def fall_behind(world: World, rng: random.Random) -> None:
+    server = any_follower(world, rng)
     if server.number != world.leader and server.log.newest > server.log.oldest:
-        server.log.newest -= min(dice.choice((20, 150, 4000)), server.log.newest - world.oldest)
+        server.log.newest -= min(rng.choice((20, 150, 4000)), server.log.newest - world.oldest)
         server.log.applied = min(server.log.applied, server.log.newest)
-        server.pace = CATCHES_UP if dice.random() < 0.6 else STUCK
+        server.pace = CATCHES_UP if rng.random() < 0.6 else STUCK
 
 
-def leave_window(world: World, dice: random.Random) -> None:
+def leave_window(world: World, rng: random.Random) -> None:
     """Purge the leader's log beyond the last record of one or more followers."""
     rest = [server for server in world.members if server.number != world.leader]
     if world.index < 35 or not rest:
         return
-    purged = world.index - dice.choice((1, 5, 30))
+    purged = world.index - rng.choice((1, 5, 30))
     for member in world.members:
         member.log.oldest = purged
-    count = min(len(rest), dice.choices((1, world.quorum), (5, 1))[0])
-    for server in dice.sample(rest, count):
-        end = max(purged - dice.choice((0, 1, 1, 20, 200)), 1)
+    count = min(len(rest), rng.choices((1, world.quorum), (5, 1))[0])
+    for server in rng.sample(rest, count):
+        end = max(purged - rng.choice((0, 1, 1, 20, 200)), 1)
         server.log = Log(1, end, max(world.term - 1, 1), end)
         server.pace = STUCK
 
 
-def skip_records(world: World, dice: random.Random) -> None:
-    server = some(world, dice)
+def skip_records(world: World, rng: random.Random) -> None:
+    server = any_member(world, rng)
     top = server.log.applied - 1
     if top - server.log.oldest < 31:
         return
-    server.log.skipped = sorted(dice.sample(range(max(server.log.oldest, top - 60), top), dice.choice((1, 1, 3, 30))))
+    server.log.skipped = sorted(rng.sample(range(max(server.log.oldest, top - 60), top), rng.choice((1, 1, 3, 30))))
 
 
-def refuse_record(world: World, dice: random.Random) -> None:
+def refuse_record(world: World, rng: random.Random) -> None:
     """Make databases reject a record, as when a VM gets an invalid name."""
-    few = dice.random() < 0.2
+    few = rng.random() < 0.2
     for server in world.members:
         server.version, server.refuses = STANDING_RELEASE, not few or server.number != world.leader
 
 
-def run_solo(world: World, dice: random.Random) -> None:
+def run_solo(world: World, rng: random.Random) -> None:
     """Overwrite a member's server ID with -1."""
-    server = some(world, dice)
+    server = any_member(world, rng)
     server.server_id, server.was_member = -1, server.log.newest > 0
-    if dice.random() < 0.3:
+    if rng.random() < 0.3:
         server.password = "b"
 
 
-def break_bootstrap(world: World, dice: random.Random) -> None:
+def break_bootstrap(world: World, rng: random.Random) -> None:
     """Interrupt a bootstrap: the first server runs solo and lists the others, and nothing was replicated."""
     if not world.entries:
         return
@@ -390,7 +393,7 @@ def break_bootstrap(world: World, dice: random.Random) -> None:
     seed = world.members[0]
     seed.oned, seed.server_id = "running", -1
     for server in world.members[1:]:
-        chance = dice.random()
+        chance = rng.random()
         if chance < 0.2:
             server.oned = "running"  # it has its ID and an empty log, and requests votes
         elif chance < 0.4:
@@ -404,59 +407,59 @@ def break_bootstrap(world: World, dice: random.Random) -> None:
     world.term, world.index, world.oldest, world.writes, world.contested = 0, 0, 1, 0, True
 
 
-def upgrade(world: World, dice: random.Random) -> None:
+def upgrade(world: World, rng: random.Random) -> None:
     for server in world.members:
-        server.version = dice.choice((RELEASE, OLD_RELEASE))
+        server.version = rng.choice((RELEASE, OLD_RELEASE))
 
 
-def disable(world: World, dice: random.Random) -> None:
+def disable(world: World, rng: random.Random) -> None:
     world.enabled = False
 
 
-def forget(world: World, dice: random.Random) -> None:
-    some(world, dice).wanted = False
+def forget(world: World, rng: random.Random) -> None:
+    any_member(world, rng).wanted = False
 
 
-def want(world: World, dice: random.Random) -> None:
+def want(world: World, rng: random.Random) -> None:
     """Add a host that is not in the zone: stopped, newly installed, or removed but still running."""
-    server = Server(len(world.servers), oned=dice.choice(("stopped", "running", "running")))
+    server = Server(len(world.servers), oned=rng.choice(("stopped", "running", "running")))
     server.document = "empty"
-    server.agent = dice.choice(("none", "fresh"))
-    if server.oned == "running" and dice.random() < 0.6:
+    server.agent = rng.choice(("none", "fresh"))
+    if server.oned == "running" and rng.random() < 0.6:
         server.server_id, server.document, server.side = 40, "old", 30
-        server.state, server.term = dice.choice((FOLLOWER, CANDIDATE)), max(world.term - 1, 1)
+        server.state, server.term = rng.choice((FOLLOWER, CANDIDATE)), max(world.term - 1, 1)
         server.log = Log(1, max(world.index - 300, 1), 1, max(world.index - 300, 1))
     world.servers.append(server)
 
 
-def delete_leader(world: World, dice: random.Random) -> None:
+def delete_leader(world: World, rng: random.Random) -> None:
     """Remove the leader from the zone. It keeps leading, and the others follow it."""
     if len(world.members) < 3:
         return
     world.entries = [entry for entry in world.entries if entry[1] != world.leader]
 
 
-def enter_twice(world: World, dice: random.Random) -> None:
+def enter_twice(world: World, rng: random.Random) -> None:
     if not world.entries:
         return
-    world.entries.append((max(number for number, _whose in world.entries) + 1, some(world, dice).number))
+    world.entries.append((max(number for number, _whose in world.entries) + 1, any_member(world, rng).number))
 
 
-def silence_agents(world: World, dice: random.Random) -> None:
-    for server in dice.sample(world.members, dice.choice((min(1, len(world.members)), len(world.members)))):
-        server.agent = dice.choice(("none", "stale"))
+def silence_agents(world: World, rng: random.Random) -> None:
+    for server in rng.sample(world.members, rng.choice((min(1, len(world.members)), len(world.members)))):
+        server.agent = rng.choice(("none", "stale"))
 
 
-def forget_inventory(world: World, dice: random.Random) -> None:
+def forget_inventory(world: World, rng: random.Random) -> None:
     world.expects = False
 
 
-def as_installed(world: World, dice: random.Random) -> None:
+def as_installed(world: World, rng: random.Random) -> None:
     """Reduce the zone to one solo server, whose zone document lists only itself or no server."""
     server = world.servers[0]
     world.servers, world.entries, world.leader = [server], world.entries[:1], 0
     server.server_id, server.log, server.term = -1, Log(1, 0, 0, 0), 0
-    if dice.random() < 0.5:
+    if rng.random() < 0.5:
         world.entries, server.document = [], "empty"
     world.index, world.oldest, world.term = 0, 1, 0
 
@@ -501,21 +504,21 @@ ORDER: dict[Fault, int] = {as_installed: 0, break_bootstrap: 1, leave_window: 3}
 
 def make(seed: int) -> World:
     """Generate the world for a seed."""
-    dice = random.Random(seed)
-    world = whole(seed, dice)
-    chosen = dice.choices(list(FAULTS), list(FAULTS.values()), k=dice.choices((0, 1, 2, 3, 4), (6, 34, 30, 20, 10))[0])
+    rng = random.Random(seed)
+    world = make_healthy(seed, rng)
+    chosen = rng.choices(list(FAULTS), list(FAULTS.values()), k=rng.choices((0, 1, 2, 3, 4), (6, 34, 30, 20, 10))[0])
     for fault in sorted(dict.fromkeys(chosen), key=lambda fault: ORDER.get(fault, 2)):
-        fault(world, dice)
+        fault(world, rng)
         world.faults.append(fault.__name__)
-    settle(world, dice)
+    settle(world, rng)
     for server in world.servers:
         if server.server_id < 0:
             server.state, server.voted_for = SOLO, -1
-    _only_what_can_be_known(world)
+    _remove_undetectable_faults(world)
     return world
 
 
-def _only_what_can_be_known(world: World) -> None:
+def _remove_undetectable_faults(world: World) -> None:
     """Remove the faults that are undetectable when no agent responds.
 
     No response of oned shows which records were applied, or that the database of an idle zone rejects writes.

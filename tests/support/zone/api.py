@@ -48,10 +48,10 @@ def servers(endpoints: Sequence[str], session: str) -> dict[str, Server | None]:
         return dict(zip(endpoints, pool.map(lambda endpoint: server(endpoint, session), endpoints), strict=True))
 
 
-def wait_for(question: Callable[[], T], good: Callable[[T], bool], seconds: float, every: float = 0.5) -> T:
+def wait_for(query: Callable[[], T], good: Callable[[T], bool], seconds: float, every: float = 0.5) -> T:
     """Poll until the result is good or the time is up. Return the last result, for the caller to check."""
     end = time.monotonic() + seconds
-    while not good(answer := question()) and time.monotonic() < end:
+    while not good(answer := query()) and time.monotonic() < end:
         time.sleep(every)
     return answer
 
@@ -82,7 +82,7 @@ def measured(endpoint: str, session: str) -> dict[str, int]:
     pool = ET.fromstring(str(ask(endpoint, session, "one.hostpool.info")))
     found = {}
     for host in pool.iterfind("HOST"):
-        told = str(ask(endpoint, session, "one.host.monitoring", int(host.findtext("ID", ""))))
-        stamps = [int(stamp.text or 0) for stamp in ET.fromstring(told).iter("TIMESTAMP")]
+        document = str(ask(endpoint, session, "one.host.monitoring", int(host.findtext("ID", ""))))
+        stamps = [int(stamp.text or 0) for stamp in ET.fromstring(document).iter("TIMESTAMP")]
         found[host.findtext("NAME", "")] = max(stamps, default=0)
     return found

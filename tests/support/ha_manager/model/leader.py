@@ -28,7 +28,7 @@ class Leader:
         self.cloud, self.fencing = cloud, fencing
         self.reports: dict[str, Report] = {}
         self.last_reports: dict[str, Report] = {}
-        self._silent: dict[str, int] = {}
+        self._unresponsive: dict[str, int] = {}
         self._back: set[str] = set()
         self._withheld: dict[str, int] = {}
         self._bmc_failed: dict[str, int] = {}
@@ -84,7 +84,7 @@ class Leader:
     def _read(self, paused: bool) -> ClusterState:
         cloud, now, hosts = self.cloud, self.cloud.now, self.cloud.hosts.values()
         guests = [self._describe(vm) for vm in cloud.vms]
-        self._silent = {host.name: self._silent.get(host.name, now) for host in hosts if not host.reachable}
+        self._unresponsive = {host.name: self._unresponsive.get(host.name, now) for host in hosts if not host.reachable}
         self._back = {one.name for one in hosts if one.mark == ha.ON and (one.reachable or one.name in self._back)}
         self._withheld = {host.name: self._withheld.get(host.name, now) for host in hosts if host.revoked}
         failing = {name for name, when in self._bmc_failed.items() if now - when < 30 and len(self.fencing) > 1}
@@ -95,7 +95,7 @@ class Leader:
             marks={host.name: host.mark for host in hosts if host.mark},
             waiting={host.name: host.waiting for host in hosts if host.mark},
             shared=frozenset({0}),
-            unresponsive={name: now - since for name, since in self._silent.items()},
+            unresponsive={name: now - since for name, since in self._unresponsive.items()},
             back=frozenset(self._back),
             confirmed=frozenset(host.name for host in hosts if not host.reachable and "route" not in host.faults),
             bmcs=frozenset(host.name for host in hosts if "bmc" in self.fencing) - failing,
@@ -200,6 +200,6 @@ class Leader:
                 self._back.add(host.name)
             if action is Action.START:
                 host.blocklisted = False
-                self._silent.pop(host.name, None)
+                self._unresponsive.pop(host.name, None)
                 if "bmc" in self.fencing and "bmc" not in host.faults:
                     host.power_on(cloud.now + BOOT_S)

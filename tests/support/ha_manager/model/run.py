@@ -23,7 +23,7 @@ EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "c
 EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
 FAULT_TICKS = 90
 # Long enough for a node that never boots to be fenced again.
-CALM_S = 2400
+RECOVERY_S = 2400
 
 
 class Run:
@@ -59,15 +59,15 @@ class Run:
             if host is dead or host.disk_failed:
                 host.power_off()
             host.power_on(cloud.now + BOOT_S)
-        self.resumed, deadline, calm = 0, cloud.now + CALM_S, 0
-        while calm < 15:
+        self.resumed, deadline, healthy_ticks = 0, cloud.now + RECOVERY_S, 0
+        while healthy_ticks < 15:
             for vm in cloud.vms:
                 if vm.state in BUSY and vm.due is None and vm.sender == USER and cloud.now >= self.elected:
                     # Users recover their own commands that died with a leader.
                     cloud.retry(vm)
             self._tick(False)
             missing = [vm for vm in cloud.vms if self._is_missing(vm, dead)]
-            calm = 0 if missing else calm + 1
+            healthy_ticks = 0 if missing else healthy_ticks + 1
             assert not missing or cloud.now < deadline, f"stays down ({self._down.get(missing[0].id)}): {missing[0]}"
 
     def _is_missing(self, vm: Vm, dead: Host | None) -> bool:
@@ -173,13 +173,13 @@ class Run:
                 if self.random.random() < 0.12:
                     cloud.probe(host)
             for vm in cloud.vms:
-                self._excuse(vm)
+                self._exempt(vm)
             self._manage(leader_may_die)
         for vm in cloud.vms:
             copies = [host for host in cloud.hosts.values() if vm.id in host.domains]
             assert len(cloud.writers(vm) if "ceph" in self.fencing else copies) < 2, f"vm{vm.id} runs twice"
 
-    def _excuse(self, vm: Vm) -> None:
+    def _exempt(self, vm: Vm) -> None:
         """Exempt a VM from the invariants if only an unreachable node knows how it ended."""
         host = vm.stopped_on or self.cloud.host(vm)
         if host.name in self.leader.reports:
@@ -209,8 +209,10 @@ class Run:
             cloud.note(f"{step.action.name} {step.guest or ''} {host.name} {step.target.name if step.target else ''}")
             self.actions[step.action] += 1
             if step.action in (Action.FENCE, Action.BLOCKLIST, Action.REVOKE):
-                silent = not host.reachable and ("route" not in host.faults or host.mark)
-                assert silent or host.disk_failed or "storage" in host.faults, f"the healthy {host.name} is fenced"
+                unresponsive = not host.reachable and ("route" not in host.faults or host.mark)
+                assert unresponsive or host.disk_failed or "storage" in host.faults, (
+                    f"the healthy {host.name} is fenced"
+                )
             if step.action in (Action.FENCE, Action.BLOCKLIST, Action.REVOKE, Action.RESUME, Action.MOVE):
                 assert not state.paused, f"{step.action.name} while HA is paused"
             dies = leader_may_die and self.random.random() < 0.08

@@ -31,17 +31,17 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
         super().__init__()
         self._log = Path(os.environ["REACHED_LOG"]).open("a", buffering=1, encoding="utf-8")  # noqa: SIM115
 
-    def _tell(self, task: str, host: str = "", changed: bool = False) -> None:
+    def _log_event(self, task: str, host: str = "", changed: bool = False) -> None:
         event = {"at": time.time(), "task": task.replace("nebula.ha.", ""), "host": host, "changed": changed}
         self._log.write(json.dumps(event) + "\n")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         """Log the start of a task."""
-        self._tell(task.get_name())
+        self._log_event(task.get_name())
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         """Log the start of a handler like that of a task."""
-        self._tell(task.get_name())
+        self._log_event(task.get_name())
 
     def v2_runner_on_ok(self, result: Any) -> None:
         """Log a host's result, except for a loop, whose items were logged individually."""
@@ -50,4 +50,4 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
         """Log the result of a loop item."""
-        self._tell(result.task.get_name(), result.host.get_name(), result.is_changed())
+        self._log_event(result.task.get_name(), result.host.get_name(), result.is_changed())

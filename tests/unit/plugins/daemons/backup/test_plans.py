@@ -23,7 +23,7 @@ SUPPORT = vm_plan.Support(volatile=False, ceph_on_files=True)
 
 
 @pytest.mark.parametrize(
-    ("state", "asked", "due"),
+    ("state", "request_id", "due"),
     [
         pytest.param(DONE, "", Due(False, False), id="done"),
         pytest.param(DONE, "new", Due(True, True, True), id="requested"),
@@ -35,8 +35,8 @@ SUPPORT = vm_plan.Support(volatile=False, ceph_on_files=True)
         pytest.param(replace(DONE, vms_run=0), "", Due(True, True), id="failed an hour ago"),
     ],
 )
-def test_due_backups_follow_from_state_and_schedule(state, asked, due):
-    assert find_due(state, asked, ["02:00"], NOW) == due
+def test_due_backups_follow_from_state_and_schedule(state, request_id, due):
+    assert find_due(state, request_id, ["02:00"], NOW) == due
 
 
 def test_last_scheduled_backup_time_may_be_on_the_previous_day():

@@ -13,15 +13,15 @@ from lab.standin.tests.zone import Database
 @pytest.fixture(scope="session")
 def databases(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Database]]:
     """Start two MariaDB servers, so that a test can stop one while the other keeps running."""
-    folders = [tmp_path_factory.mktemp(f"maria{number}") for number in range(2)]
+    directories = [tmp_path_factory.mktemp(f"maria{number}") for number in range(2)]
     with ThreadPoolExecutor() as pool:
-        found = list(pool.map(Database, folders))
+        found = list(pool.map(Database, directories))
     yield found
     for database in found:
         database.stop()
 
 
 @pytest.fixture
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Create a temporary directory whose name is also valid as a database name."""
     return tmp_path_factory.mktemp("agents")

@@ -63,9 +63,9 @@ def _megabytes(agent: Agent) -> float:
 
 def _check(agent: Agent, path: bytes) -> float:
     started = time.monotonic()
-    with socket.create_connection(("127.0.0.1", agent.port), 5) as line:
-        line.sendall(b"GET " + path + b" HTTP/1.0\r\n\r\n")
-        while line.recv(4096):
+    with socket.create_connection(("127.0.0.1", agent.port), 5) as connection:
+        connection.sendall(b"GET " + path + b" HTTP/1.0\r\n\r\n")
+        while connection.recv(4096):
             pass
     return time.monotonic() - started
 
@@ -73,10 +73,10 @@ def _check(agent: Agent, path: bytes) -> float:
 def measure(agent: Agent, seconds: float) -> Cost:
     """Measure the agent while sending it HAProxy's checks, in addition to its peers' polls."""
     times: list[float] = []
-    over = threading.Event()
+    stop = threading.Event()
 
     def checks(path: bytes, every: float) -> None:
-        while not over.wait(every):
+        while not stop.wait(every):
             times.append(_check(agent, path))
 
     calls, before, started = len(agent.oned.calls), _seconds(agent), time.monotonic()
@@ -84,22 +84,22 @@ def measure(agent: Agent, seconds: float) -> Cost:
     for one in clients:
         one.start()
     time.sleep(seconds)
-    taken, used = time.monotonic() - started, _seconds(agent) - before
-    asked = [method for _moment, method in agent.oned.calls[calls:]]
-    over.set()
+    elapsed, used = time.monotonic() - started, _seconds(agent) - before
+    methods = [method for _moment, method in agent.oned.calls[calls:]]
+    stop.set()
     for one in clients:
         one.join()
     return Cost(
-        used / taken,
+        used / elapsed,
         _megabytes(agent),
-        len(asked) / taken,
-        sum(method.startswith("one.") for method in asked) / taken,
+        len(methods) / elapsed,
+        sum(method.startswith("one.") for method in methods) / elapsed,
         statistics.median(times),
         max(times),
     )
 
 
-def settled(agents: list[Agent]) -> Agent:
+def wait_for_startup(agents: list[Agent]) -> Agent:
     """Return the leader's agent once its startup work is over."""
     time.sleep(2)
     return agents[0]
@@ -116,7 +116,7 @@ def main(arguments: list[str]) -> None:
 
 def run(root: Path, maria: Database, seconds: float) -> None:
     with zone(root, [maria], production=True) as agents:
-        print(measure(settled(agents), seconds))
+        print(measure(wait_for_startup(agents), seconds))
 
 
 if __name__ == "__main__":

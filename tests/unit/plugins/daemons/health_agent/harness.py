@@ -25,16 +25,16 @@ import pymysql
 from lab.standin.tests.zone import Database
 from tests.support.ports import free_port
 from tests.support.programs import installed
-from tests.unit.plugins.daemons.health_agent.watch import ENOUGH
+from tests.unit.plugins.daemons.health_agent.watch import MIN_SAMPLES
 
 ROOT = Path(__file__).resolve().parents[5]
 AGENT = installed("health_agent", "cli").parent
 SESSION = "oneadmin:secret"
 STATES = {"solo": 0, "candidate": 1, "follower": 2, "leader": 3}
 # The agent must respond within this time, even if oned, MariaDB or a peer hangs.
-ANSWER_SECONDS = 0.05
+MAX_RESPONSE_S = 0.05
 # Timeout for conditions that must hold eventually, generous for busy hosts. Tighter limits are measured separately.
-PATIENCE = 60.0
+WAIT_TIMEOUT_S = 60.0
 
 
 class FakeOned:
@@ -49,12 +49,12 @@ class FakeOned:
         # The number of records that have not reached a quorum yet.
         self.uncommitted = 0
         self.zone: list[FakeOned] = []
-        self.silent = threading.Event()
+        self.hung = threading.Event()
         self.password = SESSION
         self.calls: list[tuple[float, str]] = []
         # Connections whose caller is still waiting for a response.
         self.waiting: list[socket.socket] = []
-        self.most_in_flight = 0
+        self.max_in_flight = 0
         self._lock = threading.Lock()
         self._server: ThreadingHTTPServer | None = None
         self.start()
@@ -86,18 +86,18 @@ class FakeOned:
         with self._lock:
             self.calls.append((time.monotonic(), str(method)))
             # Check this connection too: an abandoned call may be served after the next one.
-            self.waiting = [line for line in [*self.waiting, request.connection] if not _closed(line)]
-            self.most_in_flight = max(self.most_in_flight, len(self.waiting))
+            self.waiting = [one for one in [*self.waiting, request.connection] if not _closed(one)]
+            self.max_in_flight = max(self.max_in_flight, len(self.waiting))
         try:
-            while self.silent.is_set() and not _closed(request.connection):
+            while self.hung.is_set() and not _closed(request.connection):
                 time.sleep(0.01)
-            if self.silent.is_set():
+            if self.hung.is_set():
                 return
         finally:
             with self._lock:
-                self.waiting = [line for line in self.waiting if line is not request.connection]
+                self.waiting = [one for one in self.waiting if one is not request.connection]
         if str(method).startswith("one."):
-            text = xmlrpc.client.dumps((self.answer(str(method), arguments),), methodresponse=True).encode()
+            text = xmlrpc.client.dumps((self.respond(str(method), arguments),), methodresponse=True).encode()
         else:
             fault = xmlrpc.client.Fault(-506, f"Method '{method}' not defined")
             text = xmlrpc.client.dumps(fault, methodresponse=True).encode()
@@ -107,7 +107,7 @@ class FakeOned:
         request.end_headers()
         request.wfile.write(text)
 
-    def answer(self, method: str, arguments: tuple[Any, ...]) -> list[Any]:
+    def respond(self, method: str, arguments: tuple[Any, ...]) -> list[Any]:
         if arguments[0] != self.password:
             return [False, "User couldn't be authenticated", 256]
         if method == "one.zone.raftstatus":
@@ -142,39 +142,39 @@ def _closed(connection: socket.socket) -> bool:
 
 
 class Relay:
-    """A TCP relay that simulates a network cable: while pulled, it drops all data without an error."""
+    """A TCP relay that simulates a network link: while disconnected, it drops all data without an error."""
 
     def __init__(self, target: int) -> None:
         self.port = free_port()
         self._target = target
-        self._pulled = threading.Event()
+        self._disconnected = threading.Event()
         self._listener = socket.create_server(("127.0.0.1", self.port))
         threading.Thread(target=self._accept, daemon=True).start()
 
-    def pull(self) -> None:
-        self._pulled.set()
+    def disconnect(self) -> None:
+        self._disconnected.set()
 
-    def plug(self) -> None:
-        self._pulled.clear()
+    def reconnect(self) -> None:
+        self._disconnected.clear()
 
     def _accept(self) -> None:
         while True:
-            near, _place = self._listener.accept()
+            near, _address = self._listener.accept()
             try:
                 far = socket.create_connection(("127.0.0.1", self._target), 5)
             except OSError:
                 near.close()
                 continue
             for source, sink in ((near, far), (far, near)):
-                threading.Thread(target=self._carry, args=(source, sink), daemon=True).start()
+                threading.Thread(target=self._forward, args=(source, sink), daemon=True).start()
 
-    def _carry(self, source: socket.socket, sink: socket.socket) -> None:
+    def _forward(self, source: socket.socket, sink: socket.socket) -> None:
         try:
             while data := source.recv(65536):
-                if not self._pulled.is_set():
+                if not self._disconnected.is_set():
                     sink.sendall(data)
-            # A pulled cable does not deliver the end of the stream either.
-            if not self._pulled.is_set():
+            # A disconnected link does not deliver the end of the stream either.
+            if not self._disconnected.is_set():
                 sink.shutdown(socket.SHUT_WR)
         except OSError:
             source.close()
@@ -198,11 +198,11 @@ class Agent:
     database: Database
     port: int
     config: dict[str, Any]
-    cables: list[Relay] = field(default_factory=list)
+    relays: list[Relay] = field(default_factory=list)
     process: subprocess.Popen[bytes] | None = None
     leads: Path = Path()
 
-    def started(self, start: str) -> None:
+    def set_start_id(self, start: str) -> None:
         """Simulate a restart of oned by changing its start ID."""
         self.start_link.unlink(missing_ok=True)
         self.start_link.symlink_to(start)
@@ -231,7 +231,7 @@ class Agent:
         if self.process is not None:
             self.process.send_signal(signal.SIGCONT)
             self.process.send_signal(number)
-            self.process.wait(PATIENCE)
+            self.process.wait(WAIT_TIMEOUT_S)
 
     def freeze(self) -> None:
         assert self.process is not None
@@ -244,7 +244,9 @@ class Agent:
     def get(self, path: str, source: str = "127.0.0.1", state: str = "UP") -> Reply:
         """Send a request on a new connection, like an HAProxy that considers this server to be in `state`."""
         started = time.monotonic()
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE, source_address=(source, 0))
+        connection = http.client.HTTPConnection(
+            "127.0.0.1", self.port, timeout=WAIT_TIMEOUT_S, source_address=(source, 0)
+        )
         try:
             connection.request("GET", path, headers={"X-Haproxy-Server-State": state})
             response = connection.getresponse()
@@ -254,14 +256,14 @@ class Agent:
         finally:
             connection.close()
 
-    def says(self, path: str) -> int:
+    def status_of(self, path: str) -> int:
         try:
             return self.get(path).status
         except OSError:
             return 0
 
 
-def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> float:
+def wait_for(what: str, check: Callable[[], Any], seconds: float = WAIT_TIMEOUT_S) -> float:
     """Wait until `check` passes, and return the elapsed seconds."""
     started = time.monotonic()
     while time.monotonic() - started < seconds:
@@ -271,7 +273,7 @@ def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> 
     raise AssertionError(f"waiting for {what} timed out after {seconds} s")
 
 
-def holds(check: Callable[[], Any], seconds: float) -> None:
+def assert_holds(check: Callable[[], Any], seconds: float) -> None:
     """Assert that `check` keeps passing for the given time."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -279,13 +281,13 @@ def holds(check: Callable[[], Any], seconds: float) -> None:
         time.sleep(0.02)
 
 
-class Watch:
+class ResponseTimer:
     """Poll an agent's endpoints continuously from a separate process."""
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
 
-    def __enter__(self) -> Watch:
+    def __enter__(self) -> ResponseTimer:
         assert self._agent.process is not None
         command = [
             sys.executable,
@@ -299,18 +301,18 @@ class Watch:
         assert self._process.stdout.readline() == "ready\n"
         return self
 
-    def __exit__(self, *_what: object) -> None:
-        self._told, _nothing = self._process.communicate(timeout=PATIENCE)
+    def __exit__(self, *_error: object) -> None:
+        self._output, _stdout = self._process.communicate(timeout=WAIT_TIMEOUT_S)
 
-    def prompt(self) -> None:
-        """Assert that every response arrived within ANSWER_SECONDS."""
-        taken = json.loads(self._told)
-        assert len(taken) >= ENOUGH
-        late = [one for one in taken if one[2] > ANSWER_SECONDS]
-        assert late == [], f"{len(late)} of {len(taken)} responses were late"
+    def assert_fast(self) -> None:
+        """Assert that every response arrived within MAX_RESPONSE_S."""
+        samples = json.loads(self._output)
+        assert len(samples) >= MIN_SAMPLES
+        late = [one for one in samples if one[2] > MAX_RESPONSE_S]
+        assert late == [], f"{len(late)} of {len(samples)} responses were late"
 
 
-class Vote(threading.Thread):
+class VoteWriter(threading.Thread):
     """Write a fake oned's vote to its database whenever its state or term changes, as the real oned does."""
 
     def __init__(self, agent: Agent) -> None:
@@ -319,20 +321,20 @@ class Vote(threading.Thread):
         self._sql = (
             f"REPLACE INTO `{agent.config['database']['zone_schema']}`.system_attributes VALUES ('RAFT_STATE', %s)"
         )
-        self.over = threading.Event()
+        self.stopped = threading.Event()
 
     def run(self) -> None:
-        line, written = None, ""
-        while not self.over.wait(0.005):
+        connection, written = None, ""
+        while not self.stopped.wait(0.005):
             vote = f"{self._agent.oned.state} {self._agent.oned.term}"
             if vote != written:
                 try:
-                    line = line or self._agent.database.connect()
-                    line.cursor().execute(self._sql, (vote,))
+                    connection = connection or self._agent.database.connect()
+                    connection.cursor().execute(self._sql, (vote,))
                     written = vote
                 except pymysql.MySQLError:
                     # A test has stopped the database.
-                    line = None
+                    connection = None
 
 
 INTERVALS: dict[str, float] = {"log": 1.0, "disk": 0.5, "zone": 1.0}
@@ -367,8 +369,8 @@ def zone(
         database.query(
             f"CREATE TABLE `{schema}_zone`.system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)"
         )
-        cables = [Relay(port) for port in ports]
-        agent = Agent(oned.name, root, oned, database, ports[number], {}, cables, leads=root / f"{oned.name}.leads")
+        relays = [Relay(port) for port in ports]
+        agent = Agent(oned.name, root, oned, database, ports[number], {}, relays, leads=root / f"{oned.name}.leads")
         agent.config = {
             "name": oned.name,
             "endpoint": oned.endpoint,
@@ -381,8 +383,8 @@ def zone(
             "fence_file": str(agent.fence),
             "oned_conf": str(root / f"{oned.name}.conf"),
             "peers": [
-                {"name": other.name, "endpoint": other.endpoint, "address": "127.0.0.1", "port": cables[place].port}
-                for place, other in enumerate(oneds)
+                {"name": other.name, "endpoint": other.endpoint, "address": "127.0.0.1", "port": relays[index].port}
+                for index, other in enumerate(oneds)
                 if other is not oned
             ],
             "allowed": ["127.0.0.1"],
@@ -398,32 +400,32 @@ def zone(
         }
         agents.append(agent)
     oneds[0].state = "leader"
-    votes = [Vote(agent) for agent in agents]
+    votes = [VoteWriter(agent) for agent in agents]
     for vote in votes:
         vote.start()
     try:
         for agent in agents:
-            agent.started(f"first of {agent.name}")
+            agent.set_start_id(f"first of {agent.name}")
             agent.start()
-        wait_for("a leader", lambda: agents[0].says("/leader") == 200)
+        wait_for("a leader", lambda: agents[0].status_of("/leader") == 200)
         wait_for("the leader file", agents[0].leads.exists)
-        wait_for("all servers to serve reads", lambda: all(agent.says("/server") == 200 for agent in agents))
+        wait_for("all servers to serve reads", lambda: all(agent.status_of("/server") == 200 for agent in agents))
         yield agents
     finally:
         for vote in votes:
-            vote.over.set()
+            vote.stopped.set()
         for agent in agents:
             agent.stop()
-            agent.oned.silent.clear()
+            agent.oned.hung.clear()
             agent.oned.stop()
 
 
-def cut(agents: list[Agent], one: Agent) -> None:
+def isolate(agents: list[Agent], one: Agent) -> None:
     """Partition one agent from all others, in both directions."""
-    place = agents.index(one)
+    index = agents.index(one)
     for agent in agents:
         if agent is one:
-            for cable in agent.cables:
-                cable.pull()
+            for relay in agent.relays:
+                relay.disconnect()
         else:
-            agent.cables[place].pull()
+            agent.relays[index].disconnect()

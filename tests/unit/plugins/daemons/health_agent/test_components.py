@@ -62,19 +62,19 @@ from lab.standin.tests.zone import Database
 from tests.support.pace import quickest
 from tests.support.ports import free_port
 from tests.support.programs import DAEMONS
-from tests.unit.plugins.daemons.health_agent.harness import PATIENCE, SESSION, FakeOned, wait_for
+from tests.unit.plugins.daemons.health_agent.harness import SESSION, WAIT_TIMEOUT_S, FakeOned, wait_for
 
 # The HTTP server
 
 
-class Served:
-    def __init__(self, beat: float = 0.05) -> None:
+class RunningServer:
+    def __init__(self, tick_s: float = 0.05) -> None:
         self.port = free_port()
         self.body = b'{"a": 1}\n'
         self.ticks = 0
         self.leads = False
         allowed = Allowed(["127.0.0.1", "127.0.1.0/24"])
-        self.server = HttpServer(("127.0.0.1", self.port), allowed, self.page, self.tick, beat)
+        self.server = HttpServer(("127.0.0.1", self.port), allowed, self.page, self.tick, tick_s)
         threading.Thread(target=self.server.serve, daemon=True).start()
 
     def page(self, path: str) -> tuple[int, str, bytes]:
@@ -86,36 +86,36 @@ class Served:
         self.ticks += 1
 
     def open(self, source: str = "127.0.0.1") -> socket.socket:
-        return socket.create_connection(("127.0.0.1", self.port), PATIENCE, source_address=(source, 0))
+        return socket.create_connection(("127.0.0.1", self.port), WAIT_TIMEOUT_S, source_address=(source, 0))
 
-    def ask(self, request: bytes, source: str = "127.0.0.1") -> bytes:
+    def send(self, request: bytes, source: str = "127.0.0.1") -> bytes:
         """Send a request, and read until the server closes the connection."""
-        with self.open(source) as line:
-            line.sendall(request)
-            return rest(line)
+        with self.open(source) as connection:
+            connection.sendall(request)
+            return read_until_closed(connection)
 
 
-def rest(line: socket.socket) -> bytes:
+def read_until_closed(connection: socket.socket) -> bytes:
     data = b""
-    while more := line.recv(65536):
+    while more := connection.recv(65536):
         data += more
     return data
 
 
-def answer(line: socket.socket) -> bytes:
+def read_response(connection: socket.socket) -> bytes:
     """Read one response with a short JSON body."""
     data = b""
     while not data.endswith(b"}\n"):
-        more = line.recv(1)
+        more = connection.recv(1)
         assert more, data
         data += more
     return data
 
 
-def ended(line: socket.socket) -> bool:
+def is_closed(connection: socket.socket) -> bool:
     """Return whether the server closed the connection without sending data."""
     try:
-        return line.recv(1) == b""
+        return connection.recv(1) == b""
     except ConnectionError:
         return True
     except TimeoutError:
@@ -123,29 +123,29 @@ def ended(line: socket.socket) -> bool:
 
 
 @pytest.fixture(scope="module")
-def served() -> Served:
-    return Served()
+def http() -> RunningServer:
+    return RunningServer()
 
 
 GET = b"GET /a HTTP/1.1\r\nHost: x\r\n\r\n"
 
 
-def test_http_server_handles_get_head_and_unknown_paths(served: Served) -> None:
-    reply = served.ask(b"GET /a HTTP/1.0\r\n\r\n")
+def test_http_server_handles_get_head_and_unknown_paths(http: RunningServer) -> None:
+    reply = http.send(b"GET /a HTTP/1.0\r\n\r\n")
     assert reply.startswith(b"HTTP/1.1 200 OK\r\n")
     assert b"\r\nConnection: close\r\n" in reply
     assert reply.endswith(b'\r\n\r\n{"a": 1}\n')
-    assert served.ask(b"HEAD /a HTTP/1.0\r\n\r\n").endswith(b"\r\n\r\n")
-    assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n")
+    assert http.send(b"HEAD /a HTTP/1.0\r\n\r\n").endswith(b"\r\n\r\n")
+    assert b" 404 " in http.send(b"GET /b HTTP/1.0\r\n\r\n")
 
 
-def test_keep_alive_handles_fragmented_and_pipelined_requests(served: Served) -> None:
-    with served.open() as line:
+def test_keep_alive_handles_fragmented_and_pipelined_requests(http: RunningServer) -> None:
+    with http.open() as connection:
         for byte in GET:
-            line.sendall(bytes([byte]))
-        assert b"\r\nConnection: keep-alive\r\n" in answer(line)
-        line.sendall(GET + GET + b"GET /a HTTP/1.1\r\nConnection: Close\r\n\r\n")
-        assert rest(line).count(b"HTTP/1.1 200 OK") == 3
+            connection.sendall(bytes([byte]))
+        assert b"\r\nConnection: keep-alive\r\n" in read_response(connection)
+        connection.sendall(GET + GET + b"GET /a HTTP/1.1\r\nConnection: Close\r\n\r\n")
+        assert read_until_closed(connection).count(b"HTTP/1.1 200 OK") == 3
 
 
 @pytest.mark.parametrize(
@@ -163,152 +163,162 @@ def test_keep_alive_handles_fragmented_and_pipelined_requests(served: Served) ->
         (b"GET /a HTTP/1.1\r\nX: " + b"x" * MAX_REQUEST_BYTES, b"431"),
     ],
 )
-def test_invalid_http_request_is_rejected(served: Served, request_: bytes, status: bytes) -> None:
-    assert served.ask(request_).startswith(b"HTTP/1.1 " + status)
+def test_invalid_http_request_is_rejected(http: RunningServer, request_: bytes, status: bytes) -> None:
+    assert http.send(request_).startswith(b"HTTP/1.1 " + status)
 
 
-def test_aborted_connections_are_released_silently(served: Served, capfd: pytest.CaptureFixture[str]) -> None:
-    for request in (GET, GET[:9], patient()):
-        with served.open() as line:
-            line.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-            line.sendall(request)
-    assert b" 200 " in served.ask(b"GET /a HTTP/1.0\r\n\r\n")
-    wait_for("the connections' release", lambda: not served.server._clients)
+def test_aborted_connections_are_released_silently(http: RunningServer, capfd: pytest.CaptureFixture[str]) -> None:
+    for request in (GET, GET[:9], long_poll_request()):
+        with http.open() as connection:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            connection.sendall(request)
+    assert b" 200 " in http.send(b"GET /a HTTP/1.0\r\n\r\n")
+    wait_for("the connections' release", lambda: not http.server._clients)
     assert capfd.readouterr().err == ""
 
 
-def test_client_outside_allowlist_is_forbidden(served: Served) -> None:
-    assert b" 403 " in served.ask(GET, source="127.0.0.2")
-    assert b" 200 " in served.ask(b"GET /a HTTP/1.0\r\n\r\n", source="127.0.1.9")
+def test_client_outside_allowlist_is_forbidden(http: RunningServer) -> None:
+    assert b" 403 " in http.send(GET, source="127.0.0.2")
+    assert b" 200 " in http.send(b"GET /a HTTP/1.0\r\n\r\n", source="127.0.1.9")
 
 
-def test_slow_request_times_out(served: Served) -> None:
+def test_slow_request_times_out(http: RunningServer) -> None:
     started = time.monotonic()
-    with served.open() as slow:
+    with http.open() as slow:
         slow.sendall(b"GET /a HT")
         slow.settimeout(0.3)
-        while not ended(slow):
+        while not is_closed(slow):
             with contextlib.suppress(OSError):
                 slow.sendall(b"x")
-            assert time.monotonic() - started < PATIENCE
+            assert time.monotonic() - started < WAIT_TIMEOUT_S
         assert time.monotonic() - started > 1.5
 
 
-def test_client_that_does_not_read_is_disconnected(served: Served) -> None:
-    served.body = b"x" * 3_000_000
+def test_client_that_does_not_read_is_disconnected(http: RunningServer) -> None:
+    http.body = b"x" * 3_000_000
     try:
-        with served.open() as line:
-            line.sendall(GET * 5)
+        with http.open() as connection:
+            connection.sendall(GET * 5)
             time.sleep(0.2)
-            ticks = served.ticks
-            assert b" 404 " in served.ask(b"GET /b HTTP/1.0\r\n\r\n"), "other clients are not blocked"
-            wait_for("further ticks", lambda: served.ticks - ticks > 20)
-            wait_for("the client's disconnection", lambda: not served.server._clients)
+            ticks = http.ticks
+            assert b" 404 " in http.send(b"GET /b HTTP/1.0\r\n\r\n"), "other clients are not blocked"
+            wait_for("further ticks", lambda: http.ticks - ticks > 20)
+            wait_for("the client's disconnection", lambda: not http.server._clients)
             took = 0
             with contextlib.suppress(ConnectionError):
-                while more := line.recv(1_000_000):
+                while more := connection.recv(1_000_000):
                     took += len(more)
-            assert took < 5 * len(served.body)
+            assert took < 5 * len(http.body)
     finally:
-        served.body = b'{"a": 1}\n'
+        http.body = b'{"a": 1}\n'
 
 
-def test_oldest_connection_is_closed_at_per_client_limit(served: Served, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oldest_connection_is_closed_at_per_client_limit(http: RunningServer, monkeypatch: pytest.MonkeyPatch) -> None:
     # Raise the request timeout, so that only the connection limit closes a connection.
-    monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.REQUEST_SECONDS", 2 * PATIENCE)
-    lines = [served.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.REQUEST_SECONDS", 2 * WAIT_TIMEOUT_S)
+    connections = [http.open() for _ in range(MAX_CLIENT_CONNECTIONS * 3)]
     try:
-        for line in lines:
-            line.sendall(b"GET /a")
-        with served.open() as one:
+        for connection in connections:
+            connection.sendall(b"GET /a")
+        with http.open() as one:
             one.sendall(GET)
-            assert b" 200 " in answer(one)
-        lines[0].settimeout(PATIENCE)
-        assert ended(lines[0])
-        with served.open("127.0.1.1") as other:
+            assert b" 200 " in read_response(one)
+        connections[0].settimeout(WAIT_TIMEOUT_S)
+        assert is_closed(connections[0])
+        with http.open("127.0.1.1") as other:
             other.sendall(GET)
-            assert b" 200 " in answer(other)
+            assert b" 200 " in read_response(other)
     finally:
-        for line in lines:
-            line.close()
+        for connection in connections:
+            connection.close()
 
 
 @pytest.fixture
-def long(monkeypatch: pytest.MonkeyPatch) -> None:
+def unlimited_wait(monkeypatch: pytest.MonkeyPatch) -> None:
     """Raise the long-poll limit so far that any 503 that a test receives was sent without waiting."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.http_server.MAX_WAIT_MS", 600_000)
 
 
-AT_ONCE = 10.0  # seconds: less than IDLE_SECONDS
+IMMEDIATE_S = 10.0  # seconds: less than IDLE_SECONDS
 
 
-def patient(wait: str = "600000", state: str = "DOWN") -> bytes:
+def long_poll_request(wait: str = "600000", state: str = "DOWN") -> bytes:
     """Build an HAProxy check that allows the response to be delayed by `wait` milliseconds."""
     return f"GET /leader?wait_ms={wait} HTTP/1.1\r\nX-Haproxy-Server-State: {state}; x=y\r\n\r\n".encode()
 
 
-def test_long_poll_returns_as_soon_as_the_server_leads(long: None) -> None:
+def test_long_poll_returns_as_soon_as_the_server_leads(unlimited_wait: None) -> None:
     """The 503 is withheld for as long as the balancer allows, and the 200 does not wait for the next tick."""
-    served = Served(beat=600.0)
-    with served.open() as line:
-        line.sendall(patient())
-        line.settimeout(0.3)
+    http = RunningServer(tick_s=600.0)
+    with http.open() as connection:
+        connection.sendall(long_poll_request())
+        connection.settimeout(0.3)
         with pytest.raises(TimeoutError):
-            line.recv(1)
-        assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n"), "other clients are not blocked"
-        served.leads = True
-        served.server.wake()
-        line.settimeout(AT_ONCE)
-        assert b" 200 " in answer(line)
+            connection.recv(1)
+        assert b" 503 " in http.send(b"GET /leader HTTP/1.0\r\n\r\n"), "other clients are not blocked"
+        http.leads = True
+        http.server.wake()
+        connection.settimeout(IMMEDIATE_S)
+        assert b" 200 " in read_response(connection)
 
 
 @pytest.mark.parametrize(("wait", "least", "most"), [("300", 0.2, 0.8), ("9" * 400, 0.9, 1.5)])
-def test_long_poll_ends_after_requested_or_maximum_wait(served: Served, wait: str, least: float, most: float) -> None:
-    def kept() -> float:
+def test_long_poll_ends_after_requested_or_maximum_wait(
+    http: RunningServer, wait: str, least: float, most: float
+) -> None:
+    def measure_wait() -> float:
         started = time.monotonic()
-        with served.open() as line:
-            line.sendall(patient(wait))
-            assert b" 503 " in answer(line)
+        with http.open() as connection:
+            connection.sendall(long_poll_request(wait))
+            assert b" 503 " in read_response(connection)
         return time.monotonic() - started
 
-    assert least <= quickest(kept, most) < most
+    assert least <= quickest(measure_wait, most) < most
 
 
 @pytest.mark.parametrize(
-    "request_", [patient(state="UP"), patient(state="UP 1/2"), patient("0"), patient("-5"), patient("²"), patient("")]
+    "request_",
+    [
+        long_poll_request(state="UP"),
+        long_poll_request(state="UP 1/2"),
+        long_poll_request("0"),
+        long_poll_request("-5"),
+        long_poll_request("²"),
+        long_poll_request(""),
+    ],
 )
 def test_long_poll_returns_503_at_once_if_the_balancer_considers_the_server_up(
-    served: Served, long: None, request_: bytes
+    http: RunningServer, unlimited_wait: None, request_: bytes
 ) -> None:
     """A balancer that sends no valid wait time also gets the 503 immediately."""
-    with served.open() as line:
-        line.settimeout(AT_ONCE)
-        line.sendall(request_)
-        assert b" 503 " in answer(line)
+    with http.open() as connection:
+        connection.settimeout(IMMEDIATE_S)
+        connection.sendall(request_)
+        assert b" 503 " in read_response(connection)
 
 
-def test_pipelined_request_ends_a_long_poll(served: Served, long: None) -> None:
+def test_pipelined_request_ends_a_long_poll(http: RunningServer, unlimited_wait: None) -> None:
     """Requests must not pile up behind a long poll. A client that disconnects leaves the waiting list."""
-    with served.open() as line:
-        line.sendall(patient())
-        assert b" 503 " in served.ask(b"GET /leader HTTP/1.0\r\n\r\n")
-        line.settimeout(AT_ONCE)
-        line.sendall(GET)
-        assert [b" 503 " in answer(line), b" 200 " in answer(line)] == [True, True]
-        line.sendall(patient())
-    wait_for("an empty waiting list", lambda: not served.server._waiting, AT_ONCE)
+    with http.open() as connection:
+        connection.sendall(long_poll_request())
+        assert b" 503 " in http.send(b"GET /leader HTTP/1.0\r\n\r\n")
+        connection.settimeout(IMMEDIATE_S)
+        connection.sendall(GET)
+        assert [b" 503 " in read_response(connection), b" 200 " in read_response(connection)] == [True, True]
+        connection.sendall(long_poll_request())
+    wait_for("an empty waiting list", lambda: not http.server._waiting, IMMEDIATE_S)
 
 
 def test_server_is_considered_up_until_last_200_expires_or_503_follows() -> None:
-    served = Served()
-    served.leads = True
+    http = RunningServer()
+    http.leads = True
     for wait in ("1", "2"):
-        assert b" 200 " in served.ask(patient(wait, "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
-    assert served.server.is_considered_up(time.monotonic())
-    assert not served.server.is_considered_up(time.monotonic() + PATIENCE), "the last 200 has expired"
-    served.leads = False
-    assert b" 503 " in served.ask(patient("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
-    assert not served.server.is_considered_up(time.monotonic())
+        assert b" 200 " in http.send(long_poll_request(wait, "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
+    assert http.server.is_considered_up(time.monotonic())
+    assert not http.server.is_considered_up(time.monotonic() + WAIT_TIMEOUT_S), "the last 200 has expired"
+    http.leads = False
+    assert b" 503 " in http.send(long_poll_request("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
+    assert not http.server.is_considered_up(time.monotonic())
 
 
 # Calls in progress
@@ -353,21 +363,21 @@ def test_open_api_connections_are_counted_from_the_kernels_tcp_table() -> None:
 # The connection to a peer's agent
 
 
-def test_closed_peer_connection_is_reopened(served: Served) -> None:
-    line = AgentConnection("127.0.0.1", served.port, 2.0)
-    assert line.get("/a") == served.body
-    assert line._socket is not None
-    line._socket.shutdown(socket.SHUT_RDWR)
-    assert line.get("/a") == served.body
+def test_closed_peer_connection_is_reopened(http: RunningServer) -> None:
+    connection = AgentConnection("127.0.0.1", http.port, 2.0)
+    assert connection.get("/a") == http.body
+    assert connection._socket is not None
+    connection._socket.shutdown(socket.SHUT_RDWR)
+    assert connection.get("/a") == http.body
     with pytest.raises(PeerError, match="status 404"):
-        line.get("/b")
+        connection.get("/b")
 
 
 def test_peer_timeout_and_refusal_are_reported() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        line = AgentConnection("127.0.0.1", listener.getsockname()[1], 0.3)
+        connection = AgentConnection("127.0.0.1", listener.getsockname()[1], 0.3)
         with pytest.raises(PeerError, match=r"did not respond within 0\.3 s") as caught:
-            line.get("/a")
+            connection.get("/a")
         assert caught.value.kind is FailureKind.TIMEOUT
     refused = AgentConnection("127.0.0.1", free_port(), 0.3)
     with pytest.raises(PeerError, match="is not running"):
@@ -382,12 +392,12 @@ def test_peer_response_with_invalid_length_is_rejected(head: str) -> None:
             # The listener may be closed before a second request arrives.
             with contextlib.suppress(OSError):
                 for _ in range(2):
-                    line, _place = listener.accept()
-                    line.sendall(f"HTTP/1.1 200 OK\r\n{head}\r\n\r\nbody".encode())
+                    connection, _address = listener.accept()
+                    connection.sendall(f"HTTP/1.1 200 OK\r\n{head}\r\n\r\nbody".encode())
 
         threading.Thread(target=serve, daemon=True).start()
         with pytest.raises(PeerError, match="missing or excessive Content-Length"):
-            AgentConnection("127.0.0.1", listener.getsockname()[1], PATIENCE).get("/a")
+            AgentConnection("127.0.0.1", listener.getsockname()[1], WAIT_TIMEOUT_S).get("/a")
 
 
 STATUS: dict[str, Any] = {
@@ -422,37 +432,37 @@ PEER = Peer("one2", "http://10.0.0.2:2633/RPC2", "10.0.0.2", 2640)
 UNKNOWN = PeerStatus(Observation("one2", PEER.endpoint), ServerResponse(PEER.endpoint))
 
 
-def told(before: PeerStatus = UNKNOWN, asked: float = 100.0, **changes: Any) -> PeerStatus:
+def parse_status(before: PeerStatus = UNKNOWN, asked: float = 100.0, **changes: Any) -> PeerStatus:
     text = json.dumps(STATUS | changes).encode()
     return parse_peer_status(text, PEER, asked, before, 1.5)
 
 
 def test_peer_status_is_dated_by_request_time_minus_reported_age() -> None:
-    found = told()
+    found = parse_status()
     assert (found.view.seen, found.asked, found.heard) == (99.75, 99.75, 100.0)
     assert found.answer == ServerResponse(PEER.endpoint, found.view.raft)
     assert found.view.raft is not None
     assert found.view.raft.state is ServerState.FOLLOWER
     # A negative age cannot make the status newer than the request.
-    assert told(age=-5.0).view.seen == 100.0
+    assert parse_status(age=-5.0).view.seen == 100.0
 
 
 def test_last_raft_status_is_kept_when_peers_oned_fails() -> None:
-    before = told()
+    before = parse_status()
     refused = {"kind": "refused", "detail": "connection refused", "errno": None}
-    failed = told(before, 101.0, raft=None, failure=refused)
+    failed = parse_status(before, 101.0, raft=None, failure=refused)
     assert (failed.view.raft, failed.view.seen, failed.asked) == (before.view.raft, before.view.seen, 100.75)
     assert failed.view.gone
     assert failed.answer.raft is None
 
 
 def test_peers_responsive_period_restarts_after_a_gap_in_its_responses() -> None:
-    first = told()
-    second = told(first, 101.0)
+    first = parse_status()
+    second = parse_status(first, 101.0)
     assert (second.heard, second.since) == (101.0, 100.0)
     # A single lost request does not interrupt the peer's responsive period.
-    assert told(dataclasses.replace(second, machine=None), 102.0).since == 100.0
-    assert told(second, 103.0).since == 103.0
+    assert parse_status(dataclasses.replace(second, machine=None), 102.0).since == 100.0
+    assert parse_status(second, 103.0).since == 103.0
 
 
 @pytest.mark.parametrize("text", [b"", b"[]", b"\xff", b'{"name": "x"}', json.dumps(STATUS | {"raft": {}}).encode()])
@@ -466,7 +476,7 @@ def test_invalid_peer_status_is_rejected(text: bytes) -> None:
 LIMITS = Limits()
 
 
-def word(role: Role, term: int | None = 5, confirmed: float = NEVER) -> Leadership:
+def leadership(role: Role, term: int | None = 5, confirmed: float = NEVER) -> Leadership:
     return Leadership(role, "", term, confirmed)
 
 
@@ -475,7 +485,7 @@ def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
     leads = LeaderFile(str(path), 0.0)
 
     def follow(role: Role, now: float, term: int = 5, confirmed: float = NEVER) -> str:
-        changed = leads.follow(word(role, term, confirmed), now, LIMITS)
+        changed = leads.follow(leadership(role, term, confirmed), now, LIMITS)
         text = path.read_text() if path.exists() else ""
         assert changed is (text != follow.before)  # type: ignore[attr-defined]
         follow.before = text  # type: ignore[attr-defined]
@@ -503,23 +513,23 @@ def test_directory_is_touched_again_after_each_leader_file_change(tmp_path: Path
     """systemd also watches the directory, and can miss the first event."""
     leads = LeaderFile(str(tmp_path / "leads"), 0.0)
 
-    def told(role: Role, now: float) -> bool:
+    def touches_directory(role: Role, now: float) -> bool:
         os.utime(tmp_path, (0, 0))
-        changed = leads.follow(word(role, 5, now), now, LIMITS)
+        changed = leads.follow(leadership(role, 5, now), now, LIMITS)
         return not changed and tmp_path.stat().st_mtime > 0
 
-    assert not told(Role.FOLLOWS, 1.0)
+    assert not touches_directory(Role.FOLLOWS, 1.0)
     for role, begun in ((Role.LEADS, 2.0), (Role.FOLLOWS, 12.0)):
-        assert [later for later in (0.0, 0.9, 1.0, 1.1, 5.0) if told(role, begun + later)] == [1.0]
+        assert [later for later in (0.0, 0.9, 1.0, 1.1, 5.0) if touches_directory(role, begun + later)] == [1.0]
 
 
 def test_restarted_agent_adopts_the_leader_file(tmp_path: Path) -> None:
     path = tmp_path / "leads"
     path.write_text("5\n")
     leads = LeaderFile(str(path), 100.0)
-    assert not leads.follow(word(Role.UNCONFIRMED), 109.0, LIMITS)
-    assert not leads.follow(word(Role.LEADS, 5, 109.0), 109.0, LIMITS)
-    assert leads.follow(word(Role.UNCONFIRMED), 119.1, LIMITS)
+    assert not leads.follow(leadership(Role.UNCONFIRMED), 109.0, LIMITS)
+    assert not leads.follow(leadership(Role.LEADS, 5, 109.0), 109.0, LIMITS)
+    assert leads.follow(leadership(Role.UNCONFIRMED), 119.1, LIMITS)
     assert not path.exists()
 
 
@@ -535,14 +545,14 @@ def test_oned_start_id_is_not_cached(tmp_path: Path) -> None:
 
 
 def test_unresponsive_leader_is_written_to_fence_file_unless_disabled(tmp_path: Path) -> None:
-    places = [{"name": name, "endpoint": f"http://{name}:2633/RPC2", "address": name, "port": 1} for name in ("b", "c")]
+    peers = [{"name": name, "endpoint": f"http://{name}:2633/RPC2", "address": name, "port": 1} for name in ("b", "c")]
     now = time.monotonic()
     for file, named in (("", []), (str(tmp_path / "fence"), ["b"])):
-        agent = AgentState(parse(settings(peers=places, fence_file=file), ""), now)
-        silent, heard = agent.peers
-        led = dataclasses.replace(silent.view, raft=RaftStatus(1, ServerState.LEADER, 7, 1, 9, 9, 7, -1))
+        agent = AgentState(parse(settings(peers=peers, fence_file=file), ""), now)
+        unresponsive, heard = agent.peers
+        led = dataclasses.replace(unresponsive.view, raft=RaftStatus(1, ServerState.LEADER, 7, 1, 9, 9, 7, -1))
         agent.peers = [
-            dataclasses.replace(silent, view=led, start="s", heard=now - 60, since=now - 90),
+            dataclasses.replace(unresponsive, view=led, start="s", heard=now - 60, since=now - 90),
             dataclasses.replace(heard, heard=now, since=now - 90),
         ]
         FenceProbe(agent)()
@@ -577,7 +587,7 @@ def test_configured_intervals_and_limits_override_the_defaults() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("{", "invalid configuration"),
         ("[]", "invalid configuration"),
@@ -589,14 +599,14 @@ def test_configured_intervals_and_limits_override_the_defaults() -> None:
         (settings(allowed=["one1"]), "'one1' in 'allowed' is not an IP address"),
     ],
 )
-def test_invalid_setting_is_named_in_the_error(text: str, said: str) -> None:
+def test_invalid_setting_is_named_in_the_error(text: str, message: str) -> None:
     with pytest.raises(ConfigError, match=r".*") as caught:
         parse(text, "")
-    assert said in str(caught.value)
+    assert message in str(caught.value)
 
 
 @pytest.mark.parametrize(
-    ("address", "inside"),
+    ("address", "allowed"),
     [
         ("10.0.0.7", True),
         ("10.0.0.8", False),
@@ -608,8 +618,8 @@ def test_invalid_setting_is_named_in_the_error(text: str, said: str) -> None:
         ("fe80::1%eth0", False),
     ],
 )
-def test_allowlist_matches_addresses_and_networks(address: str, inside: bool) -> None:
-    assert (address in Allowed(["10.0.0.7", "192.0.2.0/24", "2001:db8::/32"])) is inside
+def test_allowlist_matches_addresses_and_networks(address: str, allowed: bool) -> None:
+    assert (address in Allowed(["10.0.0.7", "192.0.2.0/24", "2001:db8::/32"])) is allowed
     assert address in Allowed(["0.0.0.0/0", "::/0"])
     assert address not in Allowed([])
 
@@ -624,12 +634,12 @@ def test_credential_digest_is_updated_after_zone_rename(monkeypatch: pytest.Monk
     """With a stale digest, running agents would disagree with an agent that starts after the rename."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.ROUNDS", 10)
     oned = FakeOned("one1", 0, free_port())
-    answer = oned.answer
+    respond = oned.respond
     agent = AgentState(parse(settings(endpoint=oned.endpoint, intervals={"zone": 0}), ""), 0.0)
     probe = OnedProbe(agent, SESSION, lambda: None)
     probe()
     assert agent.credentials == digest(SESSION, "OpenNebula")
-    monkeypatch.setattr(oned, "answer", lambda *call: [True, answer(*call)[1].replace("OpenNebula", "new"), 0])
+    monkeypatch.setattr(oned, "respond", lambda *call: [True, respond(*call)[1].replace("OpenNebula", "new"), 0])
     probe()
     assert agent.credentials == digest(SESSION, "new")
     oned.stop()
@@ -643,7 +653,7 @@ class Log:
 
     def __init__(self, database: Database, name: str) -> None:
         self.name = name
-        self.asked: list[str] = []
+        self.queries: list[str] = []
         self._connection = pymysql.connect(unix_socket=str(database.socket), user="root", autocommit=True)
         self.sql(f"CREATE DATABASE {name}")
         self.sql(f"USE {name}")
@@ -658,7 +668,7 @@ class Log:
             return list(cursor.fetchall())
 
     def query(self, text: str) -> Sequence[Sequence[Any]]:
-        self.asked.append(text)
+        self.queries.append(text)
         # Raise the statement timeout, because the host may be busy. The timeout has tests of its own.
         return self.sql(text.replace("{log}", "logdb").replace(f"= {agent_database.CHUNK_SECONDS:g} FOR", "= 60 FOR"))
 
@@ -671,8 +681,8 @@ class Log:
 
 
 @pytest.fixture
-def log(databases: list[Database], folder: Path) -> Iterator[Log]:
-    found = Log(databases[0], f"log_{folder.name}")
+def log(databases: list[Database], directory: Path) -> Iterator[Log]:
+    found = Log(databases[0], f"log_{directory.name}")
     yield found
     found.close()
 
@@ -694,24 +704,24 @@ def test_raft_status_is_requested_only_when_it_may_have_changed(
     agent.database = DatabaseStatus(DatabaseState.OK)
     probe = OnedProbe(agent, SESSION, lambda: None)
 
-    def asked(vote: str) -> str:
+    def poll(vote: str) -> str:
         log.sql(f"REPLACE INTO system_attributes VALUES ('RAFT_STATE', '{vote}')")
         oned.calls.clear()
         probe()
         return oned.calls[0][1].rpartition(".")[2]
 
-    assert [asked("5"), asked("5")] == ["raftstatus", "knock"]
+    assert [poll("5"), poll("5")] == ["raftstatus", "knock"]
     log.records(1, 120)
-    assert asked("5") == "knock"
+    assert poll("5") == "knock"
     assert agent.own.raft is not None and agent.own.raft.log_index == 120
     (tmp_path / "start").symlink_to("another")
-    assert [asked("5"), asked("5")] == ["raftstatus", "knock"], "oned has restarted"
+    assert [poll("5"), poll("5")] == ["raftstatus", "knock"], "oned has restarted"
     oned.term, oned.state = 6, "candidate"
-    assert [asked("6"), asked("6")] == ["raftstatus", "raftstatus"], "a candidate may lead at any moment"
+    assert [poll("6"), poll("6")] == ["raftstatus", "raftstatus"], "a candidate may lead at any moment"
     oned.state, oned.log_term, oned.uncommitted = "leader", 5, 1
-    assert [asked("6"), asked("6")] == ["raftstatus", "raftstatus"], "a new leader refuses writes for a moment"
+    assert [poll("6"), poll("6")] == ["raftstatus", "raftstatus"], "a new leader refuses writes for a moment"
     oned.uncommitted = 0
-    assert [asked("6"), asked("6")] == ["raftstatus", "knock"]
+    assert [poll("6"), poll("6")] == ["raftstatus", "knock"]
     log.sql("DROP TABLE system_attributes")
     probe()
     assert oned.calls[-1][1] == "one.zone.raftstatus", "the vote cannot be read from MariaDB"
@@ -736,78 +746,78 @@ def test_vote_is_read_without_a_full_log_scan(databases: list[Database], log: Lo
     assert rows_read() - before < 50
 
 
-def swept(sweep: LogScanner, term: int = 5) -> LogFacts | None:
-    sweep.refresh(term)
+def scan(scanner: LogScanner, term: int = 5) -> LogFacts | None:
+    scanner.refresh(term)
     for _ in range(500):
-        if sweep.position >= sweep.applied - 1:
+        if scanner.position >= scanner.applied - 1:
             break
-        sweep.step()
-    return sweep.facts()
+        scanner.step()
+    return scanner.facts()
 
 
 def test_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
-    sweep = LogScanner(log.query)
-    assert swept(sweep) is None
+    scanner = LogScanner(log.query)
+    assert scan(scanner) is None
     log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), (18446744073709551615, 0, 'state', 0, 0, 0)")
-    assert swept(sweep) == LogFacts(0, 0, 0, terms=((0, 0),))
+    assert scan(scanner) == LogFacts(0, 0, 0, terms=((0, 0),))
 
 
 def test_unapplied_records_at_the_end_of_the_log_do_not_count_as_skipped(log: Log) -> None:
     log.records(0, 60, "30, 58, 59, 60")
-    assert swept(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
+    assert scan(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
 
 
 def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> None:
     waiting = ", ".join(str(index) for index in [5, *range(20_000, 20_050), 39_999])
     log.records(1, 40_000, waiting)
-    sweep = LogScanner(log.query)
-    sweep.refresh(5)
-    facts = sweep.facts()
+    scanner = LogScanner(log.query)
+    scanner.refresh(5)
+    facts = scanner.facts()
     assert facts is not None
     assert facts.skipped == (39_999,), "the tail is scanned first"
-    facts = swept(sweep)
+    facts = scan(scanner)
     assert facts == LogFacts(1, 40_000, 40_000, (5, *range(20_000, 20_019)), 52, ((1, 5),))
     # No query scans the whole table.
-    for text in log.asked:
+    for text in log.queries:
         assert "LIMIT 1" in text or "SET STATEMENT max_statement_time = 0.05 FOR SELECT" in text
-    pieces = [text for text in log.asked if "applied = 0" in text]
-    assert len(pieces) >= 40_000 // agent_database.CHUNK_MAX
+    chunks = [text for text in log.queries if "applied = 0" in text]
+    assert len(chunks) >= 40_000 // agent_database.CHUNK_MAX
 
 
 def test_log_is_rescanned_for_replaced_records_in_a_new_term(log: Log) -> None:
     log.records(1, 20_000)
-    sweep = LogScanner(log.query)
-    assert swept(sweep) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
+    scanner = LogScanner(log.query)
+    assert scan(scanner) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
     log.sql("UPDATE logdb SET applied = 0 WHERE log_index IN (100, 19000)")
-    sweep.refresh(5)
-    facts = sweep.facts()
+    scanner.refresh(5)
+    facts = scanner.facts()
     assert facts is not None
     assert facts.skipped == (19_000,)
     # Records are replaced when the leader changes, so a new term triggers a full rescan.
-    found = swept(sweep, term=6)
+    found = scan(scanner, term=6)
     assert found is not None
     assert found.skipped == (100, 19_000)
 
 
 def test_committed_records_that_stay_unapplied_count_as_skipped(log: Log) -> None:
     log.records(1, 60, "59, 60")
-    sweep = LogScanner(log.query)
-    sweep.refresh(5, 60)
-    assert skipped(sweep) == (), "the record may be about to be applied"
-    sweep.refresh(5, 60)
-    assert skipped(sweep) == (59, 60)
+    scanner = LogScanner(log.query)
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == (), "the record may be about to be applied"
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == (59, 60)
     # Records that await their commit are not skipped, nor are those that were applied late.
-    sweep.refresh(5, 58)
-    sweep.refresh(5, 58)
-    assert skipped(sweep) == ()
+    scanner.refresh(5, 58)
+    scanner.refresh(5, 58)
+    assert skipped(scanner) == ()
     log.sql("UPDATE logdb SET applied = 1")
-    sweep.refresh(5, 60)
-    sweep.refresh(5, 60)
-    assert skipped(sweep) == ()
+    scanner.refresh(5, 60)
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == ()
 
 
-def skipped(sweep: LogScanner) -> tuple[int, ...]:
-    facts = sweep.facts()
+def skipped(scanner: LogScanner) -> tuple[int, ...]:
+    facts = scanner.facts()
     assert facts is not None
     return facts.skipped
 
@@ -816,56 +826,56 @@ def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
     log.sql(
         "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
     )
-    sweep = LogScanner(log.query)
-    sweep.refresh(5)
-    facts = sweep.facts()
+    scanner = LogScanner(log.query)
+    scanner.refresh(5)
+    facts = scanner.facts()
     assert facts is not None
     assert facts.terms == ((0, 1), (11, 2), (12, 4), (901, 5))
     # The boundaries are searched again only when the newest term changes.
-    count = len(log.asked)
-    sweep.read_bounds()
-    assert len(log.asked) - count == 2
+    count = len(log.queries)
+    scanner.read_bounds()
+    assert len(log.queries) - count == 2
     log.sql("DELETE FROM logdb WHERE log_index > 11")
     log.sql("INSERT INTO logdb VALUES (12, 7, 'x', 0, 0, 1)")
-    sweep.read_bounds()
-    facts = sweep.facts()
+    scanner.read_bounds()
+    facts = scanner.facts()
     assert facts is not None
     assert facts.terms == ((0, 1), (11, 2), (12, 7))
 
 
 def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
     log.records(1, 9000, "50, 8000")
-    sweep = LogScanner(log.query)
-    found = swept(sweep)
+    scanner = LogScanner(log.query)
+    found = scan(scanner)
     assert found is not None
     assert found.skipped == (50, 8000)
     log.sql("DELETE FROM logdb WHERE log_index <= 1000")
     log.sql("UPDATE logdb SET applied = 1")
     # On a busy host a chunk may time out. The next pass retries with a smaller one.
     for _ in range(20):
-        sweep.refresh(5)
-        if sweep.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
+        scanner.refresh(5)
+        if scanner.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
             break
-    assert sweep.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),))
+    assert scanner.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),))
     log.sql("DELETE FROM logdb")
     log.records(1, 500, "77")
-    assert swept(sweep) == LogFacts(1, 500, 500, (77,), 1, ((1, 5),))
+    assert scan(scanner) == LogFacts(1, 500, 500, (77,), 1, ((1, 5),))
     log.sql("DELETE FROM logdb")
-    assert swept(sweep) is None
+    assert scan(scanner) is None
 
 
 def test_old_skipped_record_is_forgotten_after_database_replacement(log: Log) -> None:
     """The server gets a copy of the leader's database within one term, while its agent keeps running."""
     log.records(1, 20_000, "50, 60, 9000")
-    sweep = LogScanner(log.query)
-    found = swept(sweep)
+    scanner = LogScanner(log.query)
+    found = scan(scanner)
     assert found is not None
     assert found.skipped == (50, 60, 9000)
     log.sql("UPDATE logdb SET applied = 1 WHERE log_index <> 60")
     for _ in range(20):
-        sweep.read_bounds()
-        sweep.step()
-    assert skipped(sweep) == (60,)
+        scanner.read_bounds()
+        scanner.step()
+    assert skipped(scanner) == (60,)
 
 
 def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -> None:
@@ -878,11 +888,11 @@ def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -
                 raise QueryTimeout
         return log.query(text)
 
-    sweep = LogScanner(query)
-    sweep.refresh(5)
-    assert sweep.position == 0, "the first chunk was too large"
+    scanner = LogScanner(query)
+    scanner.refresh(5)
+    assert scanner.position == 0, "the first chunk was too large"
     for _ in range(10):
-        facts = swept(sweep)
+        facts = scan(scanner)
         assert facts is not None
         if facts.skipped_count == 2:
             break
@@ -896,9 +906,9 @@ def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -
             raise QueryTimeout
         return log.query(text)
 
-    sweep._query = later
-    sweep.refresh(5)
-    facts = sweep.facts()
+    scanner._query = later
+    scanner.refresh(5)
+    facts = scanner.facts()
     assert facts is not None
     assert (facts.newest, facts.applied) == (30_010, 30_000)
 
@@ -931,7 +941,7 @@ def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
         LogScanner(query).refresh(5)
 
 
-def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, folder: Path) -> None:
+def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, directory: Path) -> None:
     """MariaDB enforces the limit, and the agent sees a QueryTimeout."""
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
     probe = agent_database.DatabaseProbe(
@@ -980,7 +990,7 @@ for source, target in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1"), (
 
 
 @pytest.mark.parametrize(
-    ("silent", "user", "through"),
+    ("unresponsive", "user", "expected"),
     [
         ([], ONEADMIN, ["127.0.0.1 127.0.0.2", "127.0.0.2 127.0.0.1", "127.0.0.3 127.0.0.1"]),
         (["127.0.0.2"], ONEADMIN, ["127.0.0.3 127.0.0.1"]),
@@ -989,9 +999,9 @@ for source, target in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1"), (
     ],
 )
 def test_fence_blocks_oned_traffic_in_both_directions(
-    tmp_path: Path, silent: list[str], user: int, through: list[str]
+    tmp_path: Path, unresponsive: list[str], user: int, expected: list[str]
 ) -> None:
-    (tmp_path / "rules").write_text(rules([(address, 2633) for address in silent]))
+    (tmp_path / "rules").write_text(rules([(address, 2633) for address in unresponsive]))
     script = 'ip link set lo up; nft -f rules; exec setpriv --reuid "$0" --clear-groups "$@"'
     done = subprocess.run(
         ["unshare", "--net", "sh", "-ec", script, str(user), "/usr/bin/python3", "-c", CALLS],
@@ -1001,7 +1011,7 @@ def test_fence_blocks_oned_traffic_in_both_directions(
         check=False,
     )
     assert (done.returncode, done.stderr) == (0, "")
-    assert done.stdout.splitlines() == through
+    assert done.stdout.splitlines() == expected
 
 
 def test_only_configured_peers_are_fenced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

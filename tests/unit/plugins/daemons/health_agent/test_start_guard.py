@@ -19,13 +19,21 @@ from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import In
 
 from lab.standin.tests.zone import Database
 from tests.support.pace import slowness
-from tests.unit.plugins.daemons.health_agent.harness import AGENT, PATIENCE, Agent, cut, holds, wait_for, zone
+from tests.unit.plugins.daemons.health_agent.harness import (
+    AGENT,
+    WAIT_TIMEOUT_S,
+    Agent,
+    assert_holds,
+    isolate,
+    wait_for,
+    zone,
+)
 
 # Seconds without a quorum after which a leader is stopped in these tests.
-OUTLIVED = 2.0
+NO_QUORUM_S = 2.0
 
 
-def fill(agent: Agent, terms: list[int], applied: int) -> None:
+def write_log(agent: Agent, terms: list[int], applied: int) -> None:
     """Write the Raft log and the zone document to a server's database, and its server ID to oned.conf."""
     schema = agent.config["database"]["zone_schema"]
     agent.database.query("DELETE FROM logdb", schema)
@@ -42,7 +50,7 @@ def fill(agent: Agent, terms: list[int], applied: int) -> None:
     Path(agent.config["oned_conf"]).write_text(conf)
 
 
-def processor_seconds() -> float:
+def read_child_cpu_time() -> float:
     """Return the CPU time of the child processes that have exited."""
     spent = resource.getrusage(resource.RUSAGE_CHILDREN)
     return spent.ru_utime + spent.ru_stime
@@ -69,74 +77,76 @@ class Guard:
         path = agent.root / f"{agent.name}.guard.json"
         path.write_text(json.dumps(agent.config | changes))
         self._notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        place = agent.root / f"{agent.name}.notify"
-        place.unlink(missing_ok=True)
-        self._notify.bind(str(place))
+        notify_path = agent.root / f"{agent.name}.notify"
+        notify_path.unlink(missing_ok=True)
+        self._notify.bind(str(notify_path))
         self._notify.setblocking(False)
-        self._heard: list[str] = []
+        self._notifications: list[str] = []
         self.process = subprocess.Popen(
             [sys.executable, "-I", "-B", str(AGENT), "guard", str(path)],
-            env={"NOTIFY_SOCKET": str(place)},
+            env={"NOTIFY_SOCKET": str(notify_path)},
             stderr=subprocess.PIPE,
             text=True,
         )
 
-    def said(self, seconds: float = PATIENCE) -> str:
+    def wait_for_output(self, seconds: float = WAIT_TIMEOUT_S) -> str:
         """Wait for the guard to succeed, and return its stderr."""
-        _nothing, told = self.process.communicate(timeout=seconds)
-        assert self.process.returncode == 0, told
-        return str(told)
+        _stdout, stderr = self.process.communicate(timeout=seconds)
+        assert self.process.returncode == 0, stderr
+        return str(stderr)
 
-    def systemd_heard(self) -> list[str]:
+    def read_notifications(self) -> list[str]:
         """Return all notifications that the guard has sent to systemd so far."""
         with suppress(BlockingIOError):
             while True:
-                self._heard.append(self._notify.recv(4096).decode())
-        return self._heard
+                self._notifications.append(self._notify.recv(4096).decode())
+        return self._notifications
 
 
-def returned(agents: list[Agent]) -> Agent:
+def set_up_deposed_leader(agents: list[Agent]) -> Agent:
     """Set up one1 as the leader of term 5, partitioned with two unapplied records, and one2 as that of term 6."""
     one, two, three = agents
-    fill(one, [4, 5, 5, 5, 5], applied=3)
-    fill(two, [4, 5, 5, 6, 6, 6], applied=6)
-    fill(three, [4, 5, 5, 6, 6, 6], applied=6)
+    write_log(one, [4, 5, 5, 5, 5], applied=3)
+    write_log(two, [4, 5, 5, 6, 6, 6], applied=6)
+    write_log(three, [4, 5, 5, 6, 6, 6], applied=6)
     one.oned.stop()
     two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
     wait_for("the logs", lambda: all(log_of(agent).get("newest") == 6 for agent in (two, three)))
     return one
 
 
-def test_uncommitted_records_are_removed_before_oned_starts(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
-        one = returned(agents)
+def test_uncommitted_records_are_removed_before_oned_starts(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases) as agents:
+        one = set_up_deposed_leader(agents)
         assert log_of(agents[1])["terms"] == [[0, 0], [1, 4], [2, 5], [4, 6]]
-        said = Guard(one).said()
-        assert "Removing uncommitted records 4 to 5 of term 5: not in the log of one2 from term 6" in said
+        output = Guard(one).wait_for_output()
+        assert "Removing uncommitted records 4 to 5 of term 5: not in the log of one2 from term 6" in output
         assert records(one) == [4, 5, 5]
         # A second run of the guard finds no unapplied records.
-        assert Guard(one).said() == ""
+        assert Guard(one).wait_for_output() == ""
 
 
-def test_start_guard_passes_without_peers_if_the_log_is_fully_applied(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
+def test_start_guard_passes_without_peers_if_the_log_is_fully_applied(
+    directory: Path, databases: list[Database]
+) -> None:
+    with zone(directory, databases) as agents:
         one = agents[0]
-        fill(one, [4, 5, 5], applied=3)
-        cut(agents, one)
+        write_log(one, [4, 5, 5], applied=3)
+        isolate(agents, one)
         for agent in agents:
             agent.oned.stop()
-        before = processor_seconds()
-        assert Guard(one).said() == ""
-        assert processor_seconds() - before < slowness()
+        before = read_child_cpu_time()
+        assert Guard(one).wait_for_output() == ""
+        assert read_child_cpu_time() - before < slowness()
         assert records(one) == [4, 5, 5]
 
 
-def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
-        one = returned(agents)
-        cut(agents, one)
+def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases) as agents:
+        one = set_up_deposed_leader(agents)
+        isolate(agents, one)
         for agent in agents[1:]:
-            agent.oned.silent.set()
+            agent.oned.hung.set()
         guard = Guard(one)
         held = wait_for_held(one)
         assert held["awaited"] == "majority"
@@ -145,21 +155,22 @@ def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(folder: Path,
         assert [item["next_step"] for item in problems if item["code"] == "held_back"] == [
             "Start the unresponsive front-ends or repair the network. oned on one1 then starts automatically."
         ]
-        wait_for("the guard's status notification", lambda: f"STATUS={held['sentence']}" in guard.systemd_heard())
+        wait_for("the guard's status notification", lambda: f"STATUS={held['sentence']}" in guard.read_notifications())
         # The guard notifies systemd last, so an agent may already have read the reason for the wait.
         wait_for(
-            "a timeout extension", lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.systemd_heard())
+            "a timeout extension",
+            lambda: any(word.startswith("EXTEND_TIMEOUT_") for word in guard.read_notifications()),
         )
         assert records(one) == [4, 5, 5, 5, 5]
         guard.process.send_signal(signal.SIGTERM)
-        guard.process.wait(PATIENCE)
+        guard.process.wait(WAIT_TIMEOUT_S)
         # The next start continues by itself once the partition heals.
         guard = Guard(one)
         wait_for_held(one)
         for agent in agents:
-            for cable in agent.cables:
-                cable.plug()
-        assert "Removing uncommitted" in guard.said()
+            for relay in agent.relays:
+                relay.reconnect()
+        assert "Removing uncommitted" in guard.wait_for_output()
         assert records(one) == [4, 5, 5]
 
 
@@ -169,12 +180,12 @@ def wait_for_held(agent: Agent) -> dict[str, str]:
     return held
 
 
-def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
+def test_guard_waits_for_an_election_among_the_peers(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases) as agents:
         one, two, three = agents
-        returned(agents)
-        fill(two, [4, 5, 5], applied=3)
-        fill(three, [4, 5, 5], applied=3)
+        set_up_deposed_leader(agents)
+        write_log(two, [4, 5, 5], applied=3)
+        write_log(three, [4, 5, 5], applied=3)
         two.oned.state, two.oned.term, two.oned.index = "candidate", 7, 3
         wait_for("the logs", lambda: all(log_of(agent).get("newest") == 3 for agent in (two, three)))
         # Wait for one2's agent to report the new state, or the guard would still see one2 as the leader.
@@ -184,28 +195,28 @@ def test_guard_waits_for_an_election_among_the_peers(folder: Path, databases: li
         # one2 has written no record yet, but already counts as the leader of a newer term.
         two.oned.state = "leader"
         two.oned.log_term = 5
-        assert "not in the log of" in guard.said()
+        assert "not in the log of" in guard.wait_for_output()
         assert records(one) == [4, 5, 5]
 
 
-def test_start_guard_passes_on_all_servers_after_a_power_failure(folder: Path, databases: list[Database]) -> None:
+def test_start_guard_passes_on_all_servers_after_a_power_failure(directory: Path, databases: list[Database]) -> None:
     """No oned is running. A host counts as present even if its agent is down too."""
-    with zone(folder, databases) as agents:
+    with zone(directory, databases) as agents:
         for agent in agents:
-            fill(agent, [4, 5, 5, 5], applied=3)
+            write_log(agent, [4, 5, 5, 5], applied=3)
             agent.oned.stop()
         agents[2].stop()
         wait_for("the agent to notice that oned stopped", lambda: agents[0].get("/status").value["raft"] is None)
         for guard in [Guard(agent) for agent in agents]:
-            assert "the zone has no quorum without this server" in guard.said()
+            assert "the zone has no quorum without this server" in guard.wait_for_output()
         assert [records(agent) for agent in agents] == [[4, 5, 5, 5]] * 3
 
 
 @pytest.mark.parametrize("why", ["solo", "one server", "no zone yet", "no tables yet"])
-def test_start_guard_passes_without_a_multi_server_zone(folder: Path, databases: list[Database], why: str) -> None:
-    with zone(folder, databases, size=1) as agents:
+def test_start_guard_passes_without_a_multi_server_zone(directory: Path, databases: list[Database], why: str) -> None:
+    with zone(directory, databases, size=1) as agents:
         (one,) = agents
-        fill(one, [4, 5, 5, 5], applied=3)
+        write_log(one, [4, 5, 5, 5], applied=3)
         one.oned.stop()
         schema = one.config["database"]["zone_schema"]
         if why == "solo":
@@ -214,46 +225,46 @@ def test_start_guard_passes_without_a_multi_server_zone(folder: Path, databases:
             one.database.query("DELETE FROM zone_pool", schema)
         elif why == "no tables yet":
             one.database.query("DROP TABLE logdb", schema)
-        Guard(one).said()
+        Guard(one).wait_for_output()
 
 
-def test_start_guard_waits_for_the_database(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
-        one = returned(agents)
-        later = folder / "later.sock"
+def test_start_guard_waits_for_the_database(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases) as agents:
+        one = set_up_deposed_leader(agents)
+        later = directory / "later.sock"
         guard = Guard(one, database=one.config["database"] | {"socket": str(later)})
         time.sleep(1)
         assert guard.process.poll() is None
         later.symlink_to(one.database.socket)
-        assert "Removing uncommitted" in guard.said()
+        assert "Removing uncommitted" in guard.wait_for_output()
         assert records(one) == [4, 5, 5]
 
 
-def test_start_guard_removes_no_record_while_oned_is_running(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases) as agents:
-        one = returned(agents)
+def test_start_guard_removes_no_record_while_oned_is_running(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases) as agents:
+        one = set_up_deposed_leader(agents)
         one.oned.start()
         guard = Guard(one)
-        _nothing, told = guard.process.communicate(timeout=PATIENCE)
+        _stdout, stderr = guard.process.communicate(timeout=WAIT_TIMEOUT_S)
         assert guard.process.returncode == 1
-        assert "an oned is running outside systemd" in told
+        assert "an oned is running outside systemd" in stderr
         assert records(one) == [4, 5, 5, 5, 5]
 
 
 # A leader without a quorum
 
 
-def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases, limits={"outlived": OUTLIVED}) as agents:
+def test_leader_without_quorum_is_marked_for_systemd_to_stop(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases, limits={"outlived": NO_QUORUM_S}) as agents:
         one, two, three = agents
-        fill(one, [4, 5, 5, 5], applied=3)
-        cut(agents, one)
+        write_log(one, [4, 5, 5, 5], applied=3)
+        isolate(agents, one)
         # The peers' agents are unreachable, but their oneds still follow, so the leader is healthy.
-        holds(lambda: not one.outlived.exists(), 2.5 * OUTLIVED)
-        # Both peers were following at the last poll, at most OUTLIVED / 2 seconds ago.
-        two.oned.silent.set()
-        three.oned.silent.set()
-        assert wait_for("the stop marker", one.outlived.exists) > OUTLIVED / 4
+        assert_holds(lambda: not one.outlived.exists(), 2.5 * NO_QUORUM_S)
+        # Both peers were following at the last poll, at most NO_QUORUM_S / 2 seconds ago.
+        two.oned.hung.set()
+        three.oned.hung.set()
+        assert wait_for("the stop marker", one.outlived.exists) > NO_QUORUM_S / 4
         # Once systemd has stopped oned, the agent must remove the marker, or systemd would stop the next oned too.
         one.oned.stop()
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
@@ -261,30 +272,30 @@ def test_leader_without_quorum_is_marked_for_systemd_to_stop(folder: Path, datab
 
 @pytest.mark.parametrize("why", ["no unapplied records", "the follower state"])
 def test_quorum_loss_does_not_stop_a_follower_or_a_leader_without_unapplied_records(
-    folder: Path, databases: list[Database], why: str
+    directory: Path, databases: list[Database], why: str
 ) -> None:
-    with zone(folder, databases, limits={"outlived": 0.5}) as agents:
+    with zone(directory, databases, limits={"outlived": 0.5}) as agents:
         one, two, three = agents
         if why == "the follower state":
             one.oned.state = "follower"
             wait_for("the follower state", lambda: one.get("/status").value["raft"]["state"] == "follower")
-        fill(one, [4, 5, 5, 5], applied=4 if why == "no unapplied records" else 3)
-        cut(agents, one)
+        write_log(one, [4, 5, 5, 5], applied=4 if why == "no unapplied records" else 3)
+        isolate(agents, one)
         for agent in (two, three):
-            agent.oned.silent.set()
-        holds(lambda: not one.outlived.exists(), 3)
+            agent.oned.hung.set()
+        assert_holds(lambda: not one.outlived.exists(), 3)
 
 
-def test_agent_restarts_do_not_stop_the_leader(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases, limits={"outlived": 1.0}) as agents:
+def test_agent_restarts_do_not_stop_the_leader(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases, limits={"outlived": 1.0}) as agents:
         one = agents[0]
-        fill(one, [4, 5, 5, 5], applied=3)
+        write_log(one, [4, 5, 5, 5], applied=3)
         for agent in [*agents[1:], one]:
             agent.stop()
             time.sleep(0.7)
             assert not one.outlived.exists()
             agent.start()
-            wait_for("the agent to respond", lambda: agent.says("/status") == 200)  # noqa: B023
+            wait_for("the agent to respond", lambda: agent.status_of("/status") == 200)  # noqa: B023
         time.sleep(1.5)
         assert not one.outlived.exists()
 
@@ -292,32 +303,32 @@ def test_agent_restarts_do_not_stop_the_leader(folder: Path, databases: list[Dat
 # A leader that was frozen
 
 
-def test_frozen_leader_stays_fenced_until_its_oned_restarts(folder: Path, databases: list[Database]) -> None:
+def test_frozen_leader_stays_fenced_until_its_oned_restarts(directory: Path, databases: list[Database]) -> None:
     """The leader misses the election while frozen. After it resumes, its peers tell it to stop oned."""
-    with zone(folder, databases, limits={"outlived": 1.0}) as agents:
+    with zone(directory, databases, limits={"outlived": 1.0}) as agents:
         one, two, three = agents
-        known(agents, "one1")
+        wait_until_leader_is_known(agents, "one1")
         one.freeze()
         try:
             # The peers fence the leader before the election, which takes longer than the `outlived` limit.
             wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
             two.oned.state, two.oned.term, three.oned.term = "leader", one.oned.term + 1, one.oned.term + 1
-            wait_for("the new leader", lambda: two.says("/leader") == 200)
+            wait_for("the new leader", lambda: two.status_of("/leader") == 200)
         finally:
             one.thaw()
         wait_for("the stop marker", one.outlived.exists)
         # The old leader may have stepped down, but it is the same oned with the same records.
         one.oned.state, one.oned.term = "follower", two.oned.term
-        holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
-        one.started("second")
+        assert_holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
+        one.set_start_id("second")
         wait_for("the fence to be lifted", lambda: fenced(two) == fenced(three) == [])
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
-def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: list[Database]) -> None:
-    with zone(folder, databases, limits={"outlived": 0.5}) as agents:
+def test_frozen_leader_without_successor_is_unfenced(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases, limits={"outlived": 0.5}) as agents:
         one, two = agents[:2]
-        known(agents, "one1")
+        wait_until_leader_is_known(agents, "one1")
         one.freeze()
         try:
             wait_for("the fence", lambda: fenced(two) == ["one1"])
@@ -327,22 +338,22 @@ def test_frozen_leader_without_successor_is_unfenced(folder: Path, databases: li
         assert not one.outlived.exists()
 
 
-def known(agents: list[Agent], leader: str) -> None:
+def wait_until_leader_is_known(agents: list[Agent], leader: str) -> None:
     """Wait until every agent has heard from all peers and knows the leader."""
 
-    def known_to(agent: Agent) -> bool:
+    def knows_leader(agent: Agent) -> bool:
         health = agent.get("/health").value
         return (health["leader"] or {}).get("name") == leader and not any(it["failure"] for it in health["servers"])
 
     since = [time.monotonic()]
 
-    def for_a_while() -> bool:
-        if not all(map(known_to, agents)):
+    def is_stable() -> bool:
+        if not all(map(knows_leader, agents)):
             since[0] = time.monotonic()
         # A peer first heard after the leader's last response is no evidence that the leader is unresponsive.
         return time.monotonic() - since[0] > 2 * Intervals().peers
 
-    wait_for("all agents to know the leader", for_a_while)
+    wait_for("all agents to know the leader", is_stable)
 
 
 def fenced(agent: Agent) -> list[str]:

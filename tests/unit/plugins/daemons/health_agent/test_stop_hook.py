@@ -19,27 +19,27 @@ from ansible_collections.nebula.ha.plugins.daemons.health_agent.stop_hook import
 
 from tests.support.ports import free_port
 from tests.support.programs import DAEMONS
-from tests.unit.plugins.daemons.health_agent.harness import ROOT, SESSION, FakeOned, holds
+from tests.unit.plugins.daemons.health_agent.harness import ROOT, SESSION, FakeOned, assert_holds
 
 # One connection is opened before the rules are loaded, one while they apply, and one after they expire. A balancer on
 # the same host listens on the same port of the virtual IP.
 CALLS = """
 import socket, subprocess
 from tests.unit.plugins.daemons.health_agent.harness import wait_for
-OWN, FLOATING = ("192.0.2.1", 2633), ("192.0.2.2", 2633)
-def tried(place):
+OWN, VIP = ("192.0.2.1", 2633), ("192.0.2.2", 2633)
+def try_connect(address):
     try:
-        socket.create_connection(place, 1).close()
+        socket.create_connection(address, 1).close()
     except ConnectionRefusedError:
         return "refused"
     return "open"
-oned, balancer = socket.create_server(OWN), socket.create_server(FLOATING)
-stands = socket.create_connection(OWN)
+oned, balancer = socket.create_server(OWN), socket.create_server(VIP)
+established = socket.create_connection(OWN)
 subprocess.run(["nft", "-f", "long"], check=True)
-stands.sendall(b"continues")
-print(oned.accept()[0].recv(9).decode(), tried(OWN), tried(FLOATING))
+established.sendall(b"continues")
+print(oned.accept()[0].recv(9).decode(), try_connect(OWN), try_connect(VIP))
 subprocess.run(["nft", "-f", "short"], check=True)
-wait_for("connections to be accepted", lambda: tried(OWN) == "open")
+wait_for("connections to be accepted", lambda: try_connect(OWN) == "open")
 """
 
 
@@ -63,7 +63,7 @@ def followers() -> Any:
     found = [FakeOned(f"one{number}", number, free_port()) for number in (2, 3)]
     yield found
     for oned in found:
-        oned.silent.clear()
+        oned.hung.clear()
         oned.stop()
 
 
@@ -92,7 +92,7 @@ def settings(tmp_path: Path, followers: list[FakeOned], monkeypatch: pytest.Monk
     }
 
 
-def part(tmp_path: Path, settings: dict[str, Any]) -> tuple[int, float]:
+def run_hook(tmp_path: Path, settings: dict[str, Any]) -> tuple[int, float]:
     """Run the stop hook, and return its exit code and duration."""
     (tmp_path / "config").write_text(json.dumps(settings))
     began = time.monotonic()
@@ -106,10 +106,10 @@ def test_stopping_leader_waits_until_its_followers_have_equal_logs(
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
     followers[1].index -= 1
     with ThreadPoolExecutor(1) as pool:
-        parts = pool.submit(part, tmp_path, settings)
-        holds(lambda: not parts.done(), 0.5)
+        hook = pool.submit(run_hook, tmp_path, settings)
+        assert_holds(lambda: not hook.done(), 0.5)
         followers[1].index += 1
-        assert parts.result()[0] == 0
+        assert hook.result()[0] == 0
     assert (tmp_path / "loaded").read_text() == rules("127.0.0.1", 2633)
 
 
@@ -118,7 +118,7 @@ def test_wait_for_followers_times_out(
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
     followers[0].index -= 1
-    code, seconds = part(tmp_path, settings)
+    code, seconds = run_hook(tmp_path, settings)
     assert code == 0
     assert MAX_DRAIN_SECONDS <= seconds < 10
 
@@ -127,8 +127,8 @@ def test_stopping_leader_does_not_wait_for_an_unresponsive_follower(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
-    followers[0].silent.set()
-    assert part(tmp_path, settings)[1] < 15
+    followers[0].hung.set()
+    assert run_hook(tmp_path, settings)[1] < 15
 
 
 def test_stopping_leader_waits_for_open_calls_to_finish(
@@ -141,21 +141,21 @@ def test_stopping_leader_waits_for_open_calls_to_finish(
         port = oned.getsockname()[1]
         settings["endpoint"] = f"http://127.0.0.1:{port}/RPC2"
         with ThreadPoolExecutor(1) as pool, socket.create_connection(("127.0.0.1", port)) as call:
-            taken, _place = oned.accept()
-            parts = pool.submit(part, tmp_path, settings)
-            holds(lambda: not parts.done(), 0.5)
+            accepted, _address = oned.accept()
+            hook = pool.submit(run_hook, tmp_path, settings)
+            assert_holds(lambda: not hook.done(), 0.5)
             assert announced(marker_path(settings["held_file"]))
-            taken.close()
+            accepted.close()
             call.close()
-            assert parts.result()[0] == 0
+            assert hook.result()[0] == 0
 
 
 def test_follower_stops_without_draining(tmp_path: Path, settings: dict[str, Any]) -> None:
     (tmp_path / "leads").unlink()
-    assert part(tmp_path, settings)[0] == 0
+    assert run_hook(tmp_path, settings)[0] == 0
     assert not (tmp_path / "loaded").exists()
 
 
 def test_stop_hook_exits_on_missing_files(tmp_path: Path, settings: dict[str, Any]) -> None:
-    assert part(tmp_path, settings | {"session_file": "/nowhere"})[0] == 1
+    assert run_hook(tmp_path, settings | {"session_file": "/nowhere"})[0] == 1
     assert main([str(tmp_path / "nothing")]) == 1

@@ -12,20 +12,20 @@ from xmlrpc.server import SimpleXMLRPCServer
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.lost_uploads import lost, main
 
-FOLDER, ELECTED = "/srv/uploads", 1000
+DIRECTORY, ELECTED = "/srv/uploads", 1000
 
 
-def image(number: int, state: int = 4, path: str = f"{FOLDER}/web1/0a", registered: int = ELECTED - 1) -> str:
+def image(number: int, state: int = 4, path: str = f"{DIRECTORY}/web1/0a", registered: int = ELECTED - 1) -> str:
     return f"<IMAGE><ID>{number}</ID><REGTIME>{registered}</REGTIME><PATH>{path}</PATH><STATE>{state}</STATE></IMAGE>"
 
 
 POOL = f"""<IMAGE_POOL>{image(1)}{image(2, state=1)}{image(3, path="https://market.example/disk")}{image(4, path="")}
-{image(5, registered=ELECTED)}{image(6, path=FOLDER + "s/web1/0a")}{image(7)}</IMAGE_POOL>"""
+{image(5, registered=ELECTED)}{image(6, path=DIRECTORY + "s/web1/0a")}{image(7)}</IMAGE_POOL>"""
 
 
 def test_only_locked_uploads_from_before_the_election_count_as_lost() -> None:
-    assert lost(POOL, FOLDER, ELECTED + 0.9) == [1, 7]
-    assert lost("<IMAGE_POOL></IMAGE_POOL>", FOLDER, ELECTED) == []
+    assert lost(POOL, DIRECTORY, ELECTED + 0.9) == [1, 7]
+    assert lost("<IMAGE_POOL></IMAGE_POOL>", DIRECTORY, ELECTED) == []
 
 
 @pytest.fixture
@@ -53,7 +53,7 @@ def test_lost_uploads_are_deleted_and_logged(
     leads.write_text("7\n")
     os.utime(leads, (ELECTED, ELECTED))
     auth.write_text("oneadmin:secret\n")
-    assert main([str(leads), address, FOLDER, "--auth", str(auth)]) == 1
+    assert main([str(leads), address, DIRECTORY, "--auth", str(auth)]) == 1
     assert deleted == [("oneadmin:secret", 1, True), ("oneadmin:secret", 7, True)]
     deletion, failure = capsys.readouterr().err.splitlines()
     assert deletion == "<5>deleted image 1: its upload was interrupted by a change of leader"

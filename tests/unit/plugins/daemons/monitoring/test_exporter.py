@@ -27,7 +27,7 @@ from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
 from tests.unit.plugins.daemons.monitoring.timeline import ROOT, Timeline, configure, down, vms
 
-HERE = "127.0.0.1"
+LOOPBACK = "127.0.0.1"
 SESSION = "oneadmin:pass-word"
 HTML = "<img src=x onerror=alert(1)></td><script>alert(2)</script>"
 
@@ -36,8 +36,10 @@ HTML = "<img src=x onerror=alert(1)></td><script>alert(2)</script>"
 def config(tmp_path, monkeypatch):
     monkeypatch.setattr(collector, "TIMEOUT_S", TIMEOUT_S)
     monkeypatch.setattr(exporter.Handler, "timeout", TIMEOUT_S)
-    probes = complete_probes({"monitoring": {"address": HERE}})
-    return configure(tmp_path, hosts={"fe1": {"address": HERE, "groups": ["caches"]}}, port=free_port(), probes=probes)
+    probes = complete_probes({"monitoring": {"address": LOOPBACK}})
+    return configure(
+        tmp_path, hosts={"fe1": {"address": LOOPBACK, "groups": ["caches"]}}, port=free_port(), probes=probes
+    )
 
 
 @pytest.fixture
@@ -53,12 +55,12 @@ def server(config, monkeypatch):
 
 @pytest.fixture(scope="module")
 def browser(tmp_path_factory):
-    with contextlib.closing(Visitor(tmp_path_factory.mktemp("home"), HERE, None)) as running:
+    with contextlib.closing(Visitor(tmp_path_factory.mktemp("home"), LOOPBACK, None)) as running:
         yield running
 
 
 @pytest.fixture
-def visitor(browser):
+def clean_browser(browser):
     """Provide the shared browser without an earlier test's page and errors."""
     browser.driver.get("about:blank")
     browser.errors()
@@ -66,7 +68,7 @@ def visitor(browser):
 
 
 def status(config, path, session=""):
-    with contextlib.closing(HTTPConnection(HERE, config.port, timeout=TIMEOUT_S)) as connection:
+    with contextlib.closing(HTTPConnection(LOOPBACK, config.port, timeout=TIMEOUT_S)) as connection:
         connection.request(
             "GET", path, headers={"Authorization": f"Basic {base64.b64encode(session.encode()).decode()}"}
         )
@@ -74,11 +76,11 @@ def status(config, path, session=""):
 
 
 def test_probe_results_and_events_reach_the_collector(config, server):
-    assert collector.fetch(HERE, config.port) == {"msg": "nebula-probes has no results"}
-    probes = complete_probes({"timeout": TIMEOUT_S, "cache": {"address": HERE, "port": str(free_port())}})
+    assert collector.fetch(LOOPBACK, config.port) == {"msg": "nebula-probes has no results"}
+    probes = complete_probes({"timeout": TIMEOUT_S, "cache": {"address": LOOPBACK, "port": str(free_port())}})
     prober.Prober(replace(config, probes=probes)).run_once()
     events.record(config.events, "node1", "fenced")
-    found = collector.fetch(HERE, config.port)
+    found = collector.fetch(LOOPBACK, config.port)
     assert found["looks"]["cache"] == {"failure": "connection refused"}
     assert [event["message"] for event in found["events"]] == ["fenced"]
 
@@ -107,11 +109,11 @@ def test_hung_probe_is_not_restarted_until_its_process_exits(config, monkeypatch
 
 def test_outdated_results_are_not_served(config, server):
     write_json(config.results, {"probed": time.monotonic() - exporter.STALE_S - 1, "looks": {}})
-    assert "outdated" in collector.fetch(HERE, config.port)["msg"]
+    assert "outdated" in collector.fetch(LOOPBACK, config.port)["msg"]
 
 
 def test_stopped_exporter_does_not_count_as_host_failure(config):
-    assert collector.fetch(HERE, config.port) == {"msg": "nebula-exporter does not respond (connection refused)"}
+    assert collector.fetch(LOOPBACK, config.port) == {"msg": "nebula-exporter does not respond (connection refused)"}
 
 
 @pytest.mark.parametrize(
@@ -129,8 +131,8 @@ def test_vm_poll_interval_grows_with_the_vm_count():
 
 def test_private_key_in_the_ca_bundle_is_removed_from_the_probe_configuration():
     pem = "-----BEGIN {0}-----\n{0}\n-----END {0}-----\n"
-    login = {"address": HERE, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}
-    text = json.dumps(complete_probes({"frontend": {"address": HERE, "login": login}}))
+    login = {"address": LOOPBACK, "name": "cloud", "ca": pem.format("PRIVATE KEY") + pem.format("CERTIFICATE")}
+    text = json.dumps(complete_probes({"frontend": {"address": LOOPBACK, "login": login}}))
     assert ("CERTIFICATE" in text, "PRIVATE" in text) == (True, False)
 
 
@@ -148,20 +150,20 @@ def test_authorization_header_parses_to_a_printable_session_or_none(header):
     assert not session or (":" in session and session.isprintable())
 
 
-def test_status_page_refreshes_and_escapes_html(config, server, visitor, tmp_path):
+def test_status_page_refreshes_and_escapes_html(config, server, clean_browser, tmp_path):
     cloud = Timeline(tmp_path)
     cloud.record("node1", f"Restarting {HTML} on node2", HTML)
     cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
     server.evaluator.publish(cloud.snapshot)
-    visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status")
+    clean_browser.driver.get(f"http://{SESSION}@{LOOPBACK}:{config.port}/status")
     server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
     for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
-        visitor.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
-        assert visitor.driver.execute_script("return document.body.innerText").count(HTML) >= 2
-        assert visitor.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
-    assert visitor.errors() == []
+        clean_browser.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
+        assert clean_browser.driver.execute_script("return document.body.innerText").count(HTML) >= 2
+        assert clean_browser.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
+    assert clean_browser.errors() == []
     server.evaluator.page = ""
-    visitor.wait_until("!document.getElementById('stale').hidden")
+    clean_browser.wait_until("!document.getElementById('stale').hidden")
 
 
 # JavaScript that returns the port numbers that the status page wraps onto a second line.
@@ -177,13 +179,13 @@ return split;
 """
 
 
-def test_status_page_never_wraps_a_url_inside_its_port_number(config, server, visitor, tmp_path):
+def test_status_page_never_wraps_a_url_inside_its_port_number(config, server, clean_browser, tmp_path):
     health = Timeline(tmp_path).run(10).snapshot.health
     for length in range(1, 30, 3):
         urls = dict.fromkeys(("web", "api", "reads", "flow", "gate"), f"http://{'c' * length}.example:2633/RPC2")
         server.evaluator.page = cloud_page({**health, **urls})
-        visitor.driver.get(f"http://{SESSION}@{HERE}:{config.port}/status/")
-        assert visitor.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
+        clean_browser.driver.get(f"http://{SESSION}@{LOOPBACK}:{config.port}/status/")
+        assert clean_browser.driver.execute_script("return document.querySelector('dl').innerText").count(":2633") == 5
         for width in (700, 1200):
-            visitor.driver.set_window_size(width, 900)
-            assert visitor.driver.execute_script(SPLIT_PORTS) == [], (length, width)
+            clean_browser.driver.set_window_size(width, 900)
+            assert clean_browser.driver.execute_script(SPLIT_PORTS) == [], (length, width)

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._monitoring import confi
 
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.ports import free_port
-from tests.unit.plugins.daemons.monitoring.test_notifications import HERE, PASSWORD, settings
+from tests.unit.plugins.daemons.monitoring.test_notifications import LOOPBACK, PASSWORD, settings
 from tests.unit.plugins.daemons.monitoring.timeline import Timeline, configure
 from tests.unit.plugins.module_utils._health.clouds import says
 
@@ -28,13 +28,13 @@ def write(tmp_path, monkeypatch):
     monkeypatch.setattr(monitoring, "ALERTMANAGER_FILE", str(path))
 
     def write_config(**changed):
-        mail = {"one_alert_email": "ops@example.org", "one_smtp_server": f"{HERE}:{port}"}
+        mail = {"one_alert_email": "ops@example.org", "one_smtp_server": f"{LOOPBACK}:{port}"}
         login = {"one_smtp_user": "cloud@example.org", "one_smtp_password": PASSWORD}
         values = settings(**{**mail, **login, **changed})
         path.write_text(json.dumps(config.configure_alertmanager(values, "fe1", "192.0.2.11")))
         return path
 
-    with Mailbox(HERE, port, "cloud@example.org", PASSWORD, tmp_path) as mailbox:
+    with Mailbox(LOOPBACK, port, "cloud@example.org", PASSWORD, tmp_path) as mailbox:
         monkeypatch.setenv("SSL_CERT_FILE", str(mailbox.certificate))
         yield write_config
     assert mailbox.mails == []
@@ -70,8 +70,8 @@ def test_an_untrusted_certificate_is_reported(write, monkeypatch):
 
 
 def test_closed_port_and_missing_greeting_are_temporary_errors(write):
-    with socket.create_server((HERE, 0)) as listener:
-        write(one_smtp_server=f"{HERE}:{listener.getsockname()[1]}")
+    with socket.create_server((LOOPBACK, 0)) as listener:
+        write(one_smtp_server=f"{LOOPBACK}:{listener.getsockname()[1]}")
         assert "if it begins with TLS, use port 465" in monitoring.probe_mail({**OPTIONS, "timeout": 0.5})["error"]
     found = monitoring.probe_mail(OPTIONS)
     assert ("Connection refused" in found["error"], found["temporary"]) == (True, True)
@@ -80,7 +80,7 @@ def test_closed_port_and_missing_greeting_are_temporary_errors(write):
 
 def test_rejected_login_is_retried_early_only_after_a_config_change(write, tmp_path, monkeypatch):
     path = write(one_smtp_password="wrong-password")
-    options = complete_probes({"timeout": 60, "monitoring": {"address": HERE, "servers": True}})
+    options = complete_probes({"timeout": 60, "monitoring": {"address": LOOPBACK, "servers": True}})
     mail = checks.probes(options)["mail"]
     monkeypatch.setattr(checks, "probes", lambda _options: {"mail": mail})
     own = replace(configure(tmp_path), probes=options, alertmanager=path)

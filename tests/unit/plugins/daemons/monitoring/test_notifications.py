@@ -33,7 +33,7 @@ from tests.support.ports import free_port
 from tests.support.zone.api import wait_for
 from tests.unit.plugins.daemons.monitoring.timeline import FILES, ROOT
 
-HERE = "127.0.0.1"
+LOOPBACK = "127.0.0.1"
 PROMETHEUS = ROOT / ".cache/prometheus/usr/bin/prometheus"
 # To test another release, unpack Debian's package with dpkg-deb -x and name the directory in this variable.
 UNPACKED = Path(os.environ.get("ALERTMANAGER_PACKAGE", ROOT / ".cache/prometheus-alertmanager"))
@@ -61,7 +61,7 @@ class Webhook(BaseHTTPRequestHandler):
 
 
 def serve_webhook(stack):
-    webhook = stack.enter_context(HTTPServer((HERE, 0), Webhook))
+    webhook = stack.enter_context(HTTPServer((LOOPBACK, 0), Webhook))
     webhook.received, webhook.proxy_logins = [], []
     threading.Thread(target=webhook.serve_forever, daemon=True).start()
     stack.callback(webhook.shutdown)
@@ -77,16 +77,16 @@ def start(tmp_path, monkeypatch):
     monkeypatch.setattr(alertmanager, "TIMEOUT_S", TIMEOUT_S)
     with contextlib.ExitStack() as stack:
         smtp_port, port = free_port(), free_port()
-        mailbox = stack.enter_context(Mailbox(HERE, smtp_port, "cloud@example.org", PASSWORD, tmp_path))
+        mailbox = stack.enter_context(Mailbox(LOOPBACK, smtp_port, "cloud@example.org", PASSWORD, tmp_path))
         webhook = serve_webhook(stack)
 
         def run(path="/hook", password=PASSWORD, beat="/beat", proxied=False, **more):
             # As a proxy, the webhook takes the requests for a second loopback address, on which nothing listens.
-            server = f"{'127.0.0.2' if proxied else HERE}:{webhook.server_port}"
-            proxy = Proxy(f"http://proxy:p%40ss-of-proxy@{HERE}:{webhook.server_port}" if proxied else "", ())
+            server = f"{'127.0.0.2' if proxied else LOOPBACK}:{webhook.server_port}"
+            proxy = Proxy(f"http://proxy:p%40ss-of-proxy@{LOOPBACK}:{webhook.server_port}" if proxied else "", ())
             values = settings(
                 one_alert_email="Ops <ops@example.org>; b@example.org",
-                one_smtp_server=f"{HERE}:{smtp_port}",
+                one_smtp_server=f"{LOOPBACK}:{smtp_port}",
                 one_smtp_user="cloud@example.org",
                 one_smtp_password=password,
                 one_alert_webhook=f"http://user:s%40cret@{server}{path}",
@@ -101,7 +101,7 @@ def start(tmp_path, monkeypatch):
             options = {
                 "config.file": tmp_path / "config.yml",
                 "storage.path": tmp_path,
-                "web.listen-address": f"{HERE}:{port}",
+                "web.listen-address": f"{LOOPBACK}:{port}",
                 "cluster.listen-address": "",
             }
             process = subprocess.Popen(
@@ -114,7 +114,7 @@ def start(tmp_path, monkeypatch):
             assert "Listening on" in wait_for(
                 (tmp_path / "log").read_text, lambda log: "Listening on" in log, TIMEOUT_S
             )
-            api, log = Alertmanager(HERE, port), (tmp_path / "log").read_text
+            api, log = Alertmanager(LOOPBACK, port), (tmp_path / "log").read_text
             return SimpleNamespace(
                 api=api, mailbox=mailbox, hooks=webhook.received, webhook=webhook, log=log, process=process
             )
@@ -155,11 +155,13 @@ def test_prometheus_drops_the_failure_alert_of_its_own_host(tmp_path):
     (tmp_path / "rules.yml").write_text(json.dumps({"groups": [{"name": "test", "interval": "1s", "rules": rules}]}))
     with contextlib.ExitStack() as stack:
         webhook = serve_webhook(stack)
-        document = {**config.configure_prometheus(own, HERE, [HERE]), "scrape_configs": []}
-        document["alerting"]["alertmanagers"][0]["static_configs"] = [{"targets": [f"{HERE}:{webhook.server_port}"]}]
+        document = {**config.configure_prometheus(own, LOOPBACK, [LOOPBACK]), "scrape_configs": []}
+        document["alerting"]["alertmanagers"][0]["static_configs"] = [
+            {"targets": [f"{LOOPBACK}:{webhook.server_port}"]}
+        ]
         (tmp_path / "prometheus.yml").write_text(json.dumps(document).replace(config.DIRECTORY, str(tmp_path)))
         options = "--config.file=prometheus.yml --storage.tsdb.path=data --rules.alert.resend-delay=1s"
-        command = [PROMETHEUS, *options.split(), f"--web.listen-address={HERE}:0"]
+        command = [PROMETHEUS, *options.split(), f"--web.listen-address={LOOPBACK}:0"]
         stack.callback(stack.enter_context(subprocess.Popen(command, cwd=tmp_path)).kill)
 
         def list_received():
@@ -346,7 +348,7 @@ def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, int
     logins = wait_for(lambda: cloud.webhook.proxy_logins, lambda got: len(got) > 1, TIMEOUT_S)
     assert {base64.b64decode(login.split()[1]) for login in logins} == {b"proxy:p@ss-of-proxy"}
     assert {urlsplit(url).path for url, _login, _body in cloud.hooks} == {"/beat", "/bot1:token/sendMessage"}
-    with build_opener(ProxyHandler({})).open(f"http://{HERE}:{cloud.api.port}/api/v2/status") as response:
+    with build_opener(ProxyHandler({})).open(f"http://{LOOPBACK}:{cloud.api.port}/api/v2/status") as response:
         shown = response.read().decode()
     assert ("proxy_url" in shown, "of-proxy" in shown + cloud.log()) == (True, False)
 

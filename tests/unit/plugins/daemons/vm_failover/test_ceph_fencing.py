@@ -30,7 +30,7 @@ def link(name, cidr, **flags):
 
 
 @dataclass
-class Rack:
+class CephHosts:
     """Simulated network interfaces of the hosts, and Ceph commands with the output format of 16.2.15."""
 
     links: dict
@@ -57,8 +57,8 @@ class Rack:
 
 
 @pytest.fixture
-def rack(site, monkeypatch):
-    found = Rack(
+def ceph_hosts(site, monkeypatch):
+    found = CephHosts(
         {f"node{n - 1}": [link("br0", f"192.0.2.{n}/24"), link("eth1", f"10.1.0.{n}/24")] for n in (1, 2)},
         {DISK: ["10.1.0.1:0/7"], ISO: ["10.1.0.1:0/70", "10.1.0.2:0/80"]},
         {DISK: ["10.1.0.1:0/7"]},
@@ -80,23 +80,23 @@ def fail_node0(site, bmc=False):
     site.fail_node0()
 
 
-def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, rack, monkeypatch):
+def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, ceph_hosts, monkeypatch):
     fail_node0(site)
     site.poll()
-    assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
+    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), NODE0)
     assert site.cloud.marks == {0: "shut-out 192.0.2.1 10.1.0.1"}
     site.reconnect()
     monkeypatch.setattr(ssh, "SSH", ("false",))
     site.poll(2)
-    assert (rack.blocklist, "libvirt" in site.waits) == (NODE0, True)
+    assert (ceph_hosts.blocklist, "libvirt" in site.waits) == (NODE0, True)
     monkeypatch.setattr(ssh, "SSH", ("true",))
     site.poll()
-    assert (rack.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
+    assert (ceph_hosts.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
-def test_shared_dynamic_and_virtual_addresses_are_not_blocklisted(site, rack):
-    rack.watchers = rack.locks = {}
-    rack.links["node0"] += [
+def test_shared_dynamic_and_virtual_addresses_are_not_blocklisted(site, ceph_hosts):
+    ceph_hosts.watchers = ceph_hosts.locks = {}
+    ceph_hosts.links["node0"] += [
         link("eth1", "2001:db8::1/64"),
         link("lo", "127.0.0.1/8", scope="host"),
         link("br0", "fe80::1/64", scope="link"),
@@ -109,9 +109,9 @@ def test_shared_dynamic_and_virtual_addresses_are_not_blocklisted(site, rack):
         link("eth4", "203.0.113.1/24"),
     ]
     fail_node0(site)
-    rack.links["node1"].append(link("eth4", "203.0.113.1/24"))
+    ceph_hosts.links["node1"].append(link("eth4", "203.0.113.1/24"))
     site.poll(4)
-    assert rack.blocklist == {*NODE0, "2001:db8::1"}
+    assert ceph_hosts.blocklist == {*NODE0, "2001:db8::1"}
 
 
 @pytest.mark.parametrize("storage", [link("lo", "10.1.0.1/32"), link("eth1", "10.1.0.1/24", dynamic=True)])
@@ -120,30 +120,30 @@ def test_source_address_of_the_route_to_ceph_always_counts_as_the_nodes_own(stor
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 
 
-def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, rack):
-    site.cloud.marks, rack.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
+def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, ceph_hosts):
+    site.cloud.marks, ceph_hosts.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
     fail_node0(site)
     site.poll(2)
-    assert rack.blocklist == NODE0
+    assert ceph_hosts.blocklist == NODE0
 
 
 @pytest.mark.parametrize("bmc", [False, True])
 @pytest.mark.parametrize(("kind", "client"), [("watchers", "10.1.0.2:0/9"), ("locks", "10.9.9.9:0/9")])
-def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, rack, bmc, kind, client):
-    getattr(rack, kind)[DISK] = [client]
+def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, ceph_hosts, bmc, kind, client):
+    getattr(ceph_hosts, kind)[DISK] = [client]
     site.cloud.guests[8] = (RUNNING, 0)
     fail_node0(site, bmc)
     site.poll(8)
     assert site.cloud.guests == {7: (UNKNOWN, 0), 8: (RUNNING, 1)}
-    assert rack.blocklist == (set() if bmc else NODE0)
+    assert ceph_hosts.blocklist == (set() if bmc else NODE0)
     assert all(part in site.waits for part in ("vm7", DISK, f"ceph osd blocklist add {client}"))
-    rack.blocklist.add(client)
+    ceph_hosts.blocklist.add(client)
     site.poll(3)
     assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
 
 
-def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, rack):
-    rack.watchers[DISK] = ["10.9.9.9:0/9"]
+def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, ceph_hosts):
+    ceph_hosts.watchers[DISK] = ["10.9.9.9:0/9"]
     fail_node0(site)
     site.poll(6)
     site.reconnect()
@@ -153,21 +153,21 @@ def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, 
     site.cloud.calls.clear()
     site.poll(4)
     assert (site.cloud.changes, site.cloud.guests[7], DISK in site.waits) == ([], (POWEROFF, 0), True)
-    rack.watchers.clear()
+    ceph_hosts.watchers.clear()
     site.poll(3)
     assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
 
 
-def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, rack):
-    rack.locks[DISK] = ["10.1.0.2:0/9"]
+def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, ceph_hosts):
+    ceph_hosts.locks[DISK] = ["10.1.0.2:0/9"]
     fail_node0(site)
     site.poll(6)
-    assert (site.cloud.guests[7], rack.blocklist) == ((RUNNING, 1), NODE0)
+    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), NODE0)
 
 
 @pytest.mark.parametrize(("bmc", "state"), [(False, (UNKNOWN, 0)), (True, (RUNNING, 1))])
-def test_failed_query_of_disk_writers_blocks_the_restart_unless_the_node_is_off(site, rack, bmc, state):
-    rack.rbd_fails = True
+def test_failed_query_of_disk_writers_blocks_the_restart_unless_the_node_is_off(site, ceph_hosts, bmc, state):
+    ceph_hosts.rbd_fails = True
     fail_node0(site, bmc)
     site.poll(6)
     assert (site.cloud.guests[7], "not permitted" in site.waits) == (state, not bmc)
@@ -185,9 +185,9 @@ def test_a_missing_image_has_no_writers_and_other_errors_are_raised(tmp_path, mo
 
 def random_addresses():
     """Yield IPv4 and IPv6 addresses, each with the form that it has before a port."""
-    chance = random.Random(1)
+    rng = random.Random(1)
     for _ in range(100):
-        four, six = IPv4Address(chance.getrandbits(32)), IPv6Address(chance.getrandbits(48) << chance.randrange(80))
+        four, six = IPv4Address(rng.getrandbits(32)), IPv6Address(rng.getrandbits(48) << rng.randrange(80))
         yield from ((four, str(four)), (six, f"[{six}]"))
 
 

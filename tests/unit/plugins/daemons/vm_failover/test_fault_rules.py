@@ -24,7 +24,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import (
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
 
 from tests.support.ha_manager.states import (
-    ACTS,
+    ACT_POLICY,
     GIB,
     MANAGER,
     MIGRATE,
@@ -32,18 +32,18 @@ from tests.support.ha_manager.states import (
     POWEROFF_HARD,
     USER,
     cloud,
+    make_unresponsive,
     messages,
     off,
     only,
     record,
     report,
-    silence,
     steps,
     vm,
 )
 
 FENCE, RELEASE = [(Action.FENCE, "node1")], [(Action.START, "node1")]
-DEAD = silence(cloud(vm(), node1=report(running=[1])))
+DEAD = make_unresponsive(cloud(vm(), node1=report(running=[1])))
 
 
 def leased(state: ClusterState, revoked: bool = False, expired: bool = False) -> ClusterState:
@@ -87,7 +87,11 @@ def test_crashed_vm_is_moved_off_a_faulty_node_without_fencing() -> None:
 
 def test_powered_off_vm_that_should_run_moves_only_to_a_node_with_an_agent() -> None:
     state = cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=report(shutting_down=True), node2=None)
-    assert only(decide(state, ACTS)).target == only(decide(silence(state, OFF), ACTS)).target == NODES[2]
+    assert (
+        only(decide(state, ACT_POLICY)).target
+        == only(decide(make_unresponsive(state, OFF), ACT_POLICY)).target
+        == NODES[2]
+    )
 
 
 def test_node_without_an_agent_is_not_fenced() -> None:
@@ -96,15 +100,15 @@ def test_node_without_an_agent_is_not_fenced() -> None:
 
 def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
     stopping = report(failed=[1], shutting_down=True)
-    assert steps(silence(cloud(node1=stopping))) == []
-    assert steps(silence(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S)) == FENCE
-    assert steps(silence(cloud(vm(), node1=stopping))) == FENCE
+    assert steps(make_unresponsive(cloud(node1=stopping))) == []
+    assert steps(make_unresponsive(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S)) == FENCE
+    assert steps(make_unresponsive(cloud(vm(), node1=stopping))) == FENCE
 
 
 def test_rebooting_node_is_not_fenced_for_vms_that_cannot_move() -> None:
     stopping = report(failed=[1], shutting_down=True)
     for guest in (vm(datastore=100), vm(bound="uses a PCI device of the node")):
-        assert steps(silence(cloud(guest, node1=stopping))) == []
+        assert steps(make_unresponsive(cloud(guest, node1=stopping))) == []
 
 
 def test_watchdog_fencing_revokes_the_lease_and_waits_for_its_expiry() -> None:
@@ -133,23 +137,25 @@ def test_lease_is_restored_before_a_vm_starts_on_its_node() -> None:
 
 def test_pause_stops_fencing_and_failover() -> None:
     assert "HA is paused" in messages(replace(DEAD, paused=True))
-    assert steps(replace(silence(cloud(vm(state=UNKNOWN)), OFF), paused=True)) == []
+    assert steps(replace(make_unresponsive(cloud(vm(state=UNKNOWN)), OFF), paused=True)) == []
 
 
 def test_stopped_vms_are_moved_off_a_fenced_node_last_and_stay_off() -> None:
     stopped = off(1, record(POWEROFF_HARD, USER))
-    assert steps(silence(cloud(stopped, off(2, record(POWEROFF_HARD, MANAGER))), OFF)) == [(Action.MOVE, "vm2")]
-    assert steps(silence(cloud(stopped), OFF)) == [(Action.MOVE_STOPPED, "vm1")]
-    assert steps(silence(cloud(replace(stopped, system_driver="ceph")), OFF)) == RELEASE
+    assert steps(make_unresponsive(cloud(stopped, off(2, record(POWEROFF_HARD, MANAGER))), OFF)) == [
+        (Action.MOVE, "vm2")
+    ]
+    assert steps(make_unresponsive(cloud(stopped), OFF)) == [(Action.MOVE_STOPPED, "vm1")]
+    assert steps(make_unresponsive(cloud(replace(stopped, system_driver="ceph")), OFF)) == RELEASE
 
 
 def test_vm_that_its_guest_shut_down_does_not_fail_over() -> None:
-    step = only(decide(silence(cloud(vm(state=UNKNOWN), node1=report(stopped=[1])), OFF), ACTS))
+    step = only(decide(make_unresponsive(cloud(vm(state=UNKNOWN), node1=report(stopped=[1])), OFF), ACT_POLICY))
     assert (step.action, step.waiting) == (Action.START, ())
 
 
 def test_higher_priority_vm_gets_scarce_capacity() -> None:
-    state = silence(cloud(vm(1, state=UNKNOWN), vm(2, state=UNKNOWN, priority=1)), OFF)
+    state = make_unresponsive(cloud(vm(1, state=UNKNOWN), vm(2, state=UNKNOWN, priority=1)), OFF)
     state = replace(state, nodes=[NODES[0], replace(NODES[1], memory=GIB)])
     assert steps(state) == [(Action.MOVE, "vm2")]
 
@@ -157,30 +163,30 @@ def test_higher_priority_vm_gets_scarce_capacity() -> None:
 @pytest.mark.parametrize("lcm_state", [69, 70])
 def test_running_backup_is_aborted_only_after_its_node_is_fenced(lcm_state: int) -> None:
     state = cloud(vm(1, state=lcm_state))
-    assert steps(silence(state, OFF)) == [(Action.END_BACKUP, "vm1")]
-    assert steps(silence(state)) == FENCE
+    assert steps(make_unresponsive(state, OFF)) == [(Action.END_BACKUP, "vm1")]
+    assert steps(make_unresponsive(state)) == FENCE
 
 
 @pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
 def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
     state = replace(cloud(vm(1, record(MIGRATE, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
-    assert steps(silence(state, OFF)) == [(Action.FINISH, "vm1")]
-    assert steps(silence(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
+    assert steps(make_unresponsive(state, OFF)) == [(Action.FINISH, "vm1")]
+    assert steps(make_unresponsive(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
 
 
 @pytest.mark.parametrize(("uptime", "seen", "fenced"), [(60.0, False, False), (60.0, True, True), (400.0, False, True)])
 def test_slowly_booting_node_is_not_fenced_right_after_a_site_power_failure(uptime, seen, fenced):
     booted = report(clock=uptime)
-    state = silence(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
+    state = make_unresponsive(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
     assert steps(state) == ([(Action.FENCE, "node1")] if fenced else [])
 
 
 @pytest.mark.parametrize("others", [0, 2])
 def test_booting_node_is_not_fenced_while_no_other_node_accepts_vms(others):
-    state = silence(cloud(vm(), node1=None))
+    state = make_unresponsive(cloud(vm(), node1=None))
     state = replace(state, nodes=[state.nodes[0], *(replace(one, serves=False) for one in state.nodes[1 : 1 + others])])
     assert "no other node can take its VMs: not fencing yet" in messages(state)
-    assert steps(silence(state, seconds=BOOT_TIMEOUT_S)) == FENCE
+    assert steps(make_unresponsive(state, seconds=BOOT_TIMEOUT_S)) == FENCE
     assert steps(replace(state, frozen=frozenset({"node1"}))) == FENCE
 
 
@@ -199,5 +205,5 @@ def test_a_broken_node_is_not_fenced_if_that_would_cost_the_quorum():
 )
 def test_stalled_storage_is_not_reported_as_missing_capacity(storage, memory, reason) -> None:
     stalled, guest = replace(report(), storage=storage), vm(state=UNKNOWN, images=("one/disk",), memory=memory)
-    state = silence(cloud(guest, node2=stalled, node3=stalled), OFF)
-    assert reason in " ".join(decide(state, ACTS).messages)
+    state = make_unresponsive(cloud(guest, node2=stalled, node3=stalled), OFF)
+    assert reason in " ".join(decide(state, ACT_POLICY).messages)

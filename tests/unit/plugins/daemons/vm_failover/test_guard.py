@@ -57,7 +57,7 @@ class Node:
 def node(monkeypatch: pytest.MonkeyPatch) -> Node:
     found = Node()
     # The monitors filter pings.
-    monkeypatch.setattr(node_guard, "find_reachable", lambda asked: frozenset(asked) & found.reaches - MONITORS)
+    monkeypatch.setattr(node_guard, "find_reachable", lambda targets: frozenset(targets) & found.reaches - MONITORS)
     monkeypatch.setattr(node_guard, "accepts", lambda address, _port: address in {OWN, *found.reaches})
     monkeypatch.setattr(addresses, "probe", lambda _host: addresses.HostAddresses((OWN,)))
     monkeypatch.setattr(Ceph, "_run", found.run)
@@ -98,26 +98,26 @@ def running(guests: Sequence[subprocess.Popen[bytes]], wanted: list[bool]) -> li
     return found
 
 
-def turns(node: Node, guard: Guard, number: int, seconds: float = 1.0) -> None:
-    for _turn in range(number):
+def poll_guard(node: Node, guard: Guard, number: int, seconds: float = 1.0) -> None:
+    for _poll in range(number):
         node.now += seconds
         guard.poll()
 
 
-def begin() -> Guard:
+def make_guard() -> Guard:
     return Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), 6.0)
 
 
-ALL, MINE = [True, True, True], [False, False, True]
+ALL_RUNNING, VMS_FROZEN = [True, True, True], [False, False, True]
 
 
 def isolate(node, guests, reaches=()):
-    guard = begin()
+    guard = make_guard()
     node.reaches = set(reaches)
-    turns(node, guard, 5)
-    assert running(guests, ALL) == ALL
-    turns(node, guard, 1)
-    assert running(guests, MINE) == MINE
+    poll_guard(node, guard, 5)
+    assert running(guests, ALL_RUNNING) == ALL_RUNNING
+    poll_guard(node, guard, 1)
+    assert running(guests, VMS_FROZEN) == VMS_FROZEN
     return guard
 
 
@@ -125,13 +125,13 @@ def isolate(node, guests, reaches=()):
 @pytest.mark.parametrize("trouble", [{}, {"wrong_key": True}, {"delay": 5}, {"delay": 300}])
 def test_vms_of_a_healthy_node_are_never_frozen(node, guests, capsys, reaches, trouble):
     vars(node).update(trouble, reaches=reaches)
-    turns(node, begin(), 12)
-    assert (running(guests, ALL), capsys.readouterr().err) == (ALL, "")
+    poll_guard(node, make_guard(), 12)
+    assert (running(guests, ALL_RUNNING), capsys.readouterr().err) == (ALL_RUNNING, "")
 
 
 def test_vms_of_a_reachable_node_that_was_blocklisted_by_mistake_are_not_frozen(node, guests, capsys):
     node.blocklisted = True
-    turns(node, begin(), 12)
+    poll_guard(node, make_guard(), 12)
     assert capsys.readouterr().err == ""
 
 
@@ -139,57 +139,57 @@ def test_vms_of_a_reachable_node_that_was_blocklisted_by_mistake_are_not_frozen(
 def test_vms_of_a_fenced_node_stay_frozen_until_it_leaves_the_blocklist(node, guests, reaches, delay):
     node.blocklisted, node.delay = True, delay
     isolate(node, guests, reaches)
-    node.reaches, restarted = FRONTENDS | MONITORS, begin()
-    turns(node, restarted, 25, 5.0)
-    assert running(guests, MINE) == MINE
+    node.reaches, restarted = FRONTENDS | MONITORS, make_guard()
+    poll_guard(node, restarted, 25, 5.0)
+    assert running(guests, VMS_FROZEN) == VMS_FROZEN
     node.blocklisted = False
-    turns(node, restarted, 1)
-    assert running(guests, ALL) == ALL
+    poll_guard(node, restarted, 1)
+    assert running(guests, ALL_RUNNING) == ALL_RUNNING
 
 
 def test_frozen_vms_resume_after_a_grace_period_if_ceph_rejects_the_key(node, guests):
     node.wrong_key = True
     guard = isolate(node, guests)
-    turns(node, guard, 30)
+    poll_guard(node, guard, 30)
     node.reaches = FRONTENDS | MONITORS
-    turns(node, guard, 17, 5.0)
-    assert running(guests, MINE) == MINE
-    turns(node, guard, 1, 5.0)
-    assert running(guests, ALL) == ALL
+    poll_guard(node, guard, 17, 5.0)
+    assert running(guests, VMS_FROZEN) == VMS_FROZEN
+    poll_guard(node, guard, 1, 5.0)
+    assert running(guests, ALL_RUNNING) == ALL_RUNNING
 
 
-@pytest.mark.parametrize(("trouble", "wanted"), [("blocklisted", MINE), ("wrong_key", ALL)])
+@pytest.mark.parametrize(("trouble", "wanted"), [("blocklisted", VMS_FROZEN), ("wrong_key", ALL_RUNNING)])
 def test_stalled_node_freezes_its_vms_before_querying_ceph(node, guests, capsys, trouble, wanted):
     setattr(node, trouble, True)
-    turns(node, begin(), 1, 30.0)
+    poll_guard(node, make_guard(), 1, 30.0)
     assert capsys.readouterr().err.startswith("<5>This node stalled: freezing one-1, one-2.")
     assert running(guests, wanted) == wanted
 
 
 def test_guard_freezes_vms_if_the_node_stalls_during_a_ping(node, guests, monkeypatch):
-    def stalling_ping(asked):
+    def stalling_ping(targets):
         node.now += 30
-        return frozenset(asked)
+        return frozenset(targets)
 
-    guard, node.blocklisted = begin(), True
+    guard, node.blocklisted = make_guard(), True
     monkeypatch.setattr(node_guard, "find_reachable", stalling_ping)
-    turns(node, guard, 1)
-    assert running(guests, MINE) == MINE
+    poll_guard(node, guard, 1)
+    assert running(guests, VMS_FROZEN) == VMS_FROZEN
 
 
 def test_guard_with_the_minimum_timeout_does_not_mistake_a_poll_for_a_stall(node, guests, capsys):
     guard = Guard({address: address for address in FRONTENDS}, CephProbe(Ceph("", "", "")), node_guard.HEAD_START * 1)
-    turns(node, guard, 3, node_guard.POLL_S)
+    poll_guard(node, guard, 3, node_guard.POLL_S)
     assert capsys.readouterr().err == ""
 
 
 @pytest.mark.parametrize(
     ("result", "trouble", "wanted"),
     [
-        ("success", {}, ALL),
-        ("success", {"wrong_key": True}, ALL),
+        ("success", {}, ALL_RUNNING),
+        ("success", {"wrong_key": True}, ALL_RUNNING),
         ("success", {"blocklisted": True}, [False, True, True]),
-        ("signal", {}, MINE),
+        ("signal", {}, VMS_FROZEN),
     ],
 )
 def test_stopping_the_guard_resumes_all_but_fenced_vms(node, guests, tmp_path, monkeypatch, result, trouble, wanted):

@@ -166,12 +166,12 @@ def test_a_slow_agent_is_not_hung_but_its_report_expires(rig, monkeypatch):
     release, report = threading.Event(), rig.agent.report
     open_channel = rig.agents.open_channel
 
-    def open_impatiently(name, connection):
+    def open_with_short_timeout(name, connection):
         channel = open_channel(name, connection)
         connection.settimeout(SHORT_S)
         return channel
 
-    monkeypatch.setattr(rig.agents, "open_channel", open_impatiently)
+    monkeypatch.setattr(rig.agents, "open_channel", open_with_short_timeout)
     monkeypatch.setattr(rig.agent, "report", lambda: release.wait(TIMEOUT_S) and report())
     seen = rig.watch(24)
     release.set()

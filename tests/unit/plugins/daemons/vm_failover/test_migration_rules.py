@@ -13,15 +13,15 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import OFF,
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Role, VmGroup
 
 from tests.support.ha_manager.states import (
-    ACTS,
+    ACT_POLICY,
     LIVE_MIGRATE,
     NODES,
     USER,
     cloud,
+    make_unresponsive,
     only,
     record,
     report,
-    silence,
     steps,
     vm,
     why_down,
@@ -34,7 +34,7 @@ IN_FLIGHT = vm(1, *ATTEMPT, state=MIGRATING)
 
 
 def test_violated_vm_group_rule_is_repaired_by_one_migration() -> None:
-    step = only(decide(TOGETHER, ACTS))
+    step = only(decide(TOGETHER, ACT_POLICY))
     assert (step.action, step.guest, step.target) == (Action.MIGRATE, vm(1), NODES[1])
     assert steps(replace(TOGETHER, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
 
@@ -43,27 +43,27 @@ def test_group_repair_is_skipped_unless_the_cluster_is_stable() -> None:
     fresh = {**TOGETHER.reports, "node2": report(5.0), "node3": report(5.0)}
     assert steps(TOGETHER, Policy()) == []
     assert steps(replace(TOGETHER, paused=True)) == []
-    assert steps(silence(TOGETHER, name="node3", seconds=1.0)) == []
+    assert steps(make_unresponsive(TOGETHER, name="node3", seconds=1.0)) == []
     assert steps(replace(TOGETHER, reports=fresh)) == []
     assert steps(replace(TOGETHER, guests=[*TOGETHER.guests, replace(IN_FLIGHT, id=3)])) == []
 
 
 def test_failover_breaks_a_group_rule_unless_it_is_strict() -> None:
-    state = silence(cloud(vm(1, state=UNKNOWN), vm(2, record(node=2)), node2=report(running=[2])), OFF)
+    state = make_unresponsive(cloud(vm(1, state=UNKNOWN), vm(2, record(node=2)), node2=report(running=[2])), OFF)
     state = replace(state, nodes=NODES[:2], groups=[PAIR])
     assert steps(state) == [(Action.MOVE, "vm1")]
     assert steps(replace(state, groups=[replace(PAIR, strict=True)])) == [(Action.START, "node1")]
 
 
 def test_fenced_migration_source_is_not_released_while_the_vm_is_migrating() -> None:
-    assert steps(silence(cloud(IN_FLIGHT), OFF)) == []
+    assert steps(make_unresponsive(cloud(IN_FLIGHT), OFF)) == []
 
 
 def test_vm_of_a_reverted_migration_fails_over_only_if_the_target_lacks_it() -> None:
     guest = vm(1, *ATTEMPT, record(ran=10), state=UNKNOWN)
-    assert steps(silence(cloud(guest), OFF)) == [(Action.MOVE, "vm1")]
-    assert "copy that runs on node2" in why_down(silence(cloud(guest, node2=report(running=[1])), OFF))
-    assert "may be running on node2" in why_down(silence(cloud(guest, node2=None), OFF))
+    assert steps(make_unresponsive(cloud(guest), OFF)) == [(Action.MOVE, "vm1")]
+    assert "copy that runs on node2" in why_down(make_unresponsive(cloud(guest, node2=report(running=[1])), OFF))
+    assert "may be running on node2" in why_down(make_unresponsive(cloud(guest, node2=None), OFF))
     assert "may be running on node2" in why_down(cloud(guest, node1=report(failed=[1]), node2=None))
 
 

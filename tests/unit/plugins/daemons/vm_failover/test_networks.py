@@ -20,7 +20,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import Clien
 
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import ADA, BOOT_POWEROFF, RESUME, RUNNING, Site
-from tests.support.ha_manager.states import ACTS, LIVE_MIGRATE, USER, cloud, record, report, silence, vm
+from tests.support.ha_manager.states import ACT_POLICY, LIVE_MIGRATE, USER, cloud, make_unresponsive, record, report, vm
 
 site = simulated_site.site
 
@@ -41,7 +41,7 @@ CLEAN, POST = "node0 fw/clean node0", "node1 fw/post one-7 node0"
 
 
 @dataclass
-class Rack:
+class NetworkSite:
     """The simulated site, whose VM 7 has a filtered NIC, with mock drivers on its nodes."""
 
     site: Site
@@ -74,11 +74,11 @@ class Rack:
         """Return why `status` does not count VM 7 as protected."""
         state = status.read_state(self.site.config, Client(self.site.cloud.url, self.site.session, 5))
         state = replace(state, bmcs=frozenset(self.site.config.addresses))
-        return evaluate(state, ACTS, Setup(frozenset(self.site.config.addresses))).vms[0].cause
+        return evaluate(state, ACT_POLICY, Setup(frozenset(self.site.config.addresses))).vms[0].cause
 
 
 @pytest.fixture
-def rack(site, tmp_path, monkeypatch):
+def network(site, tmp_path, monkeypatch):
     root = tmp_path / "rack"
     drivers = {f"vnm/{name}/{action}": DRIVER for name in ("fw", "ovswitch") for action in ("post", "clean")}
     scripts = {**drivers, **{f"bin/{name}": text for name, text in PROGRAMS.items()}}
@@ -93,108 +93,108 @@ def rack(site, tmp_path, monkeypatch):
     monkeypatch.setattr(leader, "follow", lambda *_arguments: None)
     monkeypatch.setattr(status, "find_reachable", frozenset)
     site.cloud.nics[7] = ["fw"]
-    return Rack(site, root)
+    return NetworkSite(site, root)
 
 
-def test_interrupted_migration_moves_the_firewall_rules_once(rack):
-    rack.interrupt_migration()
-    rack.poll(40)
-    assert (rack.site.cloud.guests[7], rack.calls) == ((RUNNING, 1), [CLEAN, POST])
-    assert (rack.site.cloud.unfinished, rack.site.waits, rack.cause()) == ({0: "", 1: ""}, "", "")
-    document = ElementTree.fromstring(base64.b64decode((rack.root / "node1/input").read_text()))
+def test_interrupted_migration_moves_the_firewall_rules_once(network):
+    network.interrupt_migration()
+    network.poll(40)
+    assert (network.site.cloud.guests[7], network.calls) == ((RUNNING, 1), [CLEAN, POST])
+    assert (network.site.cloud.unfinished, network.site.waits, network.cause()) == ({0: "", 1: ""}, "", "")
+    document = ElementTree.fromstring(base64.b64decode((network.root / "node1/input").read_text()))
     assert [one.text for one in document.findall("HISTORY_RECORDS/HISTORY/HOSTNAME")] == ["node1"]
     assert document.findtext("TEMPLATE/NIC/VN_MAD") == "fw"
 
 
-def test_each_installed_network_driver_runs_once(rack):
-    rack.site.cloud.nics[7] = ["fw", "ovswitch", "fw", "../bin"]
-    rack.interrupt_migration()
-    rack.poll()
-    assert [call.split()[1] for call in rack.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
+def test_each_installed_network_driver_runs_once(network):
+    network.site.cloud.nics[7] = ["fw", "ovswitch", "fw", "../bin"]
+    network.interrupt_migration()
+    network.poll()
+    assert [call.split()[1] for call in network.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
 
 
-def test_failed_network_step_is_reported_and_retried_by_the_next_leader(rack):
-    rack.interrupt_migration()
-    (rack.root / "node1/broken").touch()
-    rack.poll()
-    assert (rack.site.cloud.guests[7], rack.cause()) == ((RUNNING, 1), "network")
-    assert all(part in rack.site.waits for part in ("VM 7 on node1", "No space left", "finish-network 7"))
-    (rack.root / "node1/broken").unlink()
-    rack.site.restart()
-    rack.poll(3)
-    assert (rack.calls.count(CLEAN), rack.calls[-1], rack.cause()) == (1, POST, "")
+def test_failed_network_step_is_reported_and_retried_by_the_next_leader(network):
+    network.interrupt_migration()
+    (network.root / "node1/broken").touch()
+    network.poll()
+    assert (network.site.cloud.guests[7], network.cause()) == ((RUNNING, 1), "network")
+    assert all(part in network.site.waits for part in ("VM 7 on node1", "No space left", "finish-network 7"))
+    (network.root / "node1/broken").unlink()
+    network.site.restart()
+    network.poll(3)
+    assert (network.calls.count(CLEAN), network.calls[-1], network.cause()) == (1, POST, "")
 
 
-def test_hung_network_driver_does_not_delay_a_vm_restart(rack):
-    rack.interrupt_migration()
-    (rack.root / "node1/hangs").touch()
+def test_hung_network_driver_does_not_delay_a_vm_restart(network):
+    network.interrupt_migration()
+    (network.root / "node1/hangs").touch()
     try:
-        rack.site.poll(4)
-        rack.site.cloud.gone[8] = "failed"
-        rack.site.poll(4)
-        assert ("resume", 8, simulated_site.MANAGER) in rack.site.cloud.commands
-        assert rack.cause() == "network"
+        network.site.poll(4)
+        network.site.cloud.gone[8] = "failed"
+        network.site.poll(4)
+        assert ("resume", 8, simulated_site.MANAGER) in network.site.cloud.commands
+        assert network.cause() == "network"
     finally:
-        (rack.root / "node1/hangs").unlink()
-        rack.poll(1)
+        (network.root / "node1/hangs").unlink()
+        network.poll(1)
 
 
-def test_interrupted_boot_gets_its_network_before_opennebula_notices_the_vm(rack):
-    rack.site.cloud.nics[7] = ["ovswitch"]
-    rack.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
-    rack.site.cloud.arrived.add(7)
-    rack.poll(1)
-    assert rack.calls == [], "the driver may still be running"
-    rack.poll()
-    assert rack.calls == ["node0 ovswitch/post one-7 node0"]
+def test_interrupted_boot_gets_its_network_before_opennebula_notices_the_vm(network):
+    network.site.cloud.nics[7] = ["ovswitch"]
+    network.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
+    network.site.cloud.arrived.add(7)
+    network.poll(1)
+    assert network.calls == [], "the driver may still be running"
+    network.poll()
+    assert network.calls == ["node0 ovswitch/post one-7 node0"]
 
 
-def test_network_of_a_healthy_vm_is_not_touched(rack):
-    rack.poll(40)
-    assert (rack.calls, rack.site.cloud.changes) == ([], [])
+def test_network_of_a_healthy_vm_is_not_touched(network):
+    network.poll(40)
+    assert (network.calls, network.site.cloud.changes) == ([], [])
 
 
-def test_missing_firewall_rules_are_repaired_after_a_second_check(rack):
-    (rack.root / "node0/rules").write_text("-N one-70-0-i\n")
-    rack.poll(2)
-    assert rack.calls == []
-    rack.poll(10)
-    assert rack.calls == ["node0 fw/post one-7 node0"]
+def test_missing_firewall_rules_are_repaired_after_a_second_check(network):
+    (network.root / "node0/rules").write_text("-N one-70-0-i\n")
+    network.poll(2)
+    assert network.calls == []
+    network.poll(10)
+    assert network.calls == ["node0 fw/post one-7 node0"]
 
 
-def test_firewall_rules_that_are_being_replaced_or_unreadable_are_not_repaired(rack):
-    (rack.root / "node0/rules").write_text("")
-    rack.poll(2)
-    (rack.root / "node0/rules").write_text("-N one-7-0-i\n")
-    rack.poll()
-    (rack.root / "node0/rules").unlink()
-    rack.poll(40)
-    assert rack.calls == []
+def test_firewall_rules_that_are_being_replaced_or_unreadable_are_not_repaired(network):
+    (network.root / "node0/rules").write_text("")
+    network.poll(2)
+    (network.root / "node0/rules").write_text("-N one-7-0-i\n")
+    network.poll()
+    (network.root / "node0/rules").unlink()
+    network.poll(40)
+    assert network.calls == []
 
 
-def test_report_mode_suggests_a_finish_network_command_that_repairs_the_vm(rack, capsys):
-    rack.site.restart(policy=Policy(reports=True))
-    rack.interrupt_migration()
-    rack.poll()
-    assert (rack.calls, rack.cause(), "finish-network 7" in rack.site.waits) == ([], "network", True)
-    assert (rack.finish(), "onevm recover --success 7" in capsys.readouterr().err) == (1, True)
-    rack.site.cloud.guests[7] = RUNNING, 1
-    assert (rack.finish(), rack.calls) == (0, [CLEAN, POST])
-    rack.poll()
-    assert (rack.cause(), rack.site.waits) == ("", "")
+def test_report_mode_suggests_a_finish_network_command_that_repairs_the_vm(network, capsys):
+    network.site.restart(policy=Policy(reports=True))
+    network.interrupt_migration()
+    network.poll()
+    assert (network.calls, network.cause(), "finish-network 7" in network.site.waits) == ([], "network", True)
+    assert (network.finish(), "onevm recover --success 7" in capsys.readouterr().err) == (1, True)
+    network.site.cloud.guests[7] = RUNNING, 1
+    assert (network.finish(), network.calls) == (0, [CLEAN, POST])
+    network.poll()
+    assert (network.cause(), network.site.waits) == ("", "")
 
 
-def test_firewall_rules_are_not_removed_while_libvirt_has_the_vm(rack, capsys):
-    rack.site.cloud.unfinished[1] = "7"
-    (rack.root / "node1/domains").write_text("one-7\n")
-    assert (rack.finish(), rack.calls) == (1, ["node0 fw/post one-7 node0"])
+def test_firewall_rules_are_not_removed_while_libvirt_has_the_vm(network, capsys):
+    network.site.cloud.unfinished[1] = "7"
+    (network.root / "node1/domains").write_text("one-7\n")
+    assert (network.finish(), network.calls) == (1, ["node0 fw/post one-7 node0"])
     assert "libvirt still has the VM" in capsys.readouterr().err
 
 
-def test_outdated_network_repair_job_does_nothing(rack):
-    oned = Client(rack.site.cloud.url, rack.site.session, 5)
-    rack.interrupt_migration()
-    assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), rack.calls) == ({}, [])
+def test_outdated_network_repair_job_does_nothing(network):
+    oned = Client(network.site.cloud.url, network.site.session, 5)
+    network.interrupt_migration()
+    assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), network.calls) == ({}, [])
 
 
 def test_no_network_job_is_planned_for_a_migration_in_progress():
@@ -207,11 +207,11 @@ def test_no_network_job_is_planned_for_a_migration_in_progress():
 
 @pytest.mark.parametrize(("mark", "nodes"), [(BLOCKLISTED, ["node1"]), (OFF, [])])
 def test_poweroff_on_a_fenced_node_needs_network_cleanup_only_if_the_node_is_still_on(mark, nodes):
-    state = silence(cloud(vm(state=SHUTDOWN_POWEROFF, network_drivers=("fw",))), mark)
-    assert [name for name, _guest in find_unfinished(state, decide(state, ACTS).steps)] == nodes
+    state = make_unresponsive(cloud(vm(state=SHUTDOWN_POWEROFF, network_drivers=("fw",))), mark)
+    assert [name for name, _guest in find_unfinished(state, decide(state, ACT_POLICY).steps)] == nodes
 
 
 def test_network_of_a_fenced_migration_source_is_cleaned_up_when_it_returns():
     state = replace(cloud(vm(1, record(node=2)), node2=report(running=[1])), unfinished={"node1": frozenset({1})})
-    assert plan_jobs(silence(state, BLOCKLISTED)) == []
+    assert plan_jobs(make_unresponsive(state, BLOCKLISTED)) == []
     assert plan_jobs(state) == [NetworkJob(1, ("node1",), "node2", False, 0)]

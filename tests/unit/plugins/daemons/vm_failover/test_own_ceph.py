@@ -22,11 +22,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool impor
 
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import RUNNING
-from tests.support.ha_manager.states import ACTS, cloud, only, silence, steps, vm
+from tests.support.ha_manager.states import ACT_POLICY, cloud, make_unresponsive, only, steps, vm
 from tests.unit.plugins.daemons.vm_failover import test_ceph_fencing
 from tests.unit.plugins.daemons.vm_failover.test_ceph_fencing import NODE0, VIP, fail_node0, link
 
-site, rack = simulated_site.site, test_ceph_fencing.rack
+site, ceph_hosts = simulated_site.site, test_ceph_fencing.ceph_hosts
 RBD = "<TM_MAD>ceph</TM_MAD><TYPE>RBD</TYPE><SOURCE>one/one-4</SOURCE>"
 SWAP, FILE = "<TM_MAD>shared</TM_MAD><TYPE>swap</TYPE>", "<TM_MAD>shared</TM_MAD><TYPE>FILE</TYPE>"
 
@@ -65,10 +65,10 @@ def test_vm_whose_only_file_disks_are_volatile_is_recognized(disks, volatile):
 def test_blocklisting_covers_volatile_disks_in_cephfs(cephfs, volatile, datastore, covered):
     guest = vm(state=UNKNOWN, has_only_volatile_files=volatile, datastore=datastore)
     state = replace(cloud(guest), bmcs=frozenset(), ceph=True, cephfs=cephfs, shared=frozenset({0, 100}))
-    leased = silence(replace(state, leases={"node1": Lease("lease", 30)}), seconds=60)
+    leased = make_unresponsive(replace(state, leases={"node1": Lease("lease", 30)}), seconds=60)
     assert steps(leased) == [(Action.BLOCKLIST if covered else Action.REVOKE, "node1")]
-    assert steps(silence(state, BLOCKLISTED, seconds=60)) == ([(Action.MOVE, "vm1")] if covered else [])
-    back = only(decide(replace(state, marks={"node1": BLOCKLISTED}), ACTS))
+    assert steps(make_unresponsive(state, BLOCKLISTED, seconds=60)) == ([(Action.MOVE, "vm1")] if covered else [])
+    back = only(decide(replace(state, marks={"node1": BLOCKLISTED}), ACT_POLICY))
     assert (back.action, back.waiting, back.stay) == (Action.CLEAR, *(((1,), ()) if cephfs else ((), (1,))))
 
 
@@ -79,23 +79,23 @@ def power_off_node0(site, own_ceph=True):
 
 
 @pytest.mark.parametrize("own_ceph", [False, True])
-def test_a_node_that_is_off_is_blocklisted_until_it_is_powered_on(site, rack, own_ceph):
+def test_a_node_that_is_off_is_blocklisted_until_it_is_powered_on(site, ceph_hosts, own_ceph):
     power_off_node0(site, own_ceph)
-    assert rack.blocklist == (NODE0 if own_ceph else set())
+    assert ceph_hosts.blocklist == (NODE0 if own_ceph else set())
     site.restart()
     site.poll()
-    assert (site.cloud.guests[7], rack.blocklist, "on" in site.bmc_log) == ((RUNNING, 1), set(), True)
+    assert (site.cloud.guests[7], ceph_hosts.blocklist, "on" in site.bmc_log) == ((RUNNING, 1), set(), True)
 
 
-def test_address_that_a_healthy_host_has_taken_is_not_blocklisted(site, rack):
+def test_address_that_a_healthy_host_has_taken_is_not_blocklisted(site, ceph_hosts):
     site.restart(own_ceph=True)
     fail_node0(site, bmc=True)
-    rack.links["node1"].append(link("eth2", "10.1.0.1/24"))
-    site.until(lambda: rack.blocklist)
-    assert rack.blocklist == {"192.0.2.1"}
+    ceph_hosts.links["node1"].append(link("eth2", "10.1.0.1/24"))
+    site.until(lambda: ceph_hosts.blocklist)
+    assert ceph_hosts.blocklist == {"192.0.2.1"}
 
 
-def test_fenced_node_is_powered_on_even_if_ceph_has_no_quorum(site, rack, monkeypatch):
+def test_fenced_node_is_powered_on_even_if_ceph_has_no_quorum(site, ceph_hosts, monkeypatch):
     def time_out(*_arguments, **_options):
         raise CephError("timed out")
 
@@ -124,11 +124,11 @@ def test_blocklisted_leader_steps_down_only_with_quorum_and_a_successor(listed, 
 
 
 @pytest.fixture
-def count_kills(site, rack, monkeypatch):
+def count_kills(site, ceph_hosts, monkeypatch):
     """Return a function that polls as a leader with two followers, and returns how often oned was killed."""
     kills, ceph = [], Ceph("", "", "")
     config = replace(site.config, frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"}, virtual_ips=(VIP,))
-    rack.links[addresses.LOCAL] = [link("br0", "192.0.2.11/24"), link("br0", f"{VIP}/32")]
+    ceph_hosts.links[addresses.LOCAL] = [link("br0", "192.0.2.11/24"), link("br0", f"{VIP}/32")]
     book = addresses.AddressBook(site.directory / "book", config.frontends, config.virtual_ips)
     book.refresh(book.hosts, ceph)
     peers = dict.fromkeys(config.frontends, SimpleNamespace(state=ServerState.FOLLOWER))
@@ -144,17 +144,17 @@ def count_kills(site, rack, monkeypatch):
     return poll
 
 
-def test_blocklisted_leader_steps_down_after_three_consecutive_polls(rack, count_kills):
-    rack.blocklist = {"192.0.2.11"}
+def test_blocklisted_leader_steps_down_after_three_consecutive_polls(ceph_hosts, count_kills):
+    ceph_hosts.blocklist = {"192.0.2.11"}
     assert count_kills(2) == 0
-    rack.blocklist = {VIP, "192.0.2.11:0/7"}
+    ceph_hosts.blocklist = {VIP, "192.0.2.11:0/7"}
     assert count_kills(3) == 0, "neither the virtual IP nor a single client is the host"
-    rack.blocklist = {"192.0.2.11"}
+    ceph_hosts.blocklist = {"192.0.2.11"}
     assert [count_kills(1) for _time in range(4)] == [0, 0, 1, 1]
 
 
-def test_blocklisted_follower_is_not_killed(site, rack, count_kills):
-    rack.blocklist = {"192.0.2.11"}
+def test_blocklisted_follower_is_not_killed(site, ceph_hosts, count_kills):
+    ceph_hosts.blocklist = {"192.0.2.11"}
     site.config.leads.unlink()
     assert count_kills(3) == 0
 

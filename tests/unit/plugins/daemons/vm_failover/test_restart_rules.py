@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ON, 
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Guest, HistoryRecord
 
 from tests.support.ha_manager.states import (
-    ACTS,
+    ACT_POLICY,
     MANAGER,
     MIGRATE,
     MONITOR,
@@ -101,7 +101,7 @@ def test_backoff_tolerates_skew_and_does_not_wait_for_a_clock_that_was_set_back(
 
 def test_vm_that_keeps_failing_is_tried_on_another_node_and_then_given_up() -> None:
     history = [CLAIMED, *crashes(3)]
-    step = only(decide(cloud(off(1, *history)), ACTS))
+    step = only(decide(cloud(off(1, *history)), ACT_POLICY))
     assert (step.action, step.target) == (Action.MOVE, NODES[1])
     history.append(record(MIGRATE, MANAGER, 2, ran=0))
     assert steps(cloud(off(1, *history))) == steps(cloud(off(1, *history, *crashes(2, 2)))) == [(Action.RESUME, "vm1")]
@@ -174,7 +174,7 @@ def test_cold_start_briefly_waits_for_a_higher_priority_vm_on_a_slower_node() ->
 
 def test_vm_is_moved_off_a_node_that_shuts_down_unless_it_has_local_disks() -> None:
     stopping = report(failed=[1], shutting_down=True)
-    step = only(decide(cloud(off(1, CLAIMED), node1=stopping, node2=stopping), ACTS))
+    step = only(decide(cloud(off(1, CLAIMED), node1=stopping, node2=stopping), ACT_POLICY))
     assert (step.action, step.target) == (Action.MOVE, NODES[2])
     assert "which is shutting down" in why_down(cloud(off(1, CLAIMED, datastore=100), node1=stopping))
 
@@ -197,7 +197,7 @@ def test_upgrade_starts_no_vm_that_was_off() -> None:
 def test_upgrade_restarts_the_vms_in_a_fencing_marker_of_the_previous_release() -> None:
     guests = vm(1, state=UNKNOWN), off(2, record(MONITOR)), off(3, record(RESUME, ONEADMIN))
     state = cloud(*guests, off(4, record(POWEROFF_HARD, USER)), off(5, record(MONITOR)))
-    found = decide(replace(state, marks={"node1": ON}, waiting={"node1": (1, 2, 3, 4)}), ACTS)
+    found = decide(replace(state, marks={"node1": ON}, waiting={"node1": (1, 2, 3, 4)}), ACT_POLICY)
     assert (found.steps[0].action, found.steps[0].waiting) == (Action.UPDATE_MARK, (1, 2, 3))
     assert [(step.action, step.guest) for step in found.steps[1:]] == list(
         zip((Action.CLAIM, Action.RESUME, Action.RESUME), guests, strict=True)

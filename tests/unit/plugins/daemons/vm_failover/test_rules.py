@@ -27,7 +27,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
     Guest,
 )
 
-from tests.support.ha_manager.states import ACTS, GIB, NODES, cloud, messages, only, report, steps
+from tests.support.ha_manager.states import ACT_POLICY, GIB, NODES, cloud, messages, only, report, steps
 
 GUESTS = [
     Guest(number, f"vm{number}", 1 + number % 3, RUNNING, GIB, 100, datastore=0, images=(f"one/{number}",))
@@ -44,12 +44,12 @@ DEAD = ClusterState(
 
 
 def test_unresponsive_node_is_fenced() -> None:
-    found = decide(DEAD, ACTS)
+    found = decide(DEAD, ACT_POLICY)
     assert (only(found).action, only(found).node.name) == (Action.FENCE, "node1")
 
 
 @pytest.mark.parametrize(
-    ("changes", "says"),
+    ("changes", "expected"),
     [
         ({"unresponsive": {"node1": 7.0}}, ""),
         ({"unresponsive": {}}, ""),
@@ -60,9 +60,9 @@ def test_unresponsive_node_is_fenced() -> None:
         ({"bmcs": frozenset()}, "nebula-vm-failover is-off node1"),
     ],
 )
-def test_node_is_not_fenced_if_its_failure_is_uncertain(changes: Mapping[str, object], says: str) -> None:
-    assert says in messages(replace(DEAD, **changes)), changes  # type: ignore[arg-type]
-    assert bool(messages(replace(DEAD, **changes))) == bool(says)  # type: ignore[arg-type]
+def test_node_is_not_fenced_if_its_failure_is_uncertain(changes: Mapping[str, object], expected: str) -> None:
+    assert expected in messages(replace(DEAD, **changes)), changes  # type: ignore[arg-type]
+    assert bool(messages(replace(DEAD, **changes))) == bool(expected)  # type: ignore[arg-type]
 
 
 def test_report_mode_only_logs_fencing() -> None:
@@ -72,7 +72,7 @@ def test_report_mode_only_logs_fencing() -> None:
 def test_no_vm_moves_before_fencing() -> None:
     """A VM in the state UNKNOWN may still run on its node."""
     lost = [replace(guest, state=UNKNOWN) for guest in GUESTS]
-    found = decide(replace(DEAD, guests=lost), ACTS)
+    found = decide(replace(DEAD, guests=lost), ACT_POLICY)
     assert only(found).action is Action.FENCE
 
 
@@ -84,11 +84,11 @@ def test_vms_that_cannot_move_are_reported_with_the_reason() -> None:
         Guest(4, "opted-in", 1, UNKNOWN, GIB, 100, user_template={FAILOVER_ATTRIBUTE: "yes"}),
     ]
     state = replace(DEAD, guests=guests, marks={"node1": OFF})
-    found = decide(state, replace(ACTS, default=False))
+    found = decide(state, replace(ACT_POLICY, default=False))
     assert (only(found).action, str(only(found).guest)) == (Action.MOVE, "opted-in (4)")
-    end = decide(replace(state, guests=guests[:3]), ACTS)
+    end = decide(replace(state, guests=guests[:3]), ACT_POLICY)
     assert only(end).action is Action.START
-    assert [sentence.split(": it ")[1][:20] for sentence in end.messages[:3]] == [
+    assert [message.split(": it ")[1][:20] for message in end.messages[:3]] == [
         "has failover disable",
         "has local disks on t",
         "needs 9216 MiB and 1",
@@ -103,7 +103,7 @@ def test_failed_vm_start_is_retried_until_the_timeout() -> None:
     state = replace(state, marks={"node1": ON})
     assert steps(state) == [(Action.RETRY, "web")]
     assert messages(replace(state, guests=[replace(failed, state=STARTS[0])])) == ""
-    end = decide(replace(state, clock=1000.0 + START_TIMEOUT_S), ACTS)
+    end = decide(replace(state, clock=1000.0 + START_TIMEOUT_S), ACT_POLICY)
     assert end.steps == ()
     assert end.down == ((failed, "did not start. Fix the cause, and run: onevm recover --retry 1"),)
     assert steps(replace(state, clock=1000.0 + START_TIMEOUT_S, reports={"node2": report()})) == [(Action.RESET, "web")]
@@ -112,18 +112,18 @@ def test_failed_vm_start_is_retried_until_the_timeout() -> None:
 def test_node_without_bmc_is_blocklisted() -> None:
     """A VM with disks outside Ceph stays, because the node may still write to them."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True)
-    first = decide(state, ACTS)
+    first = decide(state, ACT_POLICY)
     assert only(first).action is Action.BLOCKLIST
     guests = [
         Guest(1, "in", 1, UNKNOWN, GIB, 100, images=("one/1",)),
         Guest(2, "mixed", 1, UNKNOWN, GIB, 100, has_other_disks=True),
     ]
     state = replace(state, guests=guests, marks={"node1": BLOCKLISTED})
-    found = decide(state, ACTS)
+    found = decide(state, ACT_POLICY)
     assert (only(found).action, only(found).guest) == (Action.MOVE, guests[0])
     rest = messages(replace(state, guests=guests[1:]))
     assert "mixed (2) cannot fail over from node1: it has disks outside Ceph" in rest and "stays blocklisted" in rest
-    back = decide(replace(state, guests=guests[1:], unresponsive={}), ACTS)
+    back = decide(replace(state, guests=guests[1:], unresponsive={}), ACT_POLICY)
     assert (only(back).action, only(back).waiting, only(back).stay) == (Action.CLEAR, (), (2,))
 
 
@@ -140,9 +140,9 @@ def test_released_node_is_fenced_again_if_it_fails_again_or_never_boots() -> Non
     """A booting node is not fenced, and the list of waiting VMs survives."""
     state = replace(DEAD, marks={"node1": ON}, waiting={"node1": (5,)})
     assert messages(state) == ""
-    again = decide(replace(state, back=frozenset({"node1"})), ACTS)
+    again = decide(replace(state, back=frozenset({"node1"})), ACT_POLICY)
     assert only(again).action is Action.FENCE
-    end = decide(replace(state, marks={"node1": OFF}, guests=[]), ACTS)
+    end = decide(replace(state, marks={"node1": OFF}, guests=[]), ACT_POLICY)
     assert (only(end).action, only(end).waiting) == (Action.START, (5,))
     late = replace(state, unresponsive={"node1": 1000.0})
     assert "has not booted: check its console" in messages(replace(late, shared=frozenset()))
@@ -152,7 +152,7 @@ def test_released_node_is_fenced_again_if_it_fails_again_or_never_boots() -> Non
 def test_interrupted_blocklisting_is_finished_or_undone() -> None:
     """The leader may have died while it added the blocklist entries."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True, marks={"node1": BLOCKLISTING})
-    again, back = decide(state, ACTS), decide(replace(state, unresponsive={}), ACTS)
+    again, back = decide(state, ACT_POLICY), decide(replace(state, unresponsive={}), ACT_POLICY)
     assert (only(again).action, only(back).action) == (Action.BLOCKLIST, Action.UNBLOCK)
 
 
@@ -160,7 +160,7 @@ def test_paused_vm_on_working_node_is_resumed() -> None:
     """VMs are not resumed on an unresponsive node, or in report mode."""
     hangs = replace(GUESTS[0], state=UNKNOWN)
     state = ClusterState(NODES, [hangs, *GUESTS[1:]], hung=frozenset({0}))
-    found = decide(state, ACTS)
+    found = decide(state, ACT_POLICY)
     assert (only(found).action, only(found).guest) == (Action.UNPAUSE, hangs)
     assert "would be resumed" in messages(state, Policy())
     for other in (replace(state, hung=frozenset()), replace(state, unresponsive={"node1": 3.0})):
@@ -199,14 +199,14 @@ def test_unresponsive_or_blocklisted_node_is_not_a_failover_target() -> None:
         replace(FENCED, unresponsive={"node1": 20.0, "node2": 1.0}),
         replace(FENCED, marks={"node1": OFF, "node2": BLOCKLISTED}),
     ):
-        assert {step.target.name for step in decide(state, ACTS).steps if step.target} == {"node3"}
+        assert {step.target.name for step in decide(state, ACT_POLICY).steps if step.target} == {"node3"}
     # The VM waits for the only other node, if that node has merely missed a ping.
     assert steps(replace(FENCED, nodes=NODES[:2], unresponsive={"node1": 20.0, "node2": 1.0})) == []
 
 
 def test_no_vm_is_moved_off_a_fenced_node_that_responds_again() -> None:
     """The node was powered on by hand after it was fenced."""
-    step = only(decide(replace(FENCED, unresponsive={}), ACTS))
+    step = only(decide(replace(FENCED, unresponsive={}), ACT_POLICY))
     assert (step.action, step.waiting) == (Action.START, (0, 1, 2))
 
 

@@ -10,7 +10,18 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import deci
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import OFF, Action, ClusterState, Decision
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Guest, Node, Role, VmGroup
 
-from tests.support.ha_manager.states import ACTS, GIB, MANAGER, POWEROFF_HARD, cloud, off, record, report, silence, vm
+from tests.support.ha_manager.states import (
+    ACT_POLICY,
+    GIB,
+    MANAGER,
+    POWEROFF_HARD,
+    cloud,
+    make_unresponsive,
+    off,
+    record,
+    report,
+    vm,
+)
 from tests.support.pace import slowness
 
 HOSTS = [Node(number, f"node{number}", 0, True, 64 * GIB, 6400) for number in range(50)]
@@ -30,14 +41,14 @@ def build(guests: list[Guest], outcome: str) -> ClusterState:
 
 def decide_in_time(state: ClusterState) -> Decision:
     began = time.process_time()
-    found = decide(state, ACTS)
+    found = decide(state, ACT_POLICY)
     assert time.process_time() - began < slowness()
     return found
 
 
 def test_failover_in_a_large_cloud_is_decided_within_a_second() -> None:
     guests = [replace(guest, state=UNKNOWN) if guest.node == 1 else guest for guest in GUESTS]
-    found = decide_in_time(silence(build(guests, "running"), OFF))
+    found = decide_in_time(make_unresponsive(build(guests, "running"), OFF))
     assert [step.action for step in found.steps] == [Action.MOVE] * 40
 
 

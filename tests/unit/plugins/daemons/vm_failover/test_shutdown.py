@@ -26,13 +26,13 @@ BACKUP = 69
 
 
 class Zone:
-    """VMs on node1, which works, and node2, which is dead. A guest needs 2 s to shut down, unless it is `deaf`."""
+    """VMs on node1, which works, and node2, which is dead. A guest needs 2 s to shut down, unless in `ignores_acpi`."""
 
     def __init__(self, config: Config) -> None:
         self.config = config
         self.now, self.outage, self.pause = 0.0, range(0), ""
         self.guests: dict[int, Guest] = {}
-        self.deaf: set[int] = set()
+        self.ignores_acpi: set[int] = set()
         self.stopped_inside: set[int] = set()
         self.armed_until = 0.0
         self.ends: dict[int, float] = {}
@@ -66,7 +66,7 @@ class Zone:
             assert not self.guests[number].lock
             self.actions.append((number, action, user, self.now))
             self.change(number, state=SHUTDOWN_POWEROFF, history=(HistoryRecord(0, 1, user=user),))
-            if action == "poweroff-hard" or number not in self.deaf:
+            if action == "poweroff-hard" or number not in self.ignores_acpi:
                 self.ends[number] = self.now + 2
         return f"<ZONE><TEMPLATE><NEBULA_HA_PAUSED>{self.pause}</NEBULA_HA_PAUSED></TEMPLATE></ZONE>"
 
@@ -123,7 +123,7 @@ def test_shutdown_stops_vms_by_priority_as_the_managers_user_and_is_idempotent(z
 def test_guest_that_ignores_shutdown_is_powered_off_hard_without_blocking_others(zone: Zone) -> None:
     zone.add(1)
     zone.add(2, priority=1)
-    zone.deaf = {1}
+    zone.ignores_acpi = {1}
     assert zone.run(commands.shut_down, 100) == 0
     assert zone.actions[1:] == [(2, "poweroff", MANAGER, 50), (1, "poweroff-hard", MANAGER, 100)]
     assert [command for command in zone.over_ssh if "virsh" in command] == [f"{ssh.VIRSH} shutdown one-1"]

@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import StorageLease, reset_within
 
-from tests.support.ha_manager.watchdog_world import FRONTENDS, NODE, SILENCE_S, World
+from tests.support.ha_manager.watchdog_world import FRONTENDS, NODE, UNRESPONSIVE_S, World
 
 SEEDS = range(40)
 
@@ -47,7 +47,7 @@ def test_watchdog_resets_an_isolated_node_before_it_counts_as_fenced(world, node
     world.cut, world.node_storage, began = set(FRONTENDS), node_storage, world.now
     world.run(70)
     assert len(world.resets) == 1
-    assert world.resets[0] < world.fenced[0] <= began + SILENCE_S + reset_within(10) + 4
+    assert world.resets[0] < world.fenced[0] <= began + UNRESPONSIVE_S + reset_within(10) + 4
 
 
 def test_fenced_node_returns_with_a_new_lease(world):
@@ -100,7 +100,7 @@ def test_vm_started_during_a_brief_reconnection_extends_the_wait_for_the_watchdo
     world.run(38)
     world.cut = set()
     world.leader.converse()
-    world.has_vms, world.cut, world.leader.contact = True, set(FRONTENDS), world.now - SILENCE_S
+    world.has_vms, world.cut, world.leader.contact = True, set(FRONTENDS), world.now - UNRESPONSIVE_S
     world.run(40)
     assert world.resets[0] < world.fenced[0]
 
@@ -230,43 +230,43 @@ def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults(tmp
     fenced = 0
     for seed in SEEDS:
         print(f"seed {seed}")
-        world, dice = World(tmp_path / str(seed), monkeypatch), random.Random(seed)
-        world.shuffle = dice.shuffle
+        world, rng = World(tmp_path / str(seed), monkeypatch), random.Random(seed)
+        world.shuffle = rng.shuffle
         for _event in range(80):
-            inject_any_fault(world, dice)
-            world.run(dice.choice((0, 1, 1, 2, 3, 5, 10, 30)))
+            inject_any_fault(world, rng)
+            world.run(rng.choice((0, 1, 1, 2, 3, 5, 10, 30)))
         fenced += bool(world.fenced)
     assert fenced > len(SEEDS) / 2
 
 
-def inject_any_fault(world, dice):
+def inject_any_fault(world, rng):
     settings = {
-        "cut": dice.choice((set(), set(FRONTENDS), {world.leader.name})),
-        "storage": dice.random() < 0.8,
-        "node_storage": dice.random() < 0.7,
-        "paused": dice.random() < 0.1,
-        "loses_responses": dice.random() < 0.1,
+        "cut": rng.choice((set(), set(FRONTENDS), {world.leader.name})),
+        "storage": rng.random() < 0.8,
+        "node_storage": rng.random() < 0.7,
+        "paused": rng.random() < 0.1,
+        "loses_responses": rng.random() < 0.1,
         "has_vms": False,
     }
-    name = dice.choice(["cut", "cut", *settings])
+    name = rng.choice(["cut", "cut", *settings])
     events = (
         *[lambda: setattr(world, name, settings[name])] * 6,
         *[lambda: start_vm(world), lambda: start_agent(world)] * 3,
-        lambda: world.elect(dice.choice(FRONTENDS), deposed=dice.random() < 0.5),
-        lambda: world.kill_agent(dice.choice((1, 3, 9, 30))),
-        lambda: world.set_managers(dice.random() < 0.8),
-        lambda: world.lose_power(dice.choice((1, 15, 60))),
+        lambda: world.elect(rng.choice(FRONTENDS), deposed=rng.random() < 0.5),
+        lambda: world.kill_agent(rng.choice((1, 3, 9, 30))),
+        lambda: world.set_managers(rng.random() < 0.8),
+        lambda: world.lose_power(rng.choice((1, 15, 60))),
         world.leader.restart,
         world.stop_agent,
     )
-    dice.choice(events)()
+    rng.choice(events)()
 
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_healthy_node_is_never_reset(world, seed):
     """The front-ends and the storage fail in turn. Meanwhile leaders change, HA is paused and services restart."""
-    dice = random.Random(seed)
-    world.shuffle = dice.shuffle
+    rng = random.Random(seed)
+    world.shuffle = rng.shuffle
 
     def restart_manager():
         world.leader.restart()
@@ -274,26 +274,26 @@ def test_healthy_node_is_never_reset(world, seed):
     def change_leader():
         running = world.managers
         world.set_managers(False)
-        world.run(dice.randrange(16))
-        world.elect(dice.choice(FRONTENDS), deposed=dice.random() < 0.5)
+        world.run(rng.randrange(16))
+        world.elect(rng.choice(FRONTENDS), deposed=rng.random() < 0.5)
         world.set_managers(running)
 
     events = (
         change_leader,
-        lambda: world.kill_agent(dice.randrange(1, 5)),
+        lambda: world.kill_agent(rng.randrange(1, 5)),
         lambda: start_agent(world),
         lambda: start_agent(world),
-        lambda: setattr(world, "paused", dice.random() < 0.3),
+        lambda: setattr(world, "paused", rng.random() < 0.3),
         restart_manager,
         world.stop_agent,
     )
     for _outage in range(3):
-        lost = dice.choice(("managers", "storage"))
+        lost = rng.choice(("managers", "storage"))
         world.set_managers(lost != "managers")
         world.storage = lost != "storage"
         for _event in range(6):
-            dice.choice(events)()
-            world.run(dice.choice((8, 10, 40)))
+            rng.choice(events)()
+            world.run(rng.choice((8, 10, 40)))
         world.set_managers(True)
         world.storage = True
         world.run(10)

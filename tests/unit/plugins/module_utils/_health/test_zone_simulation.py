@@ -33,7 +33,7 @@ def test_health_evaluation_matches_the_oracle(score: Score) -> None:
 
 @pytest.mark.parametrize("code", CODES)
 def test_every_problem_code_is_exercised_and_detected(score: Score, code: str) -> None:
-    assert score.had_to[code] >= EACH
+    assert score.expected[code] >= EACH
     assert (score.recall(code), score.precision(code)) == (1.0, 1.0)
 
 
@@ -42,7 +42,7 @@ def test_simulated_zones_cover_all_health_states(score: Score) -> None:
         assert score.states[state] >= score.zones / 20
     # Undecidable cases must remain rare.
     assert score.states["undecidable"] <= score.zones / 50
-    assert all(score.undecided[code] < score.had_to[code] for code in CODES)
+    assert all(score.undecided[code] < score.expected[code] for code in CODES)
 
 
 def test_seed_determines_the_world() -> None:
