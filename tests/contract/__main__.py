@@ -21,8 +21,8 @@ from . import http_situations, listed
 from .driver import REAL, STANDIN, DriverError, Machine, Timers, copy_packages, each, machines
 from .masks import ADDRESSES, HEADERS, IDENTIFIERS, MASKS, REPEATED
 from .node import NAME, UNREACHABLE, Node
-from .plan import SITUATIONS, Runner, SituationError
 from .recording import Recording, load
+from .situations import SITUATIONS, Runner, SituationError
 
 INVENTORY = Path(__file__).parent / "inventory"
 COMMON = ("opennebula-common-onecfg", "opennebula-common")

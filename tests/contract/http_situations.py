@@ -21,7 +21,7 @@ from lab.hosts import access
 
 from .driver import DriverError, Machine, each
 from .http_exchanges import BODIES, LISTED, Exchange, Names, Reply, compare, load, reason, replay
-from .plan import SituationError
+from .situations import SituationError
 
 SUNSTONE, FLOW, GATE, MEMCACHED = 9869, 2474, 5030, 11211
 PACKAGES = ("opennebula-sunstone", "opennebula-flow", "opennebula-gate")

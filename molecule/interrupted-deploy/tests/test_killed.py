@@ -11,7 +11,7 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.client.evaluation import judge_ledger
-from tests.support.interrupt.moments import JOIN, Trial, few, many
+from tests.support.interrupt.kill_points import JOIN, Trial, few, many
 from tests.support.interrupt.trial import Outcome, Stage, conduct
 from tests.support.zone import database
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from lab.hosts.plan import Lab
-from tests.support.interrupt.moments import few
+from tests.support.interrupt.kill_points import few
 from tests.support.interrupt.trial import SITE, interrupt
 
 # With this seed, a host loses power while the database is copied to it.

@@ -2,7 +2,7 @@
 
 from tests.support.client import trial
 from tests.support.client.evaluation import judge_patience, turns
-from tests.support.client.held import held
+from tests.support.client.open_connections import held
 from tests.support.client.web import find_start_page
 from tests.support.faults.site import Site
 from tests.support.members.steps import PATIENCE

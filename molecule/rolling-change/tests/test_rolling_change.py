@@ -17,7 +17,7 @@ from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import publish_folder
 from tests.support.client.evaluation import judge_ledger
-from tests.support.client.held import held
+from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler
 import pytest
 
 from tests.support.client.load import Load, load
-from tests.support.client.served import served
+from tests.support.client.local_server import served
 from tests.support.pace import TIMEOUT_S, wait_until
 
 

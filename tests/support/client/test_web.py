@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.client.calls import Call, Outcome
 from tests.support.client.evaluation import Fault, Sessions, judge_sessions, turns
-from tests.support.client.served import served
+from tests.support.client.local_server import served
 from tests.support.client.web import Browser
 from tests.support.pace import TIMEOUT_S
 

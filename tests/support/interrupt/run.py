@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from tests.support.drift.play import ROOT
 from tests.support.interrupt import processes
-from tests.support.interrupt.moments import KillPoint
+from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.processes import MARK, Process
 from tests.support.interrupt.progress import due, read
 

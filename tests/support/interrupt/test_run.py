@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from tests.support.interrupt import processes
-from tests.support.interrupt.moments import KillPoint
+from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.processes import Process, find_descendants
 from tests.support.interrupt.run import kill
 

@@ -13,7 +13,7 @@ from lab.hosts import machines, snapshots
 from lab.hosts.plan import Lab
 from tests.support.client.calls import Call
 from tests.support.drift.play import Run, run
-from tests.support.interrupt.moments import DEPLOYMENT, JOIN, KillPoint, Trial
+from tests.support.interrupt.kill_points import DEPLOYMENT, JOIN, KillPoint, Trial
 from tests.support.interrupt.progress import Step, read, steps
 from tests.support.interrupt.run import LONGEST, Killed, kill, progress_environment
 from tests.support.interrupt.writer import Writer

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from lab.standin.tests.zone import Database
+from tests.unit.plugins.daemons.health_agent.components import Log, RunningServer
 
 
 @pytest.fixture(scope="session")
@@ -25,3 +26,15 @@ def databases(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Databas
 def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Create a temporary directory whose name is also valid as a database name."""
     return tmp_path_factory.mktemp("agents")
+
+
+@pytest.fixture(scope="module")
+def http() -> RunningServer:
+    return RunningServer()
+
+
+@pytest.fixture
+def log(databases: list[Database], directory: Path) -> Iterator[Log]:
+    found = Log(databases[0], f"log_{directory.name}")
+    yield found
+    found.close()

@@ -25,7 +25,7 @@ import pymysql
 from lab.standin.tests.zone import Database
 from tests.support.ports import free_port
 from tests.support.programs import installed
-from tests.unit.plugins.daemons.health_agent.watch import MIN_SAMPLES
+from tests.unit.plugins.daemons.health_agent.response_times import MIN_SAMPLES
 
 ROOT = Path(__file__).resolve().parents[5]
 AGENT = installed("health_agent", "cli").parent
@@ -292,7 +292,7 @@ class ResponseTimer:
         command = [
             sys.executable,
             "-m",
-            "tests.unit.plugins.daemons.health_agent.watch",
+            "tests.unit.plugins.daemons.health_agent.response_times",
             str(self._agent.port),
             str(self._agent.process.pid),
         ]

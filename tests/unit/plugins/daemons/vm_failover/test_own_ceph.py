@@ -23,10 +23,10 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool impor
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import RUNNING
 from tests.support.ha_manager.states import ACT_POLICY, cloud, make_unresponsive, only, steps, vm
-from tests.unit.plugins.daemons.vm_failover import test_ceph_fencing
-from tests.unit.plugins.daemons.vm_failover.test_ceph_fencing import NODE0, VIP, fail_node0, link
+from tests.unit.plugins.daemons.vm_failover import test_ceph
+from tests.unit.plugins.daemons.vm_failover.test_ceph import NODE0, VIP, fail_node0, link
 
-site, ceph_hosts = simulated_site.site, test_ceph_fencing.ceph_hosts
+site, ceph_hosts = simulated_site.site, test_ceph.ceph_hosts
 RBD = "<TM_MAD>ceph</TM_MAD><TYPE>RBD</TYPE><SOURCE>one/one-4</SOURCE>"
 SWAP, FILE = "<TM_MAD>shared</TM_MAD><TYPE>swap</TYPE>", "<TM_MAD>shared</TM_MAD><TYPE>FILE</TYPE>"
 

@@ -1,231 +1,210 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The HA manager restarts crashed VMs, and no others, through leader changes and outdated observations."""
+"""Restarting VMs on nodes that respond: crashes, stops, limits, cold starts and upgrades."""
 
 from __future__ import annotations
 
-from collections import Counter
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, service, vms
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import RaftStatus, ServerState
-
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import (
-    ADA,
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import (
     BOOT_POWEROFF,
+    FAILOVER_ATTRIBUTE,
+    MOVE_FAILED,
+    SHUTDOWN_POWEROFF,
+    STABLE_S,
+)
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ON, Action, ClusterState, Policy
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Guest, HistoryRecord
+
+from tests.support.ha_manager.states import (
+    ACT_POLICY,
     MANAGER,
-    POWEROFF,
+    MIGRATE,
+    MONITOR,
+    NODES,
+    ONEADMIN,
     POWEROFF_HARD,
     RESUME,
-    RUNNING,
-    SHUTDOWN_POWEROFF,
+    USER,
+    cloud,
+    messages,
+    off,
+    only,
+    record,
+    report,
+    steps,
+    vm,
+    why_down,
 )
 
-site = simulated_site.site
-CLAIM, START = ("poweroff-hard", 7, MANAGER), ("resume", 7, MANAGER)
+CLAIMED = record(POWEROFF_HARD, MANAGER)
+# oned records a resume under the VM's owner.
+RESUMED = record(RESUME, USER, ran=2, ago=100)
+CRASHED = cloud(vm(), node1=report(failed=[1]))
 
 
-def test_crashed_vm_is_powered_off_and_resumed_under_the_managers_account(site):
-    site.poll()
-    assert not site.cloud.has_account
-    site.cloud.gone[7] = "failed"
-    site.poll(2, interval=1)
-    assert (site.cloud.commands, site.cloud.guests[7]) == ([CLAIM, START], (RUNNING, 0))
-    site.poll()
-    assert (site.cloud.commands, site.bmc_log) == ([CLAIM, START], [])
+def crashes(count: int, node: int = 1, ago: int = 100) -> list[HistoryRecord]:
+    return [record(POWEROFF_HARD, MANAGER, node, ran=20, ago=ago)] * count
 
 
-def test_report_mode_only_logs_a_crash(site, capsys):
-    site.restart(policy=Policy())
-    site.cloud.gone[7] = "failed"
-    site.poll()
-    assert (site.cloud.changes, capsys.readouterr().err.count("vm7 (7) is not restarted")) == ([], 1)
+def test_crashed_vm_is_powered_off_by_the_manager_and_then_resumed() -> None:
+    assert steps(CRASHED) == [(Action.CLAIM, "vm1")]
+    assert why_down(replace(CRASHED, guests=[vm(1, CLAIMED, state=SHUTDOWN_POWEROFF)])) == "is being restarted"
+    assert steps(replace(CRASHED, guests=[off(1, CLAIMED)])) == [(Action.RESUME, "vm1")]
 
 
-def test_a_stale_report_never_powers_off_a_vm_that_has_just_started(site):
-    site.cloud.power_off(7, POWEROFF_HARD, ADA)
-    site.poll(2)
-    site.stale["node0"] = site.report("node0")
-    site.cloud.begin(7, RUNNING, 0, RESUME, ADA)
-    site.poll()
-    assert (site.cloud.commands, site.cloud.guests[7]) == ([], (RUNNING, 0))
+def test_vm_is_resumed_if_opennebula_noticed_its_crash_first() -> None:
+    assert steps(replace(CRASHED, guests=[off(1, record(MONITOR))])) == [(Action.RESUME, "vm1")]
 
 
-def test_vm_that_a_user_restarts_during_the_crash_check_is_not_powered_off(site, monkeypatch):
-    def query(_self, name):
-        report = site.report(name)
-        site.cloud.power_off(7, POWEROFF_HARD, ADA)
-        site.cloud.begin(7, RUNNING, 0, RESUME, ADA)
-        return report
-
-    site.poll(2)
-    monkeypatch.setattr(Agents, "query", query)
-    site.cloud.gone[7] = "failed"
-    site.poll(4)
-    assert (site.cloud.commands, len(site.cloud.history(7))) == ([], 2)
+def test_outdated_or_missing_report_restarts_nothing() -> None:
+    assert steps(replace(CRASHED, unverified=frozenset({1}))) == []
+    assert steps(cloud(vm(), node1=report(failed=[1], settled=False))) == []
+    assert why_down(cloud(off(1, CLAIMED), node1=None)) == "waits for the agent on node1"
 
 
-@pytest.mark.parametrize("report", [None, Report(settled=False), Report(stopped=frozenset({7}))])
-def test_crashed_vm_is_powered_off_only_after_a_fresh_agent_report(site, monkeypatch, report):
-    monkeypatch.setattr(Agents, "query", lambda _self, _name: report)
-    site.cloud.gone[7] = "failed"
-    site.poll(4)
-    assert site.cloud.commands == []
+def test_vm_that_may_run_elsewhere_is_not_restarted() -> None:
+    assert "copy that runs on node2" in why_down(cloud(vm(), node1=report(failed=[1]), node2=report(running=[1])))
+    assert "may be running on node2" in why_down(cloud(vm(), node2=None))
+    assert steps(cloud(vm(), node1=report(failed=[1]), node2=None)) == [(Action.CLAIM, "vm1")]
 
 
-@pytest.mark.parametrize("noticed", [False, True])
-def test_vm_shut_down_by_its_guest_stays_off_after_a_failover(site, noticed):
-    site.poll(2)
-    site.cloud.gone[7] = "stopped"
-    if noticed:
-        site.cloud.power_off(7)
-    site.poll(3)
-    assert site.cloud.commands == ([] if noticed else [("poweroff-hard", 7, 0)])
-    site.restart()
-    site.fail_node0()
-    site.poll()
-    assert site.cloud.guests[7] == (POWEROFF, 1)
+def test_guest_shutdown_is_recorded_and_the_vm_is_not_restarted() -> None:
+    state = cloud(vm(), node1=report(stopped=[1]))
+    assert steps(state) == [(Action.RECORD_STOP, "vm1")]
+    for last in (record(MONITOR), record(POWEROFF_HARD, ONEADMIN)):
+        assert why_down(replace(state, guests=[off(1, last)])) == ""
 
 
-@pytest.mark.parametrize("resumed", [False, True])
-def test_guest_shutdown_in_a_failed_nodes_last_report_applies_until_the_vm_is_resumed(site, resumed):
-    site.poll(2)
-    site.cloud.gone[7], site.cloud.rejecting = "stopped", {7}
-    site.poll(1)
-    site.cloud.rejecting = set()
-    if resumed:
-        site.cloud.begin(7, RUNNING, 0, RESUME, ADA)
-    site.fail_node0()
-    site.poll()
-    assert (site.cloud.guests[7] == (RUNNING, 1)) is resumed
+def test_guest_shutdown_cancels_a_pending_restart() -> None:
+    state = cloud(off(1, record(MONITOR)), node1=report(stopped=[1]))
+    state = replace(state, marks={"node1": ON}, waiting={"node1": (1,)}, unverified=frozenset({1}))
+    assert steps(state) == [(Action.DELETE_MARK, "node1")]
 
 
-def test_new_leader_resumes_a_crashed_vm_that_its_predecessor_powered_off(site):
-    site.cloud.gone[7] = "failed"
-    site.until(lambda: site.cloud.commands)
-    site.restart()
-    site.poll(3)
-    assert (site.cloud.commands, site.cloud.calls.count("user.allocate")) == ([CLAIM, START], 1)
+@pytest.mark.parametrize("user", [USER, ONEADMIN])
+def test_vm_stopped_by_a_user_stays_off_although_the_agent_reports_a_failure(user: int) -> None:
+    assert why_down(replace(CRASHED, guests=[off(1, CLAIMED, record(POWEROFF_HARD, user))])) == ""
 
 
-@pytest.mark.parametrize("noticed", [False, True])
-def test_new_leader_retries_a_failed_resume(site, noticed):
-    site.cloud.gone[7], site.cloud.resumes_to = "failed", POWEROFF
-    if noticed:
-        site.cloud.power_off(7)
-    site.until(lambda: START in site.cloud.commands)
-    site.cloud.resumes_to = RUNNING
-    site.restart()
-    site.poll(3)
-    assert (site.cloud.commands.count(START), site.cloud.guests[7]) == (2, (RUNNING, 0))
+@pytest.mark.parametrize(("count", "delay"), [(1, 10), (2, 30)])
+def test_restart_delay_grows_with_repeated_crashes(count: int, delay: int) -> None:
+    assert f"after {delay} s" in why_down(cloud(off(1, CLAIMED, *crashes(count, ago=delay - 1))))
+    assert steps(cloud(off(1, CLAIMED, *crashes(count, ago=delay)))) == [(Action.RESUME, "vm1")]
 
 
-def interrupt(site, state, user=MANAGER):
-    """Begin an operation that never ends, and check that only a new term makes the manager repeat it."""
-    site.cloud.has_account = True
-    site.poll(2)
-    site.cloud.power_off(7, POWEROFF_HARD, user)
-    site.cloud.guests[7] = state, 0
-    if state == BOOT_POWEROFF:
-        site.cloud.begin(7, state, 0, RESUME, ADA)
-    site.poll(5)
-    site.config.leads.write_text("2")
-    site.poll(10, interval=1)
-    assert site.cloud.commands == []
+@pytest.mark.parametrize(("behind", "expected"), [(2, []), (3600, [(Action.RESUME, "vm1")])])
+def test_backoff_tolerates_skew_and_does_not_wait_for_a_clock_that_was_set_back(behind, expected) -> None:
+    assert steps(cloud(off(1, CLAIMED, *crashes(1, ago=-behind)))) == expected
 
 
-@pytest.mark.parametrize(("state", "then"), [(BOOT_POWEROFF, []), (SHUTDOWN_POWEROFF, [START])])
-def test_a_new_leader_retries_an_interrupted_operation(site, state, then):
-    interrupt(site, state)
-    site.poll(4)
-    assert (site.cloud.commands, site.cloud.guests[7]) == ([("retry", 7, 0), *then], (RUNNING, 0))
+def test_vm_that_keeps_failing_is_tried_on_another_node_and_then_given_up() -> None:
+    history = [CLAIMED, *crashes(3)]
+    step = only(decide(cloud(off(1, *history)), ACT_POLICY))
+    assert (step.action, step.target) == (Action.MOVE, NODES[1])
+    history.append(record(MIGRATE, MANAGER, 2, ran=0))
+    assert steps(cloud(off(1, *history))) == steps(cloud(off(1, *history, *crashes(2, 2)))) == [(Action.RESUME, "vm1")]
+    assert "failed 6 times in a row" in why_down(cloud(off(1, *history, *crashes(3, 2))))
 
 
-def test_an_interrupted_start_that_then_fails_is_retried_soon(site):
-    interrupt(site, BOOT_POWEROFF)
-    site.cloud.locked = 2
-    site.poll(4)
-    assert (site.cloud.commands, site.cloud.guests[7]) == ([("retry", 7, 0)] * 2, (RUNNING, 0))
+def test_vm_with_local_disks_is_not_moved_after_its_restart_limit() -> None:
+    assert "failed 3 times in a row" in why_down(cloud(off(1, CLAIMED, *crashes(3), datastore=100)))
 
 
-def test_manager_does_not_retry_a_users_interrupted_operation(site):
-    interrupt(site, BOOT_POWEROFF, ADA)
-    site.poll()
-    assert site.cloud.commands == []
+def test_stable_run_or_user_stop_resets_the_restart_count() -> None:
+    for since in ([record(POWEROFF_HARD, MANAGER, ran=STABLE_S)], [record(POWEROFF_HARD, USER), *crashes(1, ago=0)]):
+        assert steps(cloud(off(1, CLAIMED, *crashes(5), *since))) == [(Action.RESUME, "vm1")]
 
 
-def test_manager_recovers_once_it_reads_the_new_oneadmin_password(site, capsys):
-    site.poll(2)
-    site.cloud.sessions, site.cloud.gone[7] = {"oneadmin:new"}, "failed"
-    site.poll(3)
-    assert (site.cloud.commands, capsys.readouterr().err.count("Cannot query the zone")) == ([], 1)
-    site.session = "oneadmin:new"
-    site.poll(3)
-    assert site.cloud.commands == [CLAIM, START]
+def test_only_the_managers_own_interrupted_start_is_retried() -> None:
+    retry = [(Action.RETRY, "vm1")]
+    for before, expected in ((CLAIMED, retry), (record(MONITOR), retry), (record(POWEROFF_HARD, USER), [])):
+        state = replace(CRASHED, guests=[vm(1, before, RESUMED, state=BOOT_POWEROFF)])
+        assert steps(state) == []
+        assert steps(replace(state, interrupted=frozenset({1}))) == expected
 
 
-def test_a_rejected_login_is_not_mistaken_for_a_deleted_vm(site):
-    with pytest.raises(CallError):
-        vms.read(Client(site.cloud.url, "oneadmin:old", 10), 7)
+@pytest.mark.parametrize("crash", [CLAIMED, record(MONITOR)])
+def test_failed_resumes_count_as_restarts_although_recorded_under_the_vms_owner(crash: HistoryRecord) -> None:
+    assert steps(replace(CRASHED, guests=[off(1, crash, RESUMED)])) == [(Action.RESUME, "vm1")]
+    assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
 
 
-def test_manager_replaces_its_revoked_login_token(site):
-    site.cloud.gone[7] = "failed"
-    site.until(lambda: site.cloud.commands)
-    site.cloud.sessions = {site.session}
-    site.poll(5, interval=1)
-    assert site.cloud.commands == [CLAIM, START]
+def test_failed_resume_of_a_waiting_vm_does_not_keep_the_fencing_marker() -> None:
+    state = replace(CRASHED, guests=[off(1, record(MONITOR), RESUMED)], marks={"node1": ON}, waiting={"node1": (1,)})
+    assert steps(state) == [(Action.DELETE_MARK, "node1"), (Action.RESUME, "vm1")]
 
 
-def test_idle_manager_makes_few_api_calls(site):
-    site.poll()
-    site.cloud.calls.clear()
-    site.poll(60, interval=1)
-    calls = Counter(site.cloud.calls)
-    assert calls["hostpool.info"] == calls["zone.info"] == 60 / service.IDLE_S
-    assert (calls["vmpool.infoextended"], calls["vm.info"], site.cloud.changes) == (1, 0, [])
-    assert calls.total() <= 16
+def test_failed_resume_starts_nothing_after_a_stop_or_an_update_or_in_report_mode() -> None:
+    assert why_down(replace(CRASHED, guests=[off(1, record(POWEROFF_HARD, USER), RESUMED)])) == ""
+    assert why_down(cloud(off(1, record(MONITOR), RESUMED))) == ""
+    for guest in (off(1, record(MONITOR), RESUMED), vm(1, record(MONITOR), RESUMED, state=BOOT_POWEROFF)):
+        assert steps(replace(CRASHED, guests=[guest], interrupted=frozenset({1})), Policy()) == []
 
 
-def test_rejected_vm_start_is_reported_until_the_vm_runs(site):
-    """oned rejects the start, as it does when the owner's quota is used up."""
-    site.cloud.power_off(7)
-    site.cloud.gone[7], site.cloud.rejecting = "failed", {7}
-    site.poll(4)
-    assert "vm7 (7) cannot be restarted: Not possible" in site.waits
-    site.cloud.rejecting = set()
-    site.poll(4)
-    assert site.waits == ""
+def test_failed_vm_move_is_retried_after_a_delay_even_past_the_start_timeout() -> None:
+    state = cloud(vm(1, CLAIMED, record(MIGRATE, MANAGER, 2, ran=0, ago=500), state=MOVE_FAILED[0]))
+    assert "did not move" in why_down(replace(state, unchanged={1: 10.0}))
+    assert steps(replace(state, unchanged={1: 60.0})) == [(Action.RETRY, "vm1")]
 
 
-@pytest.mark.parametrize(("followers", "needed"), [({"fe2", "fe3"}, set()), ({"fe2"}, {"fe1", "fe2"})])
-def test_front_ends_needed_for_quorum_are_identified(site, monkeypatch, followers, needed):
-    def raft_status(client):
-        follows = any(f"//{name}:" in client.endpoint for name in followers)
-        return RaftStatus(0, ServerState.FOLLOWER if follows else ServerState.CANDIDATE, 1, 0, 0, 0, 0, 0)
-
-    monkeypatch.setattr(Client, "raft_status", raft_status)
-    config = replace(site.config, name="fe1", frontends={"fe2": "fe2", "fe3": "fe3"})
-    assert leader.find_indispensable(config, Client(site.cloud.url, site.session, 1)) == needed
+def test_cold_start_waits_for_storage_and_ignores_the_fencing_limit() -> None:
+    guests = [off(node.id, record(MONITOR, node=node.id)) for node in NODES]
+    late = cloud(*guests, **{node.name: report(-900.0, failed=[node.id]) for node in NODES})
+    assert messages(late).count("has not mounted the shared storage") == 3
+    mounted = cloud(*guests, **{node.name: report(1.0, failed=[node.id]) for node in NODES})
+    assert steps(mounted) == [(Action.RESUME, guest.name) for guest in guests]
 
 
-def test_vm_is_moved_off_a_node_that_shuts_down_without_waiting_for_the_driver(site, monkeypatch):
-    """The node has stopped sshd, so the driver never completes the poweroff."""
-    report, power_off = site.report, site.cloud.power_off
+def test_higher_priority_vm_starts_first_but_delays_others_only_until_a_timeout() -> None:
+    low, high = off(1, CLAIMED), off(2, CLAIMED, priority=5)
+    state = replace(cloud(low, high), unchanged={1: 1.0})
+    assert steps(state) == [(Action.RESUME, "vm2")]
+    booting = replace(state, guests=[low, vm(2, CLAIMED, RESUMED, state=BOOT_POWEROFF, priority=5)])
+    assert "waits for VMs of a higher priority" in why_down(booting)
+    assert steps(replace(booting, unchanged={1: 120.0})) == [(Action.RESUME, "vm1")]
 
-    def hang(number, *record):
-        power_off(number, *record)
-        site.cloud.guests[number] = SHUTDOWN_POWEROFF, 0
 
-    monkeypatch.setattr(site, "report", lambda name: replace(report(name), shutting_down=name == "node0"))
-    monkeypatch.setattr(site.manager._agents, "query", site.report)
-    monkeypatch.setattr(site.cloud, "power_off", hang)
-    site.poll()
-    site.cloud.gone[7] = "failed"
-    site.poll(4, interval=1)
-    assert (site.cloud.guests[7], site.bmc_log) == ((RUNNING, 1), [])
+def test_cold_start_briefly_waits_for_a_higher_priority_vm_on_a_slower_node() -> None:
+    guests = off(1, CLAIMED), off(2, record(POWEROFF_HARD, MANAGER, 2), priority=5)
+    assert steps(cloud(*guests, node1=report(10.0), node2=report(-10.0))) == []
+    assert steps(cloud(*guests, node1=report(60.0), node2=report(-10.0))) == [(Action.RESUME, "vm1")]
+
+
+def test_vm_is_moved_off_a_node_that_shuts_down_unless_it_has_local_disks() -> None:
+    stopping = report(failed=[1], shutting_down=True)
+    step = only(decide(cloud(off(1, CLAIMED), node1=stopping, node2=stopping), ACT_POLICY))
+    assert (step.action, step.target) == (Action.MOVE, NODES[2])
+    assert "which is shutting down" in why_down(cloud(off(1, CLAIMED, datastore=100), node1=stopping))
+
+
+@pytest.mark.parametrize("guest", [vm(), off(1, record(MONITOR))])
+def test_pause_report_mode_and_opt_out_restart_nothing(guest: Guest) -> None:
+    state = replace(CRASHED, guests=[guest])
+    assert "HA is paused" in why_down(replace(state, paused=True))
+    assert "vm_failover_mode is report" in why_down(state, Policy())
+    unprotected = replace(guest, user_template={FAILOVER_ATTRIBUTE: "NO"})
+    assert "failover is disabled" in why_down(replace(state, guests=[unprotected]))
+
+
+def test_upgrade_starts_no_vm_that_was_off() -> None:
+    """A new agent knows no outcome of earlier runs, and the manager's account may not exist yet."""
+    state = cloud(off(1, record(MONITOR)), off(2, record(POWEROFF_HARD, ONEADMIN)), off(3, record()))
+    assert why_down(state) == why_down(replace(state, account=ClusterState((), ()).account)) == ""
+
+
+def test_upgrade_restarts_the_vms_in_a_fencing_marker_of_the_previous_release() -> None:
+    guests = vm(1, state=UNKNOWN), off(2, record(MONITOR)), off(3, record(RESUME, ONEADMIN))
+    state = cloud(*guests, off(4, record(POWEROFF_HARD, USER)), off(5, record(MONITOR)))
+    found = decide(replace(state, marks={"node1": ON}, waiting={"node1": (1, 2, 3, 4)}), ACT_POLICY)
+    assert (found.steps[0].action, found.steps[0].waiting) == (Action.UPDATE_MARK, (1, 2, 3))
+    assert [(step.action, step.guest) for step in found.steps[1:]] == list(
+        zip((Action.CLAIM, Action.RESUME, Action.RESUME), guests, strict=True)
+    )
+
+
+def test_opted_out_vm_is_resumed_after_two_consecutive_cloud_shutdowns():
+    """Both shutdowns ended with a hard poweroff, so the history looks like that of two crashes."""
+    history = record(POWEROFF_HARD, MANAGER, ago=400), record(POWEROFF_HARD, MANAGER, ran=120, ago=100)
+    assert steps(cloud(off(1, *history, user_template={FAILOVER_ATTRIBUTE: "NO"}))) == [(Action.RESUME, "vm1")]

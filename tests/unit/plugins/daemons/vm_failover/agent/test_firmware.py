@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import firmware
 
-HOOK = Path(__file__).parents[5] / "roles/kvm_node/files/restore-uefi-variables"
+HOOK = Path(__file__).parents[6] / "roles/kvm_node/files/restore-uefi-variables"
 UUID = "0b5a7e1c-3f55-4c0e-9d6e-6f0d1c2b3a49"
 FUTURE = time.time() + 86400
 

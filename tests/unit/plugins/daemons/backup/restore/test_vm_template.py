@@ -5,7 +5,7 @@ import xml.etree.ElementTree as ET
 from ansible_collections.nebula.ha.plugins.daemons.backup.model import Image
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import vm_template
 
-from .documents import RBD, vm
+from tests.unit.plugins.daemons.backup.documents import RBD, vm
 
 NIC = "<NIC><NETWORK>lan</NETWORK><NETWORK_ID>4</NETWORK_ID><AR_ID>0</AR_ID><IP>192.0.2.7</IP><MAC>m</MAC></NIC>"
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Poll an agent continuously and time its responses: python -m tests.unit.plugins.daemons.health_agent.watch PORT PID
+"""Poll an agent continuously and time its responses.
+
+    python -m tests.unit.plugins.daemons.health_agent.response_times PORT PID
 
 Prints a line after the first response. Exits when stdin closes and MIN_SAMPLES responses have arrived, and prints a
 list of [path, seconds, net seconds]. The net time excludes how long the agent's threads and this process waited for a

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.support.interrupt.moments import CRITICAL_STEPS, DEPLOYMENT, JOIN, KillPoint, Trial, few, many
+from tests.support.interrupt.kill_points import CRITICAL_STEPS, DEPLOYMENT, JOIN, KillPoint, Trial, few, many
 from tests.support.interrupt.progress import Event, Step, due, reached, read, steps
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"

@@ -18,9 +18,9 @@ from typing import Any
 import pytest
 
 from tests.support.client.calls import Call, from_lines
+from tests.support.client.local_server import served
 from tests.support.client.rpc import call
 from tests.support.client.run import Client, Plan
-from tests.support.client.served import served
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
 

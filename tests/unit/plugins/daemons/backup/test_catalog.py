@@ -1,0 +1,33 @@
+"""Which control-plane backups can be restored, and which snapshots expire."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import catalog
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+
+from .samples import DAY, NOW, snapshot
+
+
+def test_only_old_snapshots_that_no_kept_backup_uses_expire():
+    snapshots = [
+        snapshot("image", 40),
+        snapshot("deleted-image", 40),
+        snapshot("old", 30, "verified", "uses=image", "uses=deleted-image"),
+        snapshot("interrupted", 3),
+        *(snapshot(f"day{days}", days, "verified", "uses=image") for days in (13, 3, 2, 1)),
+        snapshot("running", 0.1),
+    ]
+    assert catalog.find_expired(snapshots, 14, NOW) == {"deleted-image", "old", "interrupted"}
+    assert not {"image", "day3", "day2", "day1"} & catalog.find_expired(snapshots, 14, NOW + 999 * DAY)
+
+
+def test_an_unverified_backup_is_never_restored():
+    snapshots = [snapshot("good", 2, "verified"), snapshot("unchecked", 1)]
+    assert catalog.select_backup(snapshots, "latest").id == "good"
+    with pytest.raises(BackupError, match="no control-plane backup unchecked"):
+        catalog.select_backup(snapshots, "unchecked")
+
+
+def test_repository_of_another_cloud_is_refused():
+    catalog.require_own([snapshot("one", 1)], "a")
+    with pytest.raises(BackupError, match="another cloud"):
+        catalog.require_own([snapshot("one", 1)], "b")

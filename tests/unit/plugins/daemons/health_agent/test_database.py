@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The database probe and the scanner of the Raft log, with a real MariaDB."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import pymysql
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.health_agent import database as agent_database
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import parse
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.database import LogScanner, QueryTimeout
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import AgentState
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
+    DatabaseState,
+    LogFacts,
+)
+
+from lab.standin.tests.zone import Database
+from tests.unit.plugins.daemons.health_agent.components import Log, settings
+
+
+def scan(scanner: LogScanner, term: int = 5) -> LogFacts | None:
+    scanner.refresh(term)
+    for _ in range(500):
+        if scanner.position >= scanner.applied - 1:
+            break
+        scanner.step()
+    return scanner.facts()
+
+
+def test_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
+    scanner = LogScanner(log.query)
+    assert scan(scanner) is None
+    log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), (18446744073709551615, 0, 'state', 0, 0, 0)")
+    assert scan(scanner) == LogFacts(0, 0, 0, terms=((0, 0),))
+
+
+def test_unapplied_records_at_the_end_of_the_log_do_not_count_as_skipped(log: Log) -> None:
+    log.records(0, 60, "30, 58, 59, 60")
+    assert scan(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
+
+
+def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> None:
+    waiting = ", ".join(str(index) for index in [5, *range(20_000, 20_050), 39_999])
+    log.records(1, 40_000, waiting)
+    scanner = LogScanner(log.query)
+    scanner.refresh(5)
+    facts = scanner.facts()
+    assert facts is not None
+    assert facts.skipped == (39_999,), "the tail is scanned first"
+    facts = scan(scanner)
+    assert facts == LogFacts(1, 40_000, 40_000, (5, *range(20_000, 20_019)), 52, ((1, 5),))
+    # No query scans the whole table.
+    for text in log.queries:
+        assert "LIMIT 1" in text or "SET STATEMENT max_statement_time = 0.05 FOR SELECT" in text
+    chunks = [text for text in log.queries if "applied = 0" in text]
+    assert len(chunks) >= 40_000 // agent_database.CHUNK_MAX
+
+
+def test_log_is_rescanned_for_replaced_records_in_a_new_term(log: Log) -> None:
+    log.records(1, 20_000)
+    scanner = LogScanner(log.query)
+    assert scan(scanner) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
+    log.sql("UPDATE logdb SET applied = 0 WHERE log_index IN (100, 19000)")
+    scanner.refresh(5)
+    facts = scanner.facts()
+    assert facts is not None
+    assert facts.skipped == (19_000,)
+    # Records are replaced when the leader changes, so a new term triggers a full rescan.
+    found = scan(scanner, term=6)
+    assert found is not None
+    assert found.skipped == (100, 19_000)
+
+
+def test_committed_records_that_stay_unapplied_count_as_skipped(log: Log) -> None:
+    log.records(1, 60, "59, 60")
+    scanner = LogScanner(log.query)
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == (), "the record may be about to be applied"
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == (59, 60)
+    # Records that await their commit are not skipped, nor are those that were applied late.
+    scanner.refresh(5, 58)
+    scanner.refresh(5, 58)
+    assert skipped(scanner) == ()
+    log.sql("UPDATE logdb SET applied = 1")
+    scanner.refresh(5, 60)
+    scanner.refresh(5, 60)
+    assert skipped(scanner) == ()
+
+
+def skipped(scanner: LogScanner) -> tuple[int, ...]:
+    facts = scanner.facts()
+    assert facts is not None
+    return facts.skipped
+
+
+def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
+    log.sql(
+        "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
+    )
+    scanner = LogScanner(log.query)
+    scanner.refresh(5)
+    facts = scanner.facts()
+    assert facts is not None
+    assert facts.terms == ((0, 1), (11, 2), (12, 4), (901, 5))
+    # The boundaries are searched again only when the newest term changes.
+    count = len(log.queries)
+    scanner.read_bounds()
+    assert len(log.queries) - count == 2
+    log.sql("DELETE FROM logdb WHERE log_index > 11")
+    log.sql("INSERT INTO logdb VALUES (12, 7, 'x', 0, 0, 1)")
+    scanner.read_bounds()
+    facts = scanner.facts()
+    assert facts is not None
+    assert facts.terms == ((0, 1), (11, 2), (12, 7))
+
+
+def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
+    log.records(1, 9000, "50, 8000")
+    scanner = LogScanner(log.query)
+    found = scan(scanner)
+    assert found is not None
+    assert found.skipped == (50, 8000)
+    log.sql("DELETE FROM logdb WHERE log_index <= 1000")
+    log.sql("UPDATE logdb SET applied = 1")
+    # On a busy host a chunk may time out. The next pass retries with a smaller one.
+    for _ in range(20):
+        scanner.refresh(5)
+        if scanner.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
+            break
+    assert scanner.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),))
+    log.sql("DELETE FROM logdb")
+    log.records(1, 500, "77")
+    assert scan(scanner) == LogFacts(1, 500, 500, (77,), 1, ((1, 5),))
+    log.sql("DELETE FROM logdb")
+    assert scan(scanner) is None
+
+
+def test_old_skipped_record_is_forgotten_after_database_replacement(log: Log) -> None:
+    """The server gets a copy of the leader's database within one term, while its agent keeps running."""
+    log.records(1, 20_000, "50, 60, 9000")
+    scanner = LogScanner(log.query)
+    found = scan(scanner)
+    assert found is not None
+    assert found.skipped == (50, 60, 9000)
+    log.sql("UPDATE logdb SET applied = 1 WHERE log_index <> 60")
+    for _ in range(20):
+        scanner.read_bounds()
+        scanner.step()
+    assert skipped(scanner) == (60,)
+
+
+def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -> None:
+    log.records(1, 30_000, "3, 20000")
+
+    def query(text: str) -> Sequence[Sequence[Any]]:
+        if "applied = 0" in text:
+            first, last = (int(part.split()[0]) for part in (text.split("> ")[1], text.split("<= ")[1]))
+            if last - first > 600:
+                raise QueryTimeout
+        return log.query(text)
+
+    scanner = LogScanner(query)
+    scanner.refresh(5)
+    assert scanner.position == 0, "the first chunk was too large"
+    for _ in range(10):
+        facts = scan(scanner)
+        assert facts is not None
+        if facts.skipped_count == 2:
+            break
+    assert facts is not None
+    assert (facts.skipped_count, facts.applied) == (2, 30_000)
+    # If the query for the newest applied record times out, the previous result is kept.
+    log.records(30_001, 30_010)
+
+    def later(text: str) -> Sequence[Sequence[Any]]:
+        if "applied = 1" in text:
+            raise QueryTimeout
+        return log.query(text)
+
+    scanner._query = later
+    scanner.refresh(5)
+    facts = scanner.facts()
+    assert facts is not None
+    assert (facts.newest, facts.applied) == (30_010, 30_000)
+
+
+def test_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An operator may have set max_statement_time globally."""
+
+    def query(_connection: object, _text: str) -> Sequence[Sequence[Any]]:
+        raise pymysql.OperationalError(agent_database.STATEMENT_TIMEOUT, "max_statement_time exceeded")
+
+    monkeypatch.setattr(agent_database.Connection, "query", query)
+    agent = AgentState(parse(settings(), ""), 0.0)
+    agent_database.DatabaseProbe(agent)()
+    assert (agent.database.state, agent.database.fault) == (
+        DatabaseState.REFUSES_WRITES,
+        "max_statement_time exceeded",
+    )
+
+
+def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
+    """Without the applied index, committed records would look like a rejoining server's uncommitted ones."""
+    log.records(1, 10)
+
+    def query(text: str) -> Sequence[Sequence[Any]]:
+        if "applied = 1" in text:
+            raise QueryTimeout
+        return log.query(text)
+
+    with pytest.raises(QueryTimeout):
+        LogScanner(query).refresh(5)
+
+
+def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, directory: Path) -> None:
+    """MariaDB enforces the limit, and the agent sees a QueryTimeout."""
+    where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
+    probe = agent_database.DatabaseProbe(
+        AgentState(parse(settings(database=where, timeouts={"database": 60}), ""), 0.0)
+    )
+    endless = f"SELECT COUNT(*) FROM {log.name}.logdb, seq_1_to_30000 AS a, seq_1_to_30000 AS b WHERE a.seq <> b.seq"
+    log.records(1, 1)
+    probe._query(f"USE {log.name}")
+    connection = probe._connection
+    with pytest.raises(QueryTimeout):
+        probe._query(f"SET STATEMENT max_statement_time = 0.05 FOR {endless}")
+    assert probe._query("SELECT log_index FROM {log}") == ((1,),)
+    assert probe._connection is connection
+    connection.close()
