@@ -1,4 +1,4 @@
-"""Property-based tests give the same result in every run, whatever the machine's load."""
+"""Property-based tests give the same result in every run, whatever the host's load."""
 
 from hypothesis import HealthCheck, settings
 

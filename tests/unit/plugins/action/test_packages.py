@@ -15,7 +15,7 @@ BUSY = {"failed": True, "stderr": f"E: {ARCHIVES}\nE: Unable to lock directory /
 
 
 @pytest.mark.parametrize(
-    ("answer", "held"),
+    ("response", "expected"),
     [
         (BUSY, ARCHIVES),
         (
@@ -30,78 +30,78 @@ BUSY = {"failed": True, "stderr": f"E: {ARCHIVES}\nE: Unable to lock directory /
         ({}, ""),
     ],
 )
-def test_lock_message_is_extracted(answer: dict[str, Any], held: str) -> None:
-    assert find_lock_message(answer) == held
+def test_lock_message_is_extracted(response: dict[str, Any], expected: str) -> None:
+    assert find_lock_message(response) == expected
 
 
 def run(
-    monkeypatch: pytest.MonkeyPatch, *answers: dict[str, Any], **more: Any
+    monkeypatch: pytest.MonkeyPatch, *responses: dict[str, Any], **more: Any
 ) -> tuple[dict[str, Any], list[str], int]:
     """Return the result, the warnings, and the number of apt calls. The last response repeats."""
     calls: list[Any] = []
-    told: list[str] = []
+    warnings: list[str] = []
     clock = [0.0]
 
     def execute(_self: Any, name: str, arguments: dict[str, Any], task_vars: Any) -> dict[str, Any]:
         assert (name, arguments["name"], arguments["lock_timeout"]) == ("ansible.builtin.apt", ["jq"], packages.LOCK_S)
         calls.append(arguments)
-        return dict(answers[min(len(calls), len(answers)) - 1])
+        return dict(responses[min(len(calls), len(responses)) - 1])
 
     def sleep(seconds: float) -> None:
         clock[0] += seconds
 
     monkeypatch.setattr(packages, "time", SimpleNamespace(monotonic=lambda: clock[0], sleep=sleep))
-    monkeypatch.setattr(packages, "Display", lambda: SimpleNamespace(warning=told.append))
+    monkeypatch.setattr(packages, "Display", lambda: SimpleNamespace(warning=warnings.append))
     monkeypatch.setattr(packages.ActionBase, "run", lambda *_arguments: {})
     monkeypatch.setattr(packages.ActionModule, "_execute_module", execute)
     action = packages.ActionModule.__new__(packages.ActionModule)
     action._task = SimpleNamespace(args={"name": ["jq"], **more})
     facts = {"packages": {"bash": [{"version": "5"}]}}
-    return action.run(task_vars={"inventory_hostname": "one1", "ansible_facts": facts}), told, len(calls)
+    return action.run(task_vars={"inventory_hostname": "one1", "ansible_facts": facts}), warnings, len(calls)
 
 
 def test_apt_lock_is_awaited_with_one_warning(monkeypatch: pytest.MonkeyPatch) -> None:
-    result, told, times = run(monkeypatch, BUSY, BUSY, {"changed": True})
-    assert (result, times) == ({"changed": True}, 3)
-    assert told == [f"one1 is waiting up to 15 minutes for the apt lock: {ARCHIVES}"]
+    result, warnings, attempts = run(monkeypatch, BUSY, BUSY, {"changed": True})
+    assert (result, attempts) == ({"changed": True}, 3)
+    assert warnings == [f"one1 is waiting up to 15 minutes for the apt lock: {ARCHIVES}"]
 
 
 def test_lock_timeout_names_the_holder(monkeypatch: pytest.MonkeyPatch) -> None:
-    result, _told, times = run(monkeypatch, BUSY)
+    result, _warnings, attempts = run(monkeypatch, BUSY)
     assert result["failed"]
     assert ARCHIVES in result["msg"]
-    assert times > 100
+    assert attempts > 100
 
 
 def test_other_failures_are_not_retried(monkeypatch: pytest.MonkeyPatch) -> None:
-    result, told, times = run(monkeypatch, {"failed": True, "msg": "No space left on device"})
-    assert (result["msg"], told, times) == ("No space left on device", [], 1)
+    result, warnings, attempts = run(monkeypatch, {"failed": True, "msg": "No space left on device"})
+    assert (result["msg"], warnings, attempts) == ("No space left on device", [], 1)
 
 
 @pytest.mark.parametrize(
-    "words",
+    "message",
     [
         "No package matching 'jq' is available",
         "E: Unable to correct problems, you have held broken packages.",
         "E: Unable to fetch some archives, maybe run apt-get update or try with --fix-missing?",
     ],
 )
-def test_missing_or_outdated_package_lists_are_updated_once(monkeypatch: pytest.MonkeyPatch, words: str) -> None:
+def test_missing_or_outdated_package_lists_are_updated_once(monkeypatch: pytest.MonkeyPatch, message: str) -> None:
     """An image that has all common packages may have no package lists, or very old ones."""
-    old = {"failed": True, "msg": words}
+    old = {"failed": True, "msg": message}
     assert run(monkeypatch, old, {"changed": True})[::2] == ({"changed": True}, 2)
-    result, _told, times = run(monkeypatch, old)
-    assert (result["msg"], times) == (words, 2)
+    result, _warnings, attempts = run(monkeypatch, old)
+    assert (result["msg"], attempts) == (message, 2)
 
 
 def test_held_package_error_advises_unhold(monkeypatch: pytest.MonkeyPatch) -> None:
-    words = "E: Held packages were changed and -y was used without --allow-change-held-packages."
-    result, _told, times = run(monkeypatch, {"failed": True, "msg": words})
-    assert "apt-mark unhold" in result["msg"] and times == 1
+    message = "E: Held packages were changed and -y was used without --allow-change-held-packages."
+    result, _warnings, attempts = run(monkeypatch, {"failed": True, "msg": message})
+    assert "apt-mark unhold" in result["msg"] and attempts == 1
 
 
 def test_installed_packages_are_added_to_the_facts(monkeypatch: pytest.MonkeyPatch) -> None:
-    result, _told, _times = run(monkeypatch, {"changed": True}, remembered=True)
+    result, _warnings, _attempts = run(monkeypatch, {"changed": True}, remembered=True)
     assert result["ansible_facts"]["packages"] == {"jq": [], "bash": [{"version": "5"}]}
     assert "ansible_facts" not in run(monkeypatch, {"failed": True, "msg": "No space left"}, remembered=True)[0]
 

@@ -21,13 +21,13 @@ SECRETS = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9
 class Play:
     """Run one play and return each host's failure."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        (folder / "ansible.cfg").write_text("[defaults]\nretry_files_enabled = false\n")
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        (directory / "ansible.cfg").write_text("[defaults]\nretry_files_enabled = false\n")
 
     def inventory(self, hosts: dict[str, dict[str, Any]], **common: Any) -> None:
         content = {"all": {"vars": common, "children": {"frontends": {"hosts": hosts}}}}
-        (self.folder / "hosts.yml").write_text(yaml.safe_dump(content))
+        (self.directory / "hosts.yml").write_text(yaml.safe_dump(content))
 
     def run(
         self, hosts: str, *tasks: dict[str, Any], limit: str = "all", inventory: str = "hosts.yml", extra: str = ""
@@ -40,19 +40,19 @@ class Play:
             "roles": ["nebula.ha.one"],
             "tasks": list(tasks),
         }
-        (self.folder / "play.yml").write_text(yaml.safe_dump([play], sort_keys=False))
+        (self.directory / "play.yml").write_text(yaml.safe_dump([play], sort_keys=False))
         options = [f"--inventory={inventory}", f"--extra-vars={extra}"]
         if limit != "all":
             options.append(f"--limit={limit}")
         done = subprocess.run(
             [str(Path(sys.executable).with_name("ansible-playbook")), "play.yml", *options],
-            cwd=self.folder,
+            cwd=self.directory,
             capture_output=True,
             text=True,
             check=False,
             env={
                 **os.environ,
-                "ANSIBLE_CONFIG": str(self.folder / "ansible.cfg"),
+                "ANSIBLE_CONFIG": str(self.directory / "ansible.cfg"),
                 "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".cache" / "collections"),
                 "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default",
                 "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",
@@ -76,27 +76,27 @@ def play(tmp_path: Path) -> Play:
     return Play(tmp_path)
 
 
-def three(**changes: Any) -> dict[str, dict[str, Any]]:
+def three_frontends(**changes: Any) -> dict[str, dict[str, Any]]:
     return {f"fe{n}": {"ansible_host": f"192.0.2.{n + 10}", **changes} for n in (1, 2, 3)}
 
 
 INVENTORY = {"nebula.ha.preflight_inventory": None}
 
 
-def test_a_good_inventory_passes_with_the_defaults_of_the_role(play: Play) -> None:
-    play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS)
+def test_valid_inventory_passes_with_the_role_defaults(play: Play) -> None:
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", **SECRETS)
     code, text, _found = play.run("localhost", INVENTORY)
     assert code == 0, text
 
 
 def test_all_errors_are_reported_at_once_without_secrets(play: Play) -> None:
-    hosts = three()
+    hosts = three_frontends()
     hosts["fe_4"] = {"ansible_host": "{{ nowhere }}"}
     hosts["fe2"]["one_address"] = "192.0.2.11"
     play.inventory(hosts, one_subnet="192.0.2.0/24", one_version="7.2", one_oneadmin_password="too-short!1")
     code, text, found = play.run("localhost", INVENTORY)
     assert code != 0
-    assert [(fault["variable"], fault["host"]) for fault in found["localhost"]["faults"]] == [
+    assert [(finding["variable"], finding["host"]) for finding in found["localhost"]["faults"]] == [
         ("group frontends", None),
         ("inventory_hostname", "fe_4"),
         ("one_version", None),
@@ -109,14 +109,14 @@ def test_all_errors_are_reported_at_once_without_secrets(play: Play) -> None:
     assert "Preflight found 7 problems in the inventory." in found["localhost"]["msg"]
 
 
-def test_variables_of_the_group_are_seen_from_localhost(play: Play) -> None:
+def test_frontend_variables_are_validated_from_localhost(play: Play) -> None:
     """Variables in group_vars/frontends are not among localhost's own."""
-    play.inventory(three(one_subnet="192.0.2.0/24", one_rpc_port=99999, **SECRETS))
+    play.inventory(three_frontends(one_subnet="192.0.2.0/24", one_rpc_port=99999, **SECRETS))
     _code, _text, found = play.run("localhost", INVENTORY)
-    assert [fault["variable"] for fault in found["localhost"]["faults"]] == ["one_rpc_port"]
+    assert [finding["variable"] for finding in found["localhost"]["faults"]] == ["one_rpc_port"]
 
 
-AS_TYPED = """\
+INI_INVENTORY = """\
 [frontends]
 fe[1:3]
 
@@ -134,7 +134,7 @@ one_source=
 one_datastore_sorce=192.0.2.60:/export/one
 ONE_TIMEZONE=Europe/Berlin
 """
-READ = """\
+EXPECTED_VALUES = """\
 repository_sole is true
 balancer_api_connections == 100
 common_ntp_servers == ['ntp1.example.org', 'ntp2.example.org']
@@ -146,15 +146,15 @@ balancer_api_port == 8443
 
 def test_ini_inventory_values_are_parsed_and_typos_reported(play: Play) -> None:
     """Extra variables are always strings, and so are most values in an INI file."""
-    (play.folder / "hosts.ini").write_text(AS_TYPED.replace("\n", "\r\n"), newline="")
+    (play.directory / "hosts.ini").write_text(INI_INVENTORY.replace("\n", "\r\n"), newline="")
     secrets = " ".join(
         f"{name}={value}" for name, value in {**SECRETS, "one_certificate": "", "one_api_port": 8443}.items()
     )
     values: dict[str, Any] = {}
     for role in ("common", "balancer", "repository"):
         defaults = yaml.safe_load((ROOT / "roles" / role / "defaults/main.yml").read_text())
-        values |= {name: value for name, value in defaults.items() if name in READ}
-    roles = {"ansible.builtin.assert": {"that": READ.splitlines()}, "vars": values}
+        values |= {name: value for name, value in defaults.items() if name in EXPECTED_VALUES}
+    roles = {"ansible.builtin.assert": {"that": EXPECTED_VALUES.splitlines()}, "vars": values}
     fact = {
         "ansible.builtin.set_fact": {"one_found": 1, "cacheable": True},
         "delegate_to": "fe1",
@@ -162,11 +162,11 @@ def test_ini_inventory_values_are_parsed_and_typos_reported(play: Play) -> None:
     }
     code, text, _found = play.run("localhost", roles, fact, INVENTORY, inventory="hosts.ini", extra=secrets)
     assert code == 0, text
-    said = " ".join(text.split())
-    assert "one_found" not in said.partition("[WARNING]")[2]
-    assert "ONE_TIMEZONE; did you mean one_timezone?" in said
-    assert "one_datastore_sorce; did you mean one_datastore_source?" in said
-    assert "hypervisors (node1)" in said and "did you mean nodes?" in said
+    message = " ".join(text.split())
+    assert "one_found" not in message.partition("[WARNING]")[2]
+    assert "ONE_TIMEZONE; did you mean one_timezone?" in message
+    assert "one_datastore_sorce; did you mean one_datastore_source?" in message
+    assert "hypervisors (node1)" in message and "did you mean nodes?" in message
 
 
 FACTS = {
@@ -180,7 +180,7 @@ FACTS = {
     "ignore_unreachable": True,
     "any_errors_fatal": False,
 }
-MACHINES = {
+CHECK_HOSTS = {
     "nebula.ha.preflight_machines": {
         "found": "{{ dict(ansible_play_hosts_all | "
         "zip(ansible_play_hosts_all | map('extract', hostvars, ['preflight_found']))) }}",
@@ -191,11 +191,11 @@ MACHINES = {
 }
 
 
-def machines(folder: Path, **release: str) -> dict[str, dict[str, Any]]:
+def create_hosts(directory: Path, **release: str) -> dict[str, dict[str, Any]]:
     """Return three hosts whose address, 127.0.0.1, exists locally."""
-    hosts = three()
+    hosts = three_frontends()
     for name, values in hosts.items():
-        root = folder / name
+        root = directory / name
         (root / "etc").mkdir(parents=True)
         (root / "run/systemd/system").mkdir(parents=True)
         (root / "etc/os-release").write_text(f'ID=debian\nVERSION_ID="{release.get(name, "12")}"\n')
@@ -204,22 +204,22 @@ def machines(folder: Path, **release: str) -> dict[str, dict[str, Any]]:
 
 
 def test_valid_hosts_pass_and_missing_facts_fail(play: Play) -> None:
-    play.inventory(machines(play.folder), one_subnet="192.0.2.0/24", **SECRETS)
+    play.inventory(create_hosts(play.directory), one_subnet="192.0.2.0/24", **SECRETS)
     never = {"nebula.ha.preflight_machines": {"found": {"fe1": None}}, "run_once": True}
-    _code, text, found = play.run("frontends", FACTS, MACHINES, never)
+    _code, text, found = play.run("frontends", FACTS, CHECK_HOSTS, never)
     assert "no result of preflight_facts for fe1" in text
     assert "faults" not in found["fe1"], text
 
 
 def test_errors_of_all_hosts_are_reported(play: Play) -> None:
-    hosts = machines(play.folder, fe2="10")
-    (play.folder / "fe3/run/systemd/system").rmdir()
+    hosts = create_hosts(play.directory, fe2="10")
+    (play.directory / "fe3/run/systemd/system").rmdir()
     hosts["fe1"]["one_address"] = "192.0.2.11"
     play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
-    code, _text, found = play.run("frontends", FACTS, MACHINES)
+    code, _text, found = play.run("frontends", FACTS, CHECK_HOSTS)
     assert code != 0
-    faults = found["fe1"]["faults"]
-    assert [(fault["variable"], fault["host"]) for fault in faults] == [
+    findings = found["fe1"]["faults"]
+    assert [(finding["variable"], finding["host"]) for finding in findings] == [
         ("one_address", "fe1"),
         ("system", "fe2"),
         ("init", "fe3"),
@@ -227,13 +227,13 @@ def test_errors_of_all_hosts_are_reported(play: Play) -> None:
 
 
 def test_unreachable_host_is_reported_with_other_errors(play: Play) -> None:
-    hosts = machines(play.folder, fe2="10")
+    hosts = create_hosts(play.directory, fe2="10")
     # A closed loopback port, so no traffic leaves this host.
     hosts["fe1"].update(ansible_connection="ssh", ansible_host="127.0.0.1", ansible_port=1)
     play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
-    code, text, found = play.run("frontends", FACTS, MACHINES)
+    code, text, found = play.run("frontends", FACTS, CHECK_HOSTS)
     assert code != 0
-    assert [(fault["variable"], fault["host"]) for fault in found["fe1"]["faults"]] == [
+    assert [(finding["variable"], finding["host"]) for finding in found["fe1"]["faults"]] == [
         ("ssh", "fe1"),
         ("system", "fe2"),
     ], text
@@ -242,67 +242,69 @@ def test_unreachable_host_is_reported_with_other_errors(play: Play) -> None:
 
 
 def test_failed_fact_gathering_is_an_error(play: Play) -> None:
-    hosts = machines(play.folder, fe2="10")
+    hosts = create_hosts(play.directory, fe2="10")
     hosts["fe3"]["ansible_python_interpreter"] = "/nowhere/python"
     play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
-    code, text, found = play.run("frontends", FACTS, MACHINES)
+    code, text, found = play.run("frontends", FACTS, CHECK_HOSTS)
     assert code != 0
-    told = [(fault["variable"], fault["host"]) for fault in found["fe1"]["faults"]]
-    assert told == [("facts", "fe3"), ("system", "fe2")], text
+    reported = [(finding["variable"], finding["host"]) for finding in found["fe1"]["faults"]]
+    assert reported == [("facts", "fe3"), ("system", "fe2")], text
 
 
 def test_valid_inventory_still_gets_warnings(play: Play) -> None:
-    play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS)
-    content = yaml.safe_load((play.folder / "hosts.yml").read_text())
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", **SECRETS)
+    content = yaml.safe_load((play.directory / "hosts.yml").read_text())
     content["all"]["children"]["nodes"] = {"hosts": {"node1": {"ansible_host": "192.0.2.21"}}}
-    (play.folder / "hosts.yml").write_text(yaml.safe_dump(content))
-    show = {"ansible.builtin.debug": {"var": "judged.advice"}}
-    code, text, _found = play.run("localhost", {**INVENTORY, "register": "judged"}, show)
+    (play.directory / "hosts.yml").write_text(yaml.safe_dump(content))
+    show = {"ansible.builtin.debug": {"var": "checked.advice"}}
+    code, text, _found = play.run("localhost", {**INVENTORY, "register": "checked"}, show)
     assert code == 0, text
     assert "The nodes have no shared storage" in text
 
 
 def test_certificate_files_are_read_on_the_controller(play: Play) -> None:
-    (play.folder / "cloud.pem").write_text("no certificate")
-    common = {"one_certificate": str(play.folder / "cloud.pem"), "one_certificate_key": "/nowhere/cloud.key"}
-    play.inventory(three(), one_subnet="192.0.2.0/24", **SECRETS, **common)
-    content = yaml.safe_load((play.folder / "hosts.yml").read_text())
+    (play.directory / "cloud.pem").write_text("no certificate")
+    common = {"one_certificate": str(play.directory / "cloud.pem"), "one_certificate_key": "/nowhere/cloud.key"}
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", **SECRETS, **common)
+    content = yaml.safe_load((play.directory / "hosts.yml").read_text())
     content["all"]["children"]["balancers"] = {"hosts": {"lb1": {"ansible_host": "192.0.2.31"}}}
-    (play.folder / "hosts.yml").write_text(yaml.safe_dump(content))
+    (play.directory / "hosts.yml").write_text(yaml.safe_dump(content))
     _code, _text, found = play.run("localhost", INVENTORY)
-    (fault,) = found["localhost"]["faults"]
-    assert fault["variable"] == "one_certificate_key" and "/nowhere/cloud.key" in fault["sentence"]
+    (finding,) = found["localhost"]["faults"]
+    assert finding["variable"] == "one_certificate_key" and "/nowhere/cloud.key" in finding["sentence"]
 
 
 def test_limit_without_a_front_end_is_reported_with_other_errors(play: Play) -> None:
-    play.inventory(three(), one_subnet="none", **SECRETS)
+    play.inventory(three_frontends(), one_subnet="none", **SECRETS)
     _code, _text, found = play.run("frontends", {**INVENTORY, "run_once": True}, limit="!fe2")
-    assert [fault["variable"] for fault in found["fe1"]["faults"]] == ["one_subnet", "--limit"]
+    assert [finding["variable"] for finding in found["fe1"]["faults"]] == ["one_subnet", "--limit"]
     assert "fe2" in found["fe1"]["msg"]
 
 
-def test_run_may_exclude_a_leaving_front_end(play: Play) -> None:
+def test_play_may_exclude_a_front_end_that_is_being_removed(play: Play) -> None:
     """The playbook remove checks only the remaining hosts."""
-    play.inventory(three(), one_subnet="none", **SECRETS)
-    (play.folder / "hosts.yml").open("a").write("leaving: {hosts: {fe2: }}\n")
+    play.inventory(three_frontends(), one_subnet="none", **SECRETS)
+    (play.directory / "hosts.yml").open("a").write("leaving: {hosts: {fe2: }}\n")
     hosts = "frontends:!leaving"
     _code, _text, found = play.run(hosts, {**INVENTORY, "run_once": True}, limit="all,localhost")
-    assert [fault["variable"] for fault in found["fe1"]["faults"]] == ["one_subnet"]
+    assert [finding["variable"] for finding in found["fe1"]["faults"]] == ["one_subnet"]
 
 
 def test_role_variables_are_validated_before_any_role_runs(play: Play) -> None:
     wrong = {"memcached_memory_mb": "much", "balancer_drain_state": "gone", "database_password": {"a": "b"}}
-    play.inventory(three(), **SECRETS, one_subnet="192.0.2.0/24", memcached_connections="2048", **wrong)
+    play.inventory(three_frontends(), **SECRETS, one_subnet="192.0.2.0/24", memcached_connections="2048", **wrong)
     code, text, found = play.run("localhost", {"nebula.ha.preflight_inventory": {}})
     assert code != 0, text
-    said = found["localhost"]["msg"]
-    assert "fe1: memcached_memory_mb is 'much': it is not a valid value; write an integer." in said
-    assert "balancer_drain_state is 'gone': it is not a valid value; write one of drain, maint, ready." in said
-    assert "memcached_connections" not in said
+    message = found["localhost"]["msg"]
+    assert "fe1: memcached_memory_mb is 'much': it is not a valid value; write an integer." in message
+    assert "balancer_drain_state is 'gone': it is not a valid value; write one of drain, maint, ready." in message
+    assert "memcached_connections" not in message
 
 
-@pytest.mark.parametrize(("installed", "words"), [({}, "one_source"), ({"opennebula": "7.4.0-1"}, "keeps OpenNebula")])
-def test_a_password_in_the_repository_url_is_masked(play: Play, installed: dict[str, str], words: str) -> None:
+@pytest.mark.parametrize(
+    ("installed", "message"), [({}, "one_source"), ({"opennebula": "7.4.0-1"}, "keeps OpenNebula")]
+)
+def test_a_password_in_the_repository_url_is_masked(play: Play, installed: dict[str, str], message: str) -> None:
     """An unreachable repository is an error for a new cloud, and a warning for a running one."""
     url = "https://me:made-up-word@mirror.example.org/one"
     play.inventory({"fe1": {"ansible_host": "192.0.2.11"}}, one_source=url, one_version="7.4", **SECRETS)
@@ -311,17 +313,19 @@ def test_a_password_in_the_repository_url_is_masked(play: Play, installed: dict[
     arguments = {"found": {"fe1": {"facts": facts}}, "offers": {"fe1": {"offer": offer}}}
     check = {"nebula.ha.preflight_machines": arguments, "register": "checked"}
     _code, text, _found = play.run("localhost", check, {"ansible.builtin.debug": {"var": "checked.advice"}})
-    assert words in text and "********@mirror.example.org" in text
+    assert message in text and "********@mirror.example.org" in text
     assert "made-up-word" not in text
 
 
-def test_one_election_timeout_for_all_front_ends_is_rejected(play: Play) -> None:
-    play.inventory(three(), one_subnet="192.0.2.0/24", frontend_election_timeout_ms="5000", **SECRETS)
+def test_identical_election_timeouts_on_all_front_ends_are_rejected(play: Play) -> None:
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", frontend_election_timeout_ms="5000", **SECRETS)
     _code, _text, found = play.run("localhost", INVENTORY)
-    assert [fault["host"] for fault in found["localhost"]["faults"] if "split votes" in fault["problem"]] == [*three()]
+    assert [finding["host"] for finding in found["localhost"]["faults"] if "split votes" in finding["problem"]] == [
+        *three_frontends()
+    ]
 
 
-def test_teams_on_debian_12_is_refused_without_the_url(play: Play) -> None:
+def test_teams_webhook_on_debian_12_is_rejected_without_printing_its_url(play: Play) -> None:
     url = "https://prod-1.westus.logic.azure.com/workflows/made-up-word/triggers/manual/paths/invoke"
     play.inventory({"fe1": {"ansible_host": "192.0.2.11"}}, one_alert_webhook=url, **SECRETS)
     found = {"fe1": {"facts": {"system": "debian", "release": "12", "init": "systemd"}}}
@@ -330,7 +334,7 @@ def test_teams_on_debian_12_is_refused_without_the_url(play: Play) -> None:
     assert "made-up-word" not in text
 
 
-def test_addresses_are_evaluated_once_by_each_preflight(play):
+def test_host_addresses_are_cached_until_the_next_preflight(play):
     play.inventory({"fe1": {"ansible_host": "192.0.2.{{ number | default(11) }}"}}, **SECRETS)
     facts = {"system": "debian", "release": "12", "init": "systemd"}
     check = {"nebula.ha.preflight_machines": {"found": {"fe1": {"facts": facts}}}, "register": "__preflight_machines"}

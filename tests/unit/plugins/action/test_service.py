@@ -21,8 +21,8 @@ def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str,
         units = {} if missing else given["units"]
         started = [name for name, unit in units.items() if unit.get("started", True)]
         restart = [name for name, unit in units.items() if not unit["at_once"]]
-        told = {"missing": missing, "started": started, "restart": restart}
-        return {"changed": bool(missing), "written": [], "diff": [], **told}
+        report = {"missing": missing, "started": started, "restart": restart}
+        return {"changed": bool(missing), "written": [], "diff": [], **report}
 
     monkeypatch.setattr(service.ActionModule, "_execute_module", execute)
     monkeypatch.setattr(service.ActionModule, "apt", lambda *_arguments: {"changed": changed, "warnings": ["of apt"]})
@@ -41,11 +41,11 @@ def test_apt_decides_whether_a_pinned_package_changed(monkeypatch: pytest.Monkey
     assert (result["started"], result["missing"], result["changed"]) == (["haproxy"], [PINNED], changed)
 
 
-def test_the_installations_warnings_are_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_warnings_are_passed_on(monkeypatch: pytest.MonkeyPatch) -> None:
     assert run(monkeypatch, True, "all")["warnings"] == ["of apt"]
 
 
-def test_a_run_that_only_installs_starts_and_restarts_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_install_tag_alone_starts_and_restarts_no_unit(monkeypatch: pytest.MonkeyPatch) -> None:
     """Most units need more than packages, such as a zone, so starting them would fail the run."""
     only = run(monkeypatch, True, "install")
     assert (only["started"], only["restart"]) == ([], ["haproxy"])

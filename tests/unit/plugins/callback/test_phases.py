@@ -23,8 +23,8 @@ def play(name: str, *tasks: Mapping[str, object], hosts: str = "all") -> dict[st
     return {"name": name, "hosts": hosts, "connection": "local", "gather_facts": False, "tasks": list(tasks)}
 
 
-def prepared(folder: Path, plays: list[dict[str, object]], *arguments: str) -> tuple[list[str], dict[str, str]]:
-    playbook = folder / "play.yml"
+def build_command(directory: Path, plays: list[dict[str, object]], *arguments: str) -> tuple[list[str], dict[str, str]]:
+    playbook = directory / "play.yml"
     playbook.write_text(yaml.safe_dump(plays, sort_keys=False), encoding="utf-8")
     environment = {
         **os.environ,
@@ -38,17 +38,17 @@ def prepared(folder: Path, plays: list[dict[str, object]], *arguments: str) -> t
     return [program, "--inventory", "ob1,ob2", *arguments, str(playbook)], environment
 
 
-def run(folder: Path, plays: list[dict[str, object]], *arguments: str) -> tuple[int, str]:
-    command, environment = prepared(folder, plays, *arguments)
-    done = subprocess.run(command, env=environment, cwd=folder, capture_output=True, text=True, check=False)
+def run(directory: Path, plays: list[dict[str, object]], *arguments: str) -> tuple[int, str]:
+    command, environment = build_command(directory, plays, *arguments)
+    done = subprocess.run(command, env=environment, cwd=directory, capture_output=True, text=True, check=False)
     return done.returncode, done.stdout
 
 
-def run_on_terminal(folder: Path, plays: list[dict[str, object]]) -> str:
+def run_on_terminal(directory: Path, plays: list[dict[str, object]]) -> str:
     """Return the output on a terminal, including escape sequences."""
-    command, environment = prepared(folder, plays)
+    command, environment = build_command(directory, plays)
     ours, theirs = pty.openpty()
-    with subprocess.Popen(command, env=environment, cwd=folder, stdout=theirs, stderr=subprocess.DEVNULL) as process:
+    with subprocess.Popen(command, env=environment, cwd=directory, stdout=theirs, stderr=subprocess.DEVNULL) as process:
         os.close(theirs)
         received = b""
         with contextlib.suppress(OSError):  # a pty raises this once its program has exited
@@ -59,18 +59,18 @@ def run_on_terminal(folder: Path, plays: list[dict[str, object]]) -> str:
     return received.decode()
 
 
-def test_a_phase_has_number_name_time_and_changes() -> None:
+def test_phase_line_shows_number_name_duration_and_changes() -> None:
     outcome = phases.outcome_text(12.34, 9, {"ob1", "ob2", "ob3"}, set())
     line = phases.phase_line(2, 6, "Database", outcome)
     assert re.fullmatch(r"\[2/6\] Database \.{20,} +12\.3 s  changed 9 on 3 hosts", line)
 
 
-def test_check_mode_says_would_and_failures_name_hosts() -> None:
+def test_outcome_text_shows_predicted_changes_and_failed_hosts() -> None:
     assert phases.outcome_text(1, 2, {"ob1"}, set(), check_mode=True).endswith("would change 2 on 1 host")
     assert phases.outcome_text(1, 0, set(), {"ob3", "ob1"}).endswith("nothing changed, failed on ob1, ob3")
 
 
-def test_a_failure_shows_what_the_command_printed_once() -> None:
+def test_failure_shows_the_commands_output_without_duplicates() -> None:
     result = {"msg": "non-zero return code", "stderr": "ERROR 1045: access denied", "stdout": ""}
     assert phases.failure_lines("ob2", "Grant", result, item="oneadmin") == [
         'ob2: the task "Grant" failed for oneadmin: non-zero return code',
@@ -90,14 +90,14 @@ def test_long_output_is_truncated_to_its_last_lines() -> None:
     assert lines[-1] == "  line 99"
 
 
-def test_a_run_shows_phases_and_the_last_message_last(tmp_path: Path) -> None:
+def test_run_prints_its_phases_and_ends_with_the_final_message(tmp_path: Path) -> None:
     path = tmp_path / "file"
     write = {
         "name": "Write",
         "ansible.builtin.copy": {"dest": f"{path}-{{{{ inventory_hostname }}}}", "content": "new\n"},
     }
-    say = {"name": "Say", "ansible.builtin.debug": {"msg": ["The zone is healthy.", "  ob1 leads"]}}
-    status, text = run(tmp_path, [play("Files", write), play("Health", say)], "--diff")
+    report = {"name": "Report", "ansible.builtin.debug": {"msg": ["The zone is healthy.", "  ob1 leads"]}}
+    status, text = run(tmp_path, [play("Files", write), play("Health", report)], "--diff")
     assert status == 0, text
     assert re.search(r"^\[1/2\] Files \.+ +\d+\.\d s  changed 2 on 2 hosts$", text, re.MULTILINE)
     assert re.search(r"^\[2/2\] Health \.+ +\d+\.\d s  nothing changed$", text, re.MULTILINE)
@@ -108,14 +108,14 @@ def test_a_run_shows_phases_and_the_last_message_last(tmp_path: Path) -> None:
     )
     assert text.count("The zone is healthy.") == 1
 
-    status, text = run(tmp_path, [play("Files", write), play("Health", say)])
+    status, text = run(tmp_path, [play("Files", write), play("Health", report)])
     assert "2 phases in" in text
     assert "changed 2" not in text
 
 
 def test_a_phase_without_hosts_prints_nothing(tmp_path: Path) -> None:
-    say = {"name": "Say", "ansible.builtin.debug": {"msg": "done"}}
-    plays = [play("Empty", say, hosts="all:!all"), play("Health", say), play("Empty", say, hosts="all:!all")]
+    report = {"name": "Report", "ansible.builtin.debug": {"msg": "done"}}
+    plays = [play("Empty", report, hosts="all:!all"), play("Health", report), play("Empty", report, hosts="all:!all")]
     status, text = run(tmp_path, plays)
     assert status == 0, text
     assert re.fullmatch(r"\[2/3\] Health \.+ +\S+ s  nothing changed\ndone\n1 phase in \S+ s, nothing changed\n", text)
@@ -123,14 +123,14 @@ def test_a_phase_without_hosts_prints_nothing(tmp_path: Path) -> None:
 
 def test_failed_run_shows_host_task_and_cause(tmp_path: Path) -> None:
     fail = {
-        "name": "Look at it",
+        "name": "Check the subnet",
         "ansible.builtin.fail": {"msg": "one_subnet is missing."},
         "when": "inventory_hostname == 'ob2'",
     }
     loop = {"name": "Try", "ansible.builtin.fail": {"msg": "no {{ item }}"}, "loop": ["a", "b"], "ignore_errors": True}
     status, text = run(tmp_path, [play("Preflight", loop, fail)])
     assert status == 2
-    assert 'ob2: the task "Look at it" failed: one_subnet is missing.\n' in text
+    assert 'ob2: the task "Check the subnet" failed: one_subnet is missing.\n' in text
     assert 'ob1: the task "Try" failed for b: no b (ignored)\n' in text
     assert "One or more items failed" not in text
     assert text.rstrip().endswith("failed on ob2")
@@ -147,7 +147,7 @@ def test_no_log_task_leaks_nothing(tmp_path: Path) -> None:
 @pytest.mark.parametrize("serial", [1, 2])
 def test_batches_of_a_serial_play_are_one_phase(tmp_path: Path, serial: int) -> None:
     one = {
-        **play("Rolling", {"name": "Say", "ansible.builtin.debug": {"msg": "on {{ inventory_hostname }}"}}),
+        **play("Rolling", {"name": "Report", "ansible.builtin.debug": {"msg": "on {{ inventory_hostname }}"}}),
         "serial": serial,
     }
     status, text = run(tmp_path, [one])
@@ -157,7 +157,7 @@ def test_batches_of_a_serial_play_are_one_phase(tmp_path: Path, serial: int) -> 
 
 
 def test_unreachable_hosts_are_named(tmp_path: Path) -> None:
-    remote = {**play("Machines", {"name": "Ping", "ansible.builtin.ping": {}}), "connection": "ssh"}
+    remote = {**play("Hosts", {"name": "Ping", "ansible.builtin.ping": {}}), "connection": "ssh"}
     status, text = run(tmp_path, [remote], "--extra-vars", '{"ansible_host": "127.0.0.1", "ansible_port": 1}')
     assert status == 4
     # The rest of the message varies, because ssh may exit before printing it.
@@ -173,12 +173,12 @@ def test_check_mode_is_announced(tmp_path: Path) -> None:
     assert not (tmp_path / "file").exists()
 
 
-def test_a_terminal_shows_the_running_task_and_keeps_only_the_phase(tmp_path: Path) -> None:
-    say = {"name": "Tell it", "ansible.builtin.debug": {"msg": "The zone is healthy."}}
-    text = run_on_terminal(tmp_path, [play("Health", say)])
-    assert re.search(r"\r\033\[K\[1/1\] Health - Tell it \(\d+ s\)", text)
+def test_terminal_shows_the_running_task_and_overwrites_it_with_the_phase_line(tmp_path: Path) -> None:
+    report = {"name": "Report", "ansible.builtin.debug": {"msg": "The zone is healthy."}}
+    text = run_on_terminal(tmp_path, [play("Health", report)])
+    assert re.search(r"\r\033\[K\[1/1\] Health - Report \(\d+ s\)", text)
     # Only the text after a line's last carriage return remains visible.
-    stays = [line.rstrip("\r").split("\r\033[K")[-1] for line in text.split("\n")]
-    assert re.fullmatch(r"\[1/1\] Health \.+ +\d+\.\d s  nothing changed", stays[0])
-    assert re.fullmatch(r"1 phase in \d+\.\d s, nothing changed", stays[1])
-    assert stays[2:] == ["The zone is healthy.", ""]
+    visible = [line.rstrip("\r").split("\r\033[K")[-1] for line in text.split("\n")]
+    assert re.fullmatch(r"\[1/1\] Health \.+ +\d+\.\d s  nothing changed", visible[0])
+    assert re.fullmatch(r"1 phase in \d+\.\d s, nothing changed", visible[1])
+    assert visible[2:] == ["The zone is healthy.", ""]

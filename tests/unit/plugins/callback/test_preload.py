@@ -34,7 +34,7 @@ from ansible_collections.scratch.it.plugins.module_utils import word
 module = AnsibleModule({})
 module.exit_json(word=word.WORD, file=word.__file__.rpartition("/")[2])
 """
-ASKING = """\
+MODULE_PLAY = """\
 - hosts: all
   connection: local
   gather_facts: false
@@ -45,17 +45,20 @@ ASKING = """\
 """
 
 
-def played(folder: Path, play: str, options: str) -> str:
-    (folder / "play.yml").write_text(play)
-    (folder / "ansible.cfg").write_text(
-        f"[defaults]\ncollections_path = {folder}:{ROOT}/.cache/collections\ncallbacks_enabled = nebula.ha.preload\n"
+def run_playbook(directory: Path, play: str, options: str) -> str:
+    (directory / "play.yml").write_text(play)
+    (directory / "ansible.cfg").write_text(
+        f"[defaults]\ncollections_path = {directory}:{ROOT}/.cache/collections\ncallbacks_enabled = nebula.ha.preload\n"
         f"[callback_preload]\n{options}\n"
     )
-    environment = os.environ | {"ANSIBLE_CONFIG": str(folder / "ansible.cfg"), "ANSIBLE_HOME": str(folder / "home")}
+    environment = os.environ | {
+        "ANSIBLE_CONFIG": str(directory / "ansible.cfg"),
+        "ANSIBLE_HOME": str(directory / "home"),
+    }
     done = subprocess.run(
         [Path(sys.executable).with_name("ansible-playbook"), "--inventory", "a,b,", "play.yml"],
         env={**environment, "ANSIBLE_PYTHON_INTERPRETER": sys.executable},
-        cwd=folder,
+        cwd=directory,
         capture_output=True,
         text=True,
         check=False,
@@ -69,11 +72,11 @@ def played(folder: Path, play: str, options: str) -> str:
     [("there.is.none, scratch.it.same", 1), ("nebula.ha.host_address", 4)],
 )
 def test_filters_are_loaded_once_for_all_tasks_of_all_hosts(tmp_path: Path, filters: str, loads: int) -> None:
-    folder = tmp_path / "ansible_collections/scratch/it/plugins/filter"
-    folder.mkdir(parents=True)
-    (folder / "same.py").write_text(FILTER)
-    played(tmp_path, PLAY, f"filters = {filters}")
-    assert len((folder / "loads").read_text()) == loads
+    directory = tmp_path / "ansible_collections/scratch/it/plugins/filter"
+    directory.mkdir(parents=True)
+    (directory / "same.py").write_text(FILTER)
+    run_playbook(tmp_path, PLAY, f"filters = {filters}")
+    assert len((directory / "loads").read_text()) == loads
 
 
 def test_the_compiled_option_is_accepted_and_modules_are_sent_as_source(tmp_path: Path) -> None:
@@ -81,14 +84,14 @@ def test_the_compiled_option_is_accepted_and_modules_are_sent_as_source(tmp_path
     for path, text in {"modules/say.py": MODULE, "module_utils/word.py": "WORD = 'first'"}.items():
         (plugins / path).parent.mkdir(parents=True)
         (plugins / path).write_text(text)
-    assert 'first from word.py"' in played(tmp_path, ASKING, "compiled = yes")
+    assert 'first from word.py"' in run_playbook(tmp_path, MODULE_PLAY, "compiled = yes")
     assert not (tmp_path / "home/nebula.ha").exists()
 
 
-def test_workers_inherit_the_lookups_and_the_collection_threshold(tmp_path):
-    folder = tmp_path / "ansible_collections/scratch/it/plugins/filter"
-    folder.mkdir(parents=True)
+def test_workers_inherit_preloaded_lookups_and_the_gc_threshold(tmp_path):
+    directory = tmp_path / "ansible_collections/scratch/it/plugins/filter"
+    directory.mkdir(parents=True)
     loaded = "'ansible_collections.nebula.ha.plugins.lookup.program' in sys.modules"
     probe = FILTER.replace("value: value", f"value: value if {loaded} and gc.get_threshold()[0] > 10000 else 0")
-    (folder / "same.py").write_text("import gc, sys\n" + probe)
-    assert "failed=0" in played(tmp_path, PLAY, "")
+    (directory / "same.py").write_text("import gc, sys\n" + probe)
+    assert "failed=0" in run_playbook(tmp_path, PLAY, "")

@@ -17,7 +17,7 @@ from jinja2 import Environment
 NAMES = ["one1", "one2", "one3", "one4"]
 
 
-def context(groups: dict[str, list[str]] | None = None, **given: Any) -> Any:
+def build_context(groups: dict[str, list[str]] | None = None, **given: Any) -> Any:
     common = {**dict.fromkeys(SETTINGS, ""), "one_subnet": "192.0.2.0/24", "one_ceph_secret": "secret", **given}
     hostvars = {
         name: {**common, "ansible_host": f"192.0.2.{number}", "one_ceph_disks": "sdb sdc"}
@@ -31,8 +31,8 @@ def test_keyring_contains_the_derived_key() -> None:
     assert ceph_keyring("client.admin", "secret") == f"[client.admin]\n\tkey = {derive_key('secret', 'client.admin')}\n"
 
 
-def test_the_layout_follows_from_the_inventory() -> None:
-    layout = ceph_layout(context(), "one1")
+def test_ceph_layout_is_derived_from_the_inventory() -> None:
+    layout = ceph_layout(build_context(), "one1")
     assert (layout["fsid"], layout["subnet"]) == (derive_fsid("secret"), "192.0.2.0/24")
     assert layout["monitors"] == {"one1": "192.0.2.11", "one2": "192.0.2.12", "one3": "192.0.2.13"}
     assert {"6789", "6800:7300", "32768:65536"} <= set(layout["reserved_ports"].split(","))
@@ -40,25 +40,25 @@ def test_the_layout_follows_from_the_inventory() -> None:
 
 @pytest.mark.parametrize(("name", "reserved"), [("one1", 1024 + 1536 + 3072 + 2400), ("one4", 3424), ("node", 1024)])
 def test_each_host_reserves_memory_for_its_own_daemons(name: str, reserved: int) -> None:
-    assert ceph_layout(context(one_ceph_osd_memory_mb="1000"), name)["reserved_memory_mb"] == reserved
+    assert ceph_layout(build_context(one_ceph_osd_memory_mb="1000"), name)["reserved_memory_mb"] == reserved
 
 
-def test_the_next_host_takes_over_a_leaving_monitor_on_the_storage_network() -> None:
-    seen = context(one_leaving=["one2"], one_storage_subnet="10.0.0.0/24")
-    layout, addresses = ceph_layout(seen, "one1"), ["10.0.0.11", "10.0.0.13", "10.0.0.14"]
+def test_monitor_of_a_removed_host_moves_to_the_next_hosts_storage_address() -> None:
+    variables = build_context(one_leaving=["one2"], one_storage_subnet="10.0.0.0/24")
+    layout, addresses = ceph_layout(variables, "one1"), ["10.0.0.11", "10.0.0.13", "10.0.0.14"]
     assert (layout["subnet"], list(layout["monitors"].values())) == ("10.0.0.0/24", addresses)
-    assert setting(seen, "one_ceph_monitors") == addresses
+    assert setting(variables, "one_ceph_monitors") == addresses
 
 
-def test_the_cluster_provides_the_storage_settings() -> None:
-    found = [setting(context(one_ceph_user="client.cloud"), name) for name in IMPLIED[1:]]
+def test_own_ceph_cluster_implies_the_datastore_settings() -> None:
+    found = [setting(build_context(one_ceph_user="client.cloud"), name) for name in IMPLIED[1:]]
     assert found == [derive_key("secret", "client.cloud"), "default", "CephFS", "fuse.ceph-fuse"]
-    beside = context(one_datastore_source="nas:/one")
-    assert [setting(beside, name) for name in IMPLIED[2:]] == ["ceph", "nas:/one", "nfs"]
+    with_nfs = build_context(one_datastore_source="nas:/one")
+    assert [setting(with_nfs, name) for name in IMPLIED[2:]] == ["ceph", "nas:/one", "nfs"]
 
 
 @pytest.mark.parametrize("groups", [{}, {"ceph_hosts": []}])
 def test_a_cloud_without_ceph_hosts_keeps_its_settings(groups: dict[str, list[str]]) -> None:
-    seen = context(groups, one_ceph_monitors="192.0.2.71", one_ceph_key="given")
-    assert [setting(seen, name) for name in IMPLIED] == [["192.0.2.71"], "given", "", "", "nfs"]
-    assert ceph_layout(seen, "one1") == {}
+    variables = build_context(groups, one_ceph_monitors="192.0.2.71", one_ceph_key="given")
+    assert [setting(variables, name) for name in IMPLIED] == [["192.0.2.71"], "given", "", "", "nfs"]
+    assert ceph_layout(variables, "one1") == {}

@@ -125,7 +125,7 @@ def test_yaml_values_removes_or_replaces_only_the_named_key(name: str) -> None:
     assert yaml.safe_load(yaml_values(VAULT.rstrip(), {name: None, "new": "1"})) == {**rest, "new": "1"}
 
 
-def test_an_empty_vault_gets_its_first_value() -> None:
+def test_yaml_values_adds_a_value_to_an_empty_vault() -> None:
     assert yaml_values("", {"a": "b", "c": None}) == 'a: "b"\n'
 
 
@@ -137,38 +137,41 @@ def test_yaml_error_does_not_quote_the_vault() -> None:
         yaml_values("[1]", {})
 
 
-def context(release: str = "", version: str = "") -> Any:
+def build_context(release: str = "", version: str = "") -> Any:
     """Return a template context with the release that preflight chose and the declared version."""
-    seen = {"ansible_facts": {"one_release": release}, "one_version": version}
-    return Environment(autoescape=True).from_string("").new_context(seen)
+    variables = {"ansible_facts": {"one_release": release}, "one_version": version}
+    return Environment(autoescape=True).from_string("").new_context(variables)
 
 
-def test_roles_read_the_series_that_preflight_chose() -> None:
-    assert of_series(context("7.4.0", "6.10"), "web") == "fireedge"
-    assert of_series(context("6.10.5-1+standin1"), "web") == "sunstone"
-    assert of_series(context("", "7.4"), "name") == "7.4"
-    every = of_series(context(), "web_packages", every=True)
+def test_of_series_prefers_the_release_that_preflight_chose() -> None:
+    assert of_series(build_context("7.4.0", "6.10"), "web") == "fireedge"
+    assert of_series(build_context("6.10.5-1+standin1"), "web") == "sunstone"
+    assert of_series(build_context("", "7.4"), "name") == "7.4"
+    every = of_series(build_context(), "web_packages", every=True)
     assert len(every) == len(set(every)) and {"opennebula-sunstone", "opennebula-fireedge"} < set(every)
     with pytest.raises(AnsibleFilterError, match="unknown field x"):
-        of_series(context(), "x")
+        of_series(build_context(), "x")
 
 
 def test_unknown_series_gives_only_fields_that_all_series_share() -> None:
-    assert of_series(context(), "leader_services")[0]["unit"] == "opennebula-flow.service"
+    assert of_series(build_context(), "leader_services")[0]["unit"] == "opennebula-flow.service"
     with pytest.raises(AnsibleFilterError, match="set one_version"):
-        of_series(context(), "web_packages")
+        of_series(build_context(), "web_packages")
 
 
 def test_workaround_is_enabled_unless_listed_as_off() -> None:
-    def seen(**variables: Any) -> Any:
+    def context_with(**variables: Any) -> Any:
         return Environment(autoescape=True).from_string("").new_context(variables)
 
-    assert works_around(seen(), "parting")
-    assert [works_around(seen(one_workarounds_off="parting"), name) for name in ("parting", "fence")] == [False, True]
+    assert works_around(context_with(), "parting")
+    assert [works_around(context_with(one_workarounds_off="parting"), name) for name in ("parting", "fence")] == [
+        False,
+        True,
+    ]
     with pytest.raises(AnsibleFilterError, match="unknown workaround partin"):
-        works_around(seen(), "partin")
+        works_around(context_with(), "partin")
     with pytest.raises(AnsibleFilterError, match=r"choose from .*, parting, "):
-        works_around(seen(one_workarounds_off="partin"), "parting")
+        works_around(context_with(one_workarounds_off="partin"), "parting")
 
 
 def test_ssh_blocks_renders_known_hosts_and_authorized_keys() -> None:

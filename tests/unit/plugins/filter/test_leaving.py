@@ -29,7 +29,7 @@ def test_the_units_of_every_role_are_stopped() -> None:
     assert {"opennebula-fireedge", "opennebula-sunstone"} <= set(leaving_units(["sunstones"]))
 
 
-def test_services_that_use_ssh_forget_a_host_before_its_keys_are_removed() -> None:
+def test_remove_reconfigures_ssh_users_before_it_deletes_the_hosts_keys() -> None:
     plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
     updates = [play for play in plays if "one_leaving" in play.get("vars", {})]
     imports = [task["ansible.builtin.import_role"] for play in updates for task in play.get("tasks", [])]
@@ -37,6 +37,6 @@ def test_services_that_use_ssh_forget_a_host_before_its_keys_are_removed() -> No
     assert {"vm_failover", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
 
 
-def test_an_unhealthy_cloud_skips_no_step_of_a_removal() -> None:
+def test_remove_checks_health_only_after_all_removal_steps() -> None:
     plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
     assert [play for play in plays if play.get("import_playbook") == "nebula.ha.health"] == plays[-1:]

@@ -29,7 +29,7 @@ ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor"]}
 
 
 @pytest.mark.parametrize("name", ALL_ENTRIES)
-def test_a_program_is_complete_without_the_collection(name: str, tmp_path: Path) -> None:
+def test_installed_program_imports_without_the_collection(name: str, tmp_path: Path) -> None:
     files = program_files(name, str(tmp_path), {f"{tmp_path}/{module}": module for module in ALL_ENTRIES[name]})
     write(files)
     modules = [f"nebula_ha.daemons.{name}.{path.stem}" for path in (PLUGINS / "daemons" / name).glob("[a-z]*.py")]
@@ -39,7 +39,7 @@ def test_a_program_is_complete_without_the_collection(name: str, tmp_path: Path)
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_the_pattern_finds_every_relative_import() -> None:
+def test_import_regex_finds_every_relative_import() -> None:
     for path in [*PLUGINS.glob("daemons/**/*.py"), *PLUGINS.glob("module_utils/**/*.py")]:
         source = path.read_text()
         imports = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.ImportFrom) and node.level]
@@ -53,7 +53,7 @@ def test_submodules_are_found_in_every_form_of_import():
     assert list(found) == ["top/own/a.py", "top/own/d/__init__.py", "top/e/f.py"]
 
 
-def test_a_program_gets_only_what_it_imports() -> None:
+def test_program_includes_only_the_modules_that_it_imports() -> None:
     names = {Path(path).name for path in program_files("health_agent", "/opt", {"/opt/run": "cli"})}
     assert "zone_evaluation.py" in names
     assert not names & {"writer.py", "scheduler.py", "ceph_blocklist.py", "bmc.py", "ipmitool"}
@@ -64,7 +64,7 @@ def test_the_ipmitool_wrapper_keeps_its_path() -> None:
 
 
 @pytest.mark.parametrize(("name", "launchers"), [("none", {"/a": "cli"}), ("vm_logs", {"/a": "none"}), ("vm_logs", {})])
-def test_unknown_names_are_refused(name: str, launchers: dict[str, str]) -> None:
+def test_unknown_program_or_launcher_is_rejected(name: str, launchers: dict[str, str]) -> None:
     with pytest.raises(AnsibleLookupError, match="launchers must name modules"):
         program_files(name, "/opt", launchers)
 
@@ -86,12 +86,12 @@ def test_an_interrupted_update_runs_the_previous_version(tmp_path: Path, monkeyp
     assert outputs == ["1 1\n"] * (len(outputs) - 1) + ["2 2\n"]
 
 
-def test_the_roles_remove_earlier_versions_only(tmp_path: Path) -> None:
+def test_roles_remove_only_earlier_versions_of_their_programs(tmp_path: Path) -> None:
     """Run each role's own variables and patterns on a copy of the earlier layout."""
     host = tmp_path / "host"
-    folders = ("health-agent", "vm-failover", "leader-services", "vm-logs")
+    directories = ("health-agent", "vm-failover", "leader-services", "vm-logs")
     stale = ["health-agent/health_agent", "health-agent/zone", "vm-failover/vm_failover", "vm-failover/zone"]
-    stale += [f"{folder}/lib-0" for folder in folders]
+    stale += [f"{directory}/lib-0" for directory in directories]
     write({f"{host}/{name}/old.py": "" for name in [*stale, "other/lib-0"]})
     plays = []
     for name in ENTRIES:
@@ -108,6 +108,6 @@ def test_the_roles_remove_earlier_versions_only(tmp_path: Path) -> None:
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert list(host.rglob("old.py")) == [host / "other/lib-0/old.py"]
-    assert [len(list(host.glob(f"{folder}/lib-*"))) for folder in folders] == [1] * 4
+    assert [len(list(host.glob(f"{directory}/lib-*"))) for directory in directories] == [1] * 4
     assert os.access(host / "vm-failover/ipmitool", os.X_OK)
     assert subprocess.check_output([sys.executable, "-BS", host / "vm_logs", "known", host, "fe1"]) == b"{}\n"

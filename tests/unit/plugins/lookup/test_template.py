@@ -15,7 +15,7 @@ TEMPLATES = {
 }
 
 
-def test_both_lookups_agree(tmp_path):
+def test_template_lookup_renders_like_the_builtin_lookup(tmp_path):
     (tmp_path / "templates/parts").mkdir(parents=True)
     for name, text in {**TEMPLATES, "parts/macros.j2": "{% macro show() %}{{ lazy }}{% endmacro %}"}.items():
         (tmp_path / "templates" / name).write_text(text)

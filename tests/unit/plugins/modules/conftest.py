@@ -32,7 +32,7 @@ def run(
         warnings: list[str] = []
         monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text, **_more: warnings.append(text))
         if hasattr(module, "connection_spec"):
-            # The default is too short for a fake oned on a busy machine.
+            # The default is too short for a fake oned on a busy host.
             arguments.setdefault("timeout", TIMEOUT_S)
         given = {
             **arguments,
@@ -50,8 +50,8 @@ def run(
 
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Server, Server]]:
-    folder = tmp_path_factory.mktemp("mariadb")
-    peer, local = Server(folder / "peer"), Server(folder / "local")
+    directory = tmp_path_factory.mktemp("mariadb")
+    peer, local = Server(directory / "peer"), Server(directory / "local")
     peer.sql(f"{SCHEMA} INSERT INTO logdb VALUES (41,2,1,''),(42,2,1,''); INSERT INTO zone_pool VALUES (0,'<ZONE/>');")
     peer.sql(
         f"CREATE USER oneadmin@localhost IDENTIFIED BY '{PASSWORD}'; GRANT ALL ON opennebula.* TO oneadmin@localhost;"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The corrections are installed into each copy of the backup drivers, and loaded at the right place."""
+"""The module backup_drivers installs the patches into each copy of the backup drivers, and loads them."""
 
 import grp
 import os
@@ -33,12 +33,12 @@ def edit(**changes):
         ("new\na\r\nnew\r\n", {"present": False}, "a\r\n"),
     ],
 )
-def test_line_is_placed_as_by_lineinfile(text, changes, expected):
+def test_edit_line_places_the_line_like_lineinfile(text, changes, expected):
     assert edit_line(text, edit(**changes)) == expected
 
 
 @given(st.text("ab \r\n"), st.sampled_from([{}, {"after": "^a"}, {"before": "b$"}]))
-def test_edit_is_idempotent_and_reversible(text, anchor):
+def test_edit_line_is_idempotent_and_reversible(text, anchor):
     edited = edit_line(f"{text}\n", edit(**anchor))
     assert "\nnew\n" in f"\n{edited}"
     assert edit_line(edited, edit(**anchor)) == edited
@@ -46,7 +46,7 @@ def test_edit_is_idempotent_and_reversible(text, anchor):
 
 
 @pytest.fixture
-def correct(run, tmp_path):
+def patch_drivers(run, tmp_path):
     (tmp_path / "tm/lib").mkdir(parents=True)
     (tmp_path / DRIVER).write_bytes(ORIGINAL)
     (tmp_path / DRIVER).chmod(0o750)
@@ -64,60 +64,62 @@ def correct(run, tmp_path):
     return runner
 
 
-def test_backup_driver_patch_is_written_before_the_line_that_loads_it(correct, tmp_path):
+def test_backup_driver_patch_is_written_before_the_line_that_loads_it(patch_drivers, tmp_path):
     fix, driver = tmp_path / "tm/lib/fix.rb", tmp_path / DRIVER
     lines = LOAD, {**LOAD, "line": "load more"}
-    predicted = correct(*lines, check=True)
+    predicted = patch_drivers(*lines, check=True)
     assert (fix.exists(), driver.read_bytes()) == (False, ORIGINAL)
-    assert correct(*lines)["written"] == predicted["written"] == [str(fix), str(driver)]
+    assert patch_drivers(*lines)["written"] == predicted["written"] == [str(fix), str(driver)]
     assert driver.read_bytes() == b"# caf\xe9\nrequire 'a'\nload more\nload\nrun\n"
     assert [stat.S_IMODE(path.stat().st_mode) for path in (fix, driver)] == [0o644, 0o750]
     assert not (tmp_path / "unregistered").exists()
-    assert not correct(*lines)["changed"]
+    assert not patch_drivers(*lines)["changed"]
 
 
-def test_drift_is_repaired(correct, tmp_path):
-    correct(LOAD)
+def test_changed_patch_mode_and_reverted_driver_are_repaired(patch_drivers, tmp_path):
+    patch_drivers(LOAD)
     (tmp_path / "tm/lib/fix.rb").chmod(0o666)
     (tmp_path / DRIVER).write_bytes(ORIGINAL)
-    assert len(correct(LOAD)["written"]) == 2
+    assert len(patch_drivers(LOAD)["written"]) == 2
 
 
-def test_disabled_workaround_restores_the_driver(correct, tmp_path):
-    correct(LOAD)
-    assert not correct({**LOAD, "files": ["missing", DRIVER], "present": False})["failed"]
+def test_disabled_workaround_restores_the_driver(patch_drivers, tmp_path):
+    patch_drivers(LOAD)
+    assert not patch_drivers({**LOAD, "files": ["missing", DRIVER], "present": False})["failed"]
     assert (tmp_path / DRIVER).read_bytes() == ORIGINAL
 
 
-def test_missing_driver_is_an_error(correct, tmp_path):
-    assert correct({**LOAD, "files": ["missing"]})["msg"].startswith(f"{tmp_path}/missing is missing")
+def test_missing_driver_is_an_error(patch_drivers, tmp_path):
+    assert patch_drivers({**LOAD, "files": ["missing"]})["msg"].startswith(f"{tmp_path}/missing is missing")
 
 
-def test_linked_driver_stays_a_link(correct, tmp_path):
+def test_symlinked_driver_is_patched_once_and_stays_a_symlink(patch_drivers, tmp_path):
     (tmp_path / "link").symlink_to(DRIVER)
-    correct({**LOAD, "files": ["link", DRIVER]})
+    patch_drivers({**LOAD, "files": ["link", DRIVER]})
     assert (tmp_path / "link").is_symlink()
     assert (tmp_path / DRIVER).read_bytes().count(b"load\n") == 1
 
 
 @pytest.fixture
-def private(tmp_path_factory):
+def private_file(tmp_path_factory):
     path = tmp_path_factory.mktemp("private") / "shadow"
     path.write_text("hunter2\n")
     return path
 
 
-def test_link_out_of_the_drivers_is_refused(correct, tmp_path, private):
-    (tmp_path / "link").symlink_to(private)
-    result = correct({**LOAD, "files": ["link"]})
-    assert result["failed"] and result["msg"].startswith(f"{tmp_path}/link is a symbolic link to {private}")
-    assert private.read_text() == "hunter2\n"
+def test_symlink_that_leaves_the_driver_directory_is_refused(patch_drivers, tmp_path, private_file):
+    (tmp_path / "link").symlink_to(private_file)
+    result = patch_drivers({**LOAD, "files": ["link"]})
+    assert result["failed"] and result["msg"].startswith(f"{tmp_path}/link is a symbolic link to {private_file}")
+    assert private_file.read_text() == "hunter2\n"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
 @pytest.mark.parametrize(("owner", "followed"), [(0, True), (65534, False)])
-def test_link_to_a_directory_of_root_is_followed_only_if_it_is_roots(correct, tmp_path, private, owner, followed):
-    (tmp_path / "tm/shared").symlink_to(private.parent)
+def test_symlink_to_a_root_owned_directory_is_followed_only_if_root_owns_the_link(
+    patch_drivers, tmp_path, private_file, owner, followed
+):
+    (tmp_path / "tm/shared").symlink_to(private_file.parent)
     os.lchown(tmp_path / "tm/shared", owner, owner)
-    result = correct({**LOAD, "files": ["tm/shared/shadow"]})
-    assert (not result["failed"], "load" in private.read_text()) == (followed, followed)
+    result = patch_drivers({**LOAD, "files": ["tm/shared/shadow"]})
+    assert (not result["failed"], "load" in private_file.read_text()) == (followed, followed)

@@ -64,7 +64,7 @@ CERTIFICATES = {
 
 
 @pytest.mark.parametrize("certificate", CERTIFICATES.values(), ids=CERTIFICATES)
-def test_certificate_is_renewed_with_the_same_key(inspect, certificate):
+def test_invalid_or_expiring_certificate_needs_renewal_but_its_key_stays_usable(inspect, certificate):
     result = inspect(certificate, encode(KEY))
     assert (result["current"], result["key_usable"], result["exists"]) == (False, True, certificate is not None)
 
@@ -73,7 +73,7 @@ KEYS = {"missing": None, "damaged": encode(KEY)[:80], "encrypted": encode(KEY, b
 
 
 @pytest.mark.parametrize("key", KEYS.values(), ids=KEYS)
-def test_unusable_key_is_replaced(inspect, key):
+def test_missing_damaged_or_unsupported_key_is_reported_as_unusable(inspect, key):
     result = inspect(sign(P384_KEY), key)
     assert (result["current"], result["key_usable"], result["key_exposed"]) == (False, False, False)
 

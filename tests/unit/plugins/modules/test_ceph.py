@@ -21,7 +21,7 @@ from ..module_utils._ceph.recorded import FSID, UUID, FakeCeph
 from .conftest import Run
 
 SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"
-SURE = "--yes-i-really-mean-it"
+CONFIRM_FLAG = "--yes-i-really-mean-it"
 BLANK = Device("/disks/b", 10 * GIB)
 OSD = replace(BLANK, contents="ceph_bluestore data", label=Label(UUID, FSID, 1))
 SYSTEMCTL = """#!/bin/sh
@@ -49,7 +49,7 @@ def ceph(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeCeph:
     return found
 
 
-def running(ceph: FakeCeph) -> list[str]:
+def list_running_daemons(ceph: FakeCeph) -> list[str]:
     return sorted(path.stem for path in ceph.directory.glob("ceph-*@*.service"))
 
 
@@ -109,7 +109,7 @@ def test_maintenance_is_refused_while_ceph_needs_the_host(run: Run, ceph: FakeCe
     assert ceph.changes == []
 
 
-def test_noout_stays_until_the_hosts_daemons_are_back(run: Run, ceph: FakeCeph) -> None:
+def test_noout_stays_set_until_the_hosts_osds_are_up(run: Run, ceph: FakeCeph) -> None:
     ceph.responses["osd dump"]["crush_node_flags"] = {"one1": ["noout"]}
     ceph.set_osd(1, up=0)
     assert "osd.1 of one1 is down" in run("ceph_maintenance", name="one1", state="left", wait=0)["msg"]
@@ -117,7 +117,7 @@ def test_noout_stays_until_the_hosts_daemons_are_back(run: Run, ceph: FakeCeph) 
 
 
 @pytest.mark.parametrize("state", ["removable", "drained", "absent"])
-def test_one_of_three_hosts_cannot_be_removed(run: Run, ceph: FakeCeph, state: str) -> None:
+def test_host_cannot_be_removed_from_a_three_host_cluster(run: Run, ceph: FakeCeph, state: str) -> None:
     assert "3 replicas need 3 hosts" in run("ceph_removal", hosts=["one3"], state=state)["msg"]
     assert ceph.changes == []
 
@@ -127,10 +127,10 @@ def test_one_of_three_hosts_cannot_be_removed(run: Run, ceph: FakeCeph, state: s
     [
         ("removable", [], 0),
         ("drained", ["osd out 0", "mon remove one3"], 1),
-        ("absent", ["osd down 0", f"osd purge 0 {SURE}", "osd crush remove one3", "auth rm mgr.one3"], 0),
+        ("absent", ["osd down 0", f"osd purge 0 {CONFIRM_FLAG}", "osd crush remove one3", "auth rm mgr.one3"], 0),
     ],
 )
-def test_one_of_four_hosts_is_removed_once_its_data_has_moved(
+def test_host_is_removed_from_a_four_host_cluster_once_its_data_has_moved(
     run: Run, ceph: FakeCeph, state: str, commands: list[str], before_the_data_has_moved: int
 ) -> None:
     ceph.add_osd(3, "u", "one4")
@@ -145,7 +145,7 @@ def test_one_of_four_hosts_is_removed_once_its_data_has_moved(
 def test_a_lost_osd_is_retired_once_its_replicas_are_restored(run: Run, ceph: FakeCeph) -> None:
     ceph.set_osd(1, up=0)
     run("ceph_removal", osds=[1, 2], state="retired")
-    assert ceph.changes == ["osd out 1", f"osd purge 1 {SURE}"], "osd.2 is up"
+    assert ceph.changes == ["osd out 1", f"osd purge 1 {CONFIRM_FLAG}"], "osd.2 is up"
     ceph.refuse("osd safe-to-destroy 1", "Error EAGAIN: not all PGs are active+clean")
     result = run("ceph_removal", osds=[1], state="retired", wait=0)
     assert (result["failed"], len(result["warnings"]), ceph.changes[2:]) == (False, 1, ["osd out 1"])
@@ -171,7 +171,7 @@ def test_the_first_monitor_is_created_once(run: Run, ceph: FakeCeph, mon: socket
     arguments = {"name": "one1", "secret": SECRET, "members": {"one1": "192.0.2.11"}}
     assert run("ceph_monitor", check=True, **arguments)["changed"] and not monitor.DATA.exists()
     assert [run("ceph_monitor", **arguments)["changed"] for _time in range(2)] == [True, False]
-    assert (monitor.read_address("one1"), running(ceph)) == ("192.0.2.11", ["ceph-mon@one1"])
+    assert (monitor.read_address("one1"), list_running_daemons(ceph)) == ("192.0.2.11", ["ceph-mon@one1"])
     assert f"{derive_fsid(SECRET)} --addv one1 [v2:192.0.2.11:3300," in (ceph.directory / "map").read_text()
     assert derive_key(SECRET, "client.admin") in (monitor.directory_of("one1") / "keyring").read_text()
 
@@ -179,14 +179,16 @@ def test_the_first_monitor_is_created_once(run: Run, ceph: FakeCeph, mon: socket
 def test_new_monitor_joins_only_if_a_peer_responds(run: Run, ceph: FakeCeph, mon: socket.socket) -> None:
     arguments = {"name": "one2", "secret": SECRET, "members": {"one1": "127.0.0.1", "one2": "10.213.88.12"}, "wait": 0}
     assert "none responds at 127.0.0.1" in run("ceph_monitor", **arguments)["msg"]
-    assert (monitor.read_address("one2"), running(ceph)) == ("", [])
+    assert (monitor.read_address("one2"), list_running_daemons(ceph)) == ("", [])
     mon.listen()
     assert run("ceph_monitor", **arguments)["changed"]
-    assert (running(ceph), ceph.changes) == (["ceph-mon@one2"], [])
+    assert (list_running_daemons(ceph), ceph.changes) == (["ceph-mon@one2"], [])
 
 
 @pytest.mark.parametrize("lost", [False, True])
-def test_a_lost_monitor_may_return_at_another_address(run: Run, ceph: FakeCeph, mon: socket.socket, lost: bool) -> None:
+def test_monitor_out_of_quorum_is_removed_before_it_rejoins_at_a_new_address(
+    run: Run, ceph: FakeCeph, mon: socket.socket, lost: bool
+) -> None:
     mon.listen()
     ceph.responses["status"]["quorum_names"] = ["one1", "one3"] + ["one2"] * (not lost)
     ceph.save()
@@ -194,7 +196,7 @@ def test_a_lost_monitor_may_return_at_another_address(run: Run, ceph: FakeCeph, 
     assert ceph.changes == ["mon remove one2"] * lost
 
 
-def test_an_interrupted_monitor_is_created_again(ceph: FakeCeph, mon: socket.socket) -> None:
+def test_interrupted_monitor_creation_is_repeated_cleanly(ceph: FakeCeph, mon: socket.socket) -> None:
     ceph.install("sync", "#!/bin/sh\nexit 1\n")
     with pytest.raises(CephError):
         monitor.create("one1", SECRET, {"one1": "192.0.2.11"})
@@ -206,7 +208,7 @@ def test_an_interrupted_monitor_is_created_again(ceph: FakeCeph, mon: socket.soc
 
 @dataclass
 class Host:
-    """The one disk of one1, and its ceph-volume, which fails while osd.1 has the disk open."""
+    """The host one1 with a single disk, and a fake ceph-volume that fails while osd.1 has the disk open."""
 
     ceph: FakeCeph
     disk: Device = BLANK
@@ -218,7 +220,7 @@ class Host:
             return REAL_RUN(command, **options)
         if (ceph_osds.DATA / "ceph-3").exists():
             raise CephError("ln: failed to create symbolic link: File exists")
-        if "ceph-osd@1" in running(self.ceph):
+        if "ceph-osd@1" in list_running_daemons(self.ceph):
             raise CephError("ObjectStore::mkfs failed with error (16) Device or resource busy")
         if not self.skips:
             self.writes.append(f"prepare {command[-1]}")
@@ -227,7 +229,7 @@ class Host:
             self.ceph.add_osd(3, "created", up=1, up_from=9)
         return ""
 
-    def leave_directory(self, number: int, **files: str) -> Path:
+    def create_osd_directory(self, number: int, **files: str) -> Path:
         directory = ceph_osds.DATA / f"ceph-{number}"
         directory.mkdir()
         for name, text in files.items():
@@ -255,7 +257,7 @@ def deploy(run: Run, **more: Any) -> dict[str, Any]:
     return run("ceph_osds", name="one1", fsid=FSID, disks=["/disks/by-id"], wait=0, **more)
 
 
-def test_a_host_reports_its_cluster_and_disks(run: Run, host: Host, mon: socket.socket) -> None:
+def test_host_info_reports_the_cluster_fsid_and_the_disks(run: Run, host: Host, mon: socket.socket) -> None:
     assert run("ceph_host_info", name="one1")["fsid"] == ""
     monitor.CONFIGURATION.write_text(f"[global]\n# fsid = old\n  fsid = {FSID}\n")
     host.disk = OSD
@@ -266,24 +268,28 @@ def test_a_host_reports_its_cluster_and_disks(run: Run, host: Host, mon: socket.
 
 def test_a_replaced_disk_gets_an_osd_and_the_old_one_is_reported(run: Run, ceph: FakeCeph, host: Host) -> None:
     ceph.set_osd(1, up=0)
-    old = host.leave_directory(1, fsid=UUID)
+    old = host.create_osd_directory(1, fsid=UUID)
     (ceph.directory / "ceph-osd@1.service").touch()
     (ceph.directory / "nebula-ceph-activate@1.service").touch()
     result = deploy(run)
     assert not (ceph.directory / "nebula-ceph-activate@1.service").exists()
     assert (result["changed"], result["lost"], host.writes) == (True, [1], ["prepare /disks/b"])
-    assert (running(ceph), old.exists(), ceph.changes) == (["ceph-osd@3"], True, [])
+    assert (list_running_daemons(ceph), old.exists(), ceph.changes) == (["ceph-osd@3"], True, [])
     assert (deploy(run)["changed"], len(host.writes)) == (False, 1)
 
 
-def test_a_reinstalled_host_runs_its_osd_again(run: Run, ceph: FakeCeph, host: Host) -> None:
+def test_reinstalled_host_reactivates_its_existing_osd(run: Run, ceph: FakeCeph, host: Host) -> None:
     host.disk = OSD
     assert deploy(run, check=True)["changed"] and not any(ceph_osds.DATA.iterdir())
-    assert (deploy(run, wipe=["one1:/disks/by-id"])["lost"], host.writes, running(ceph)) == ([], [], ["ceph-osd@1"])
+    assert (deploy(run, wipe=["one1:/disks/by-id"])["lost"], host.writes, list_running_daemons(ceph)) == (
+        [],
+        [],
+        ["ceph-osd@1"],
+    )
     assert (ceph_osds.DATA / "ceph-1" / "fsid").read_text() == f"{UUID}\n"
 
 
-def test_a_disk_with_data_needs_its_own_wipe(run: Run, host: Host) -> None:
+def test_disk_with_data_is_erased_only_if_wipe_names_its_host_and_path(run: Run, host: Host) -> None:
     host.disk = replace(BLANK, contents="ext4 data")
     assert "it holds ext4 data" in deploy(run, wipe=["one2:/disks/by-id"])["msg"]
     assert host.writes == []
@@ -296,26 +302,26 @@ def test_check_mode_shows_the_plan_without_a_cluster(run: Run, ceph: FakeCeph, h
     host.disk = replace(BLANK, contents="ext4 data")
     result = deploy(run, check=True, wipe=["one1:/disks/by-id"])
     assert result["actions"] == ["Create an OSD on /disks/by-id (10 GiB), erasing ext4 data"]
-    assert (result["changed"], host.writes, running(ceph)) == (True, [], [])
+    assert (result["changed"], host.writes, list_running_daemons(ceph)) == (True, [], [])
 
 
-def test_an_interrupted_creation_is_undone_and_repeated(run: Run, ceph: FakeCeph, host: Host) -> None:
+def test_interrupted_osd_creation_is_undone_and_repeated(run: Run, ceph: FakeCeph, host: Host) -> None:
     host.disk = replace(OSD, label=Label("reserved"))
     ceph.add_osd(3, "reserved")
-    host.leave_directory(3, fsid="reserved")
+    host.create_osd_directory(3, fsid="reserved")
     assert not deploy(run)["failed"]
-    assert (ceph.changes, host.writes) == ([f"osd purge-new 3 {SURE}"], ["erase /disks/b", "prepare /disks/b"])
+    assert (ceph.changes, host.writes) == ([f"osd purge-new 3 {CONFIRM_FLAG}"], ["erase /disks/b", "prepare /disks/b"])
 
 
 def test_the_id_of_a_retired_osd_can_be_used_again(run: Run, host: Host) -> None:
-    host.leave_directory(3, fsid="retired", ceph_fsid=FSID)
-    foreign = host.leave_directory(7, fsid="theirs", ceph_fsid="another cluster")
+    host.create_osd_directory(3, fsid="retired", ceph_fsid=FSID)
+    foreign = host.create_osd_directory(7, fsid="theirs", ceph_fsid="another cluster")
     assert (deploy(run)["failed"], host.writes, foreign.exists()) == (False, ["prepare /disks/b"], True)
 
 
-def test_an_id_that_another_host_has_just_reserved_is_kept(run: Run, ceph: FakeCeph, host: Host) -> None:
+def test_osd_id_reserved_by_another_host_is_not_purged(run: Run, ceph: FakeCeph, host: Host) -> None:
     host.disk = OSD
-    host.leave_directory(3, fsid="retired", ceph_fsid=FSID)
+    host.create_osd_directory(3, fsid="retired", ceph_fsid=FSID)
     ceph.add_osd(3, "reserved")
     assert (deploy(run)["failed"], ceph.changes) == (False, [])
 

@@ -22,7 +22,7 @@ def driver_conf(tmp_path, monkeypatch):
     return tmp_path / "kvm.conf"
 
 
-def test_model_is_set_before_registration_and_changes_only_on_request(zone):  # noqa: F811
+def test_cpu_model_is_set_before_nodes_register_and_changes_only_on_request(zone):  # noqa: F811
     def apply(*nodes, **options):
         connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth)}
         result = zone.run("cpu_model", nodes=list(nodes), **connection, **options)
@@ -58,7 +58,9 @@ class Zone(Pools):
         ([], -1, 'CPU_MODEL = [ MODEL = "host-passthrough" ]', []),
     ],
 )
-def test_only_unused_clusters_get_a_model(run, driver_conf, vms, undeployed_from, conf, changed):
+def test_only_clusters_without_vms_or_a_driver_default_get_a_cpu_model(
+    run, driver_conf, vms, undeployed_from, conf, changed
+):
     driver_conf.write_text(f"VCPU = 1\n{conf}\n")
     auth = driver_conf.with_name("one_auth")
     auth.write_text(SESSION)

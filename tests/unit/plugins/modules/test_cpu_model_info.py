@@ -62,7 +62,7 @@ def test_emulated_node_has_no_vendor_and_no_start_check(run):
     ("script", "error"),
     [("echo no socket >&2; exit 1", "no socket"), ("echo text", "invalid XML"), ("exec sleep 600", "did not respond")],
 )
-def test_libvirt_failure_is_returned(run, virsh, monkeypatch, script, error):
+def test_libvirt_failure_is_returned_without_failing_the_module(run, virsh, monkeypatch, script, error):
     virsh.write_text(f"#!/bin/sh\n{script}\n")
     if "sleep" in script:
         monkeypatch.setattr(cpu_model_info, "TIMEOUT_S", 0.2)

@@ -17,7 +17,7 @@ from .conftest import Run
 
 
 @needs_mariadb
-def test_copy_replaces_the_local_database_with_the_peers(
+def test_clone_replaces_the_local_database_with_a_copy_from_the_peer(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
     peer, local = servers
@@ -28,13 +28,13 @@ def test_copy_replaces_the_local_database_with_the_peers(
     for query in ("SELECT * FROM opennebula.logdb ORDER BY 1", "SHOW TABLES FROM opennebula"):
         assert local.sql(query) == peer.sql(query)
     assert list(machine.scratch.iterdir()) == []
-    seen = machine.seen.read_text()
-    assert PASSWORD not in seen and "--single-transaction" in seen and "BatchMode=yes" in seen
-    assert "-rw-------" in seen
+    ssh_log = machine.seen.read_text()
+    assert PASSWORD not in ssh_log and "--single-transaction" in ssh_log and "BatchMode=yes" in ssh_log
+    assert "-rw-------" in ssh_log
 
 
 @needs_mariadb
-def test_the_password_reaches_the_peer_through_a_socket(
+def test_password_reaches_the_peer_when_stdin_is_a_socket(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
     """Sshd may pass a socket as standard input, which cannot be opened by name."""
@@ -53,7 +53,7 @@ def test_the_password_reaches_the_peer_through_a_socket(
 
 @needs_mariadb
 @pytest.mark.parametrize(
-    ("program", "body", "words"),
+    ("program", "body", "message"),
     [
         ("systemctl", "echo active", "unless oned is stopped: opennebula.service is active"),
         ("systemctl", "echo deactivating", "opennebula.service is deactivating"),
@@ -68,12 +68,12 @@ def test_the_password_reaches_the_peer_through_a_socket(
         ("mariadb-dump", "echo '-- Dump completed on'", "The copied database contains no zone"),
     ],
 )
-def test_failure_is_reported_and_leaves_no_dump(
-    run: Run, servers: tuple[Server, Server], machine: Machine, program: str, body: str, words: str
+def test_failed_clone_is_reported_and_leaves_no_dump_file(
+    run: Run, servers: tuple[Server, Server], machine: Machine, program: str, body: str, message: str
 ) -> None:
     machine.program(program, body)
     result = run("database_clone", **machine.arguments(servers[1]))
-    assert result["failed"] and words in result["msg"], result
+    assert result["failed"] and message in result["msg"], result
     assert PASSWORD not in str(result)
     assert list(machine.scratch.iterdir()) == []
 
@@ -101,17 +101,17 @@ def test_copy_refuses_to_discard_applied_records_unless_forced(
 
 
 @needs_mariadb
-def test_copies_are_serialized_and_stale_dumps_removed(
+def test_concurrent_clones_are_serialized_and_stale_dumps_removed(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
     (machine.scratch / "nebula-ha-clone-killed.sql").write_text("half a dump")
-    with ThreadPoolExecutor() as threads, machine.config.open() as turn:
-        fcntl.flock(turn, fcntl.LOCK_EX)
+    with ThreadPoolExecutor() as threads, machine.config.open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
         second = threads.submit(run, "database_clone", **machine.arguments(servers[1]))
         with pytest.raises(TimeoutError):
             second.result(timeout=2)
         assert not machine.seen.exists(), "the peer was contacted during another copy"
-        fcntl.flock(turn, fcntl.LOCK_UN)
+        fcntl.flock(lock, fcntl.LOCK_UN)
         assert second.result(timeout=TIMEOUT_S)["index"] == 42
     assert list(machine.scratch.iterdir()) == []
 
@@ -140,17 +140,17 @@ def test_defaults_file_quotes_values_and_omits_port_0() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    ("text", "message"),
     [
         ("PORT = 1\n", "has no DB section"),
         ('DB = [ BACKEND = "sqlite" ]\n', "lacks USER, PASSWD, DB_NAME"),
         ("DB = [", "line 1"),
     ],
 )
-def test_oned_conf_without_database_settings_is_rejected(tmp_path: Path, text: str, words: str) -> None:
+def test_oned_conf_without_database_settings_is_rejected(tmp_path: Path, text: str, message: str) -> None:
     path = tmp_path / "oned.conf"
     path.write_text(text)
-    with pytest.raises(PeerError, match=words):
+    with pytest.raises(PeerError, match=message):
         database_values(str(path))
 
 

@@ -16,7 +16,7 @@ from .conftest import Run
 pytestmark = needs_mariadb
 
 
-def write(index: int, oid: int, body: str, packed: bool = True) -> str:
+def log_write_sql(index: int, oid: int, body: str, packed: bool = True) -> str:
     """Return the SQL that adds a Raft log record for a document and applies it."""
     quoted = body.replace("\\", "\\\\").replace("'", "\\'")
     sql = f"REPLACE INTO document_pool (oid, name, body) VALUES ({oid}, 'd{oid}', '{quoted}')"
@@ -31,8 +31,8 @@ SHARED = (
     + "INSERT INTO document_pool VALUES (0, 'd0', 'older than the log');"
     + "INSERT INTO user_pool VALUES (0, 'oneadmin', 'as it was');"
     + "INSERT INTO host_pool VALUES (0, 'node1', 'MONITORED');"
-    + write(1, 1, "first's \\ text\n")
-    + write(2, 2, "second", packed=False)
+    + log_write_sql(1, 1, "first's \\ text\n")
+    + log_write_sql(2, 2, "second", packed=False)
 )
 
 
@@ -42,9 +42,9 @@ def zone(servers: tuple[Server, Server]) -> Iterator[Server]:
     peer = servers[0]
     peer.sql(
         f"DROP DATABASE opennebula; {SHARED}"
-        + write(3, 1, "changed")
-        + write(4, 2, "changed, too")
-        + write(5, 3, "new")
+        + log_write_sql(3, 1, "changed")
+        + log_write_sql(4, 2, "changed, too")
+        + log_write_sql(5, 3, "new")
         + "UPDATE user_pool SET body = 'other password'; UPDATE host_pool SET body = 'ERROR';"
     )
     yield peer
@@ -82,7 +82,7 @@ def test_records_missing_from_the_zone_are_reported(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
     """The server wrote the records as a member, and the zone then continued without it."""
-    servers[1].sql(SHARED + write(3, 9, "acknowledged").replace("(3, 2, 1", "(3, 1, 1"))
+    servers[1].sql(SHARED + log_write_sql(3, 9, "acknowledged").replace("(3, 2, 1", "(3, 1, 1"))
     result = run("database_compare", **machine.places(servers[1]))
     assert result.get("own") == [{"table": "document_pool", "count": 1, "keys": ["9"]}], result
     assert (result["apart"], result["acted"]) == (True, True)

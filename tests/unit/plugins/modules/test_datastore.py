@@ -23,42 +23,42 @@ def auth(tmp_path: Path) -> str:
     return str(path)
 
 
-def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "wait": 60, "template": SHARED}
     return run("datastore", **{**given, **arguments})
 
 
 def test_only_changed_attributes_are_written(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH), 1: dict(SSH)}) as oned:
-        result = go(run, oned.port, auth, id=1, template={"TM_MAD": "shared", "DS_MAD": "fs"})
+        result = run_module(run, oned.port, auth, id=1, template={"TM_MAD": "shared", "DS_MAD": "fs"})
         assert (result["failed"], result["changed"]) == (False, True), result
         assert result["datastore"] == {"id": 1, "name": "ds1", "template": {**SSH, "TM_MAD": "shared"}}
         assert result["diff"]["before"] == 'TM_MAD = "ssh"\nDS_MAD = "fs"\n'
         assert result["diff"]["after"] == 'TM_MAD = "shared"\nDS_MAD = "fs"\n'
         assert oned.fake.bodies[1].count("TM_MAD") == 1 and "DS_MAD" not in oned.fake.bodies[1]
         assert oned.datastores[0] == SSH
-        assert go(run, oned.port, auth, name="ds1")["changed"] is False
+        assert run_module(run, oned.port, auth, name="ds1")["changed"] is False
         assert oned.writes == ["datastore.update"]
 
 
 def test_several_datastores_are_updated_in_one_call(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH), 1: dict(SSH), 2: {**SSH, "TM_MAD": "shared"}}) as oned:
-        result = go(run, oned.port, auth, ids=[0, 2])
+        result = run_module(run, oned.port, auth, ids=[0, 2])
         assert result["changed"] and [diff["after_header"] for diff in result["diff"]] == ["datastore 0"]
         assert [template["TM_MAD"] for template in oned.datastores.values()] == ["shared", "ssh", "shared"]
-        assert go(run, oned.port, auth, ids=[0, 2])["changed"] is False
+        assert run_module(run, oned.port, auth, ids=[0, 2])["changed"] is False
 
 
 def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
-        result = go(run, oned.port, auth, id=0, check=True)
+        result = run_module(run, oned.port, auth, id=0, check=True)
         assert result["changed"] and 'TM_MAD = "shared"' in result["diff"]["after"]
         assert oned.writes == []
 
 
 def test_update_that_oned_ignores_fails(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}, deaf=("TM_MAD",)) as oned:
-        result = go(run, oned.port, auth, id=0, wait=0.6)
+        result = run_module(run, oned.port, auth, id=0, wait=0.6)
         assert result["failed"] and "Datastore ds0 still does not have TM_MAD shared after 0.6 s" in result["msg"]
 
 
@@ -67,38 +67,38 @@ def test_write_without_a_response_is_verified_and_not_repeated(
     run: Run, auth: str, trouble: str, failed: bool, wait: float
 ) -> None:
     with Pools(datastores={0: dict(SSH)}, trouble={"datastore.update": trouble}) as oned:
-        result = go(run, oned.port, auth, id=0, wait=wait)
+        result = run_module(run, oned.port, auth, id=0, wait=wait)
         assert result["failed"] is failed, result
         assert oned.writes == ["datastore.update"]
 
 
-def test_api_error_is_reported(run: Run, auth: str) -> None:
+def test_oned_api_error_is_reported(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}, trouble={"datastore.update": 'TM_MAD named "x" is not defined'}) as oned:
-        result = go(run, oned.port, auth, id=0)
+        result = run_module(run, oned.port, auth, id=0)
         assert 'refused setting TM_MAD shared on datastore ds0: TM_MAD named "x" is not defined.' in result["msg"]
 
 
 def test_unknown_datastore_is_reported_with_the_available_ones(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
-        assert "no datastore with ID 9 (available: 0 ds0)" in go(run, oned.port, auth, id=9)["msg"]
-        assert "no datastore named fast (available: 0 ds0)" in go(run, oned.port, auth, name="fast")["msg"]
+        assert "no datastore with ID 9 (available: 0 ds0)" in run_module(run, oned.port, auth, id=9)["msg"]
+        assert "no datastore named fast (available: 0 ds0)" in run_module(run, oned.port, auth, name="fast")["msg"]
 
 
-def test_only_check_mode_succeeds_before_the_first_deployment(run: Run, auth: str) -> None:
-    result = go(run, free_port(), auth, id=0, check=True)
+def test_unreachable_oned_is_an_error_except_in_check_mode(run: Run, auth: str) -> None:
+    result = run_module(run, free_port(), auth, id=0, check=True)
     assert (result["failed"], result["changed"], result["datastore"]) == (False, True, None)
-    result = go(run, free_port(), auth, id=0, wait=0)
+    result = run_module(run, free_port(), auth, id=0, wait=0)
     assert result["failed"] and "systemctl start opennebula" in result["msg"]
 
 
 @pytest.mark.parametrize(
-    ("arguments", "words"),
+    ("arguments", "message"),
     [
         ({}, "one of the following is required: id, ids, name"),
         ({"id": 0, "name": "x"}, "mutually exclusive"),
         ({"id": 0, "template": {"X": {"Y": "Z"}}}, "X in template is a list or dictionary"),
     ],
 )
-def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], words: str) -> None:
-    result = go(run, free_port(), auth, **arguments)
-    assert result["failed"] and words in result["msg"]
+def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], message: str) -> None:
+    result = run_module(run, free_port(), auth, **arguments)
+    assert result["failed"] and message in result["msg"]

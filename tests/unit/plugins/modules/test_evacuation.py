@@ -20,24 +20,28 @@ MIGRATE, RUNNING = 4, 3
 
 @dataclass
 class Guest:
-    """A VM. Successive queries return the states and nodes in `looks`, and the last one repeats."""
+    """A VM. Successive queries return the states and nodes in `states`, and the last one repeats."""
 
     id: int
-    looks: list[tuple[int, int]]
+    states: list[tuple[int, int]]
     template: str = ""
-    # The previous node. Only one.vm.info shows it, and whether the VM has left it.
-    past: str = ""
+    # The previous node. Only one.vm.info returns that history record and its end time.
+    previous_node: str = ""
     user_template: str = ""
     vm_state: int = 3
 
-    def document(self, alone: bool = False) -> str:
-        state, node = self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
-        left = int(len(self.looks) == 1)
-        past = f"<HISTORY><HID>{self.past}</HID><ETIME>{left}</ETIME></HISTORY>" if self.past and alone else ""
+    def to_xml(self, with_history: bool = False) -> str:
+        state, node = self.states.pop(0) if len(self.states) > 1 else self.states[0]
+        left = int(len(self.states) == 1)
+        previous_node = (
+            f"<HISTORY><HID>{self.previous_node}</HID><ETIME>{left}</ETIME></HISTORY>"
+            if self.previous_node and with_history
+            else ""
+        )
         return (
             f"<VM><ID>{self.id}</ID><NAME>vm{self.id}</NAME><STATE>{self.vm_state}</STATE><LCM_STATE>{state}</LCM_STATE>"
             f"<USER_TEMPLATE>{self.user_template}</USER_TEMPLATE><TEMPLATE>"
-            f"<CPU>1</CPU><MEMORY>1024</MEMORY>{self.template}</TEMPLATE><HISTORY_RECORDS>{past}<HISTORY><HID>{node}"
+            f"<CPU>1</CPU><MEMORY>1024</MEMORY>{self.template}</TEMPLATE><HISTORY_RECORDS>{previous_node}<HISTORY><HID>{node}"
             "</HID><ETIME>0</ETIME></HISTORY></HISTORY_RECORDS></VM>"
         )
 
@@ -48,19 +52,19 @@ class Cloud(Pools):
 
     nodes: list[Node] = field(default_factory=lambda: [Node(number, f"kvm{number}") for number in (1, 2)])
     guests: list[Guest] = field(default_factory=list)
-    arrives: bool = True
+    migration_succeeds: bool = True
     groups: str = ""
     # The attribute NEBULA_HA_RETURN of kvm1.
-    record: str = ""
+    return_list: str = ""
 
     def _hostpool_info(self) -> str:
         share = "<HOST_SHARE><MAX_MEM>9999999</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE><CLUSTER_ID>0</CLUSTER_ID>"
-        record = f"<TEMPLATE><NEBULA_HA_RETURN>{self.record}</NEBULA_HA_RETURN>"
-        return super()._hostpool_info().replace("</HOST>", f"{share}</HOST>").replace("<TEMPLATE>", record, 1)
+        return_list = f"<TEMPLATE><NEBULA_HA_RETURN>{self.return_list}</NEBULA_HA_RETURN>"
+        return super()._hostpool_info().replace("</HOST>", f"{share}</HOST>").replace("<TEMPLATE>", return_list, 1)
 
     def _host_update(self, number: int, template: str, merge: int) -> int:
         assert (number, merge) == (1, 1)
-        self.record = attributes(template)["NEBULA_HA_RETURN"]
+        self.return_list = attributes(template)["NEBULA_HA_RETURN"]
         return number
 
     def _hostpool_monitoring(self, seconds: int) -> str:
@@ -72,23 +76,23 @@ class Cloud(Pools):
         return f"<VM_GROUP_POOL>{self.groups}</VM_GROUP_POOL>"
 
     def _vmpool_infoextended(self, *_all: int) -> str:
-        return f"<VM_POOL>{''.join(guest.document() for guest in self.guests)}</VM_POOL>"
+        return f"<VM_POOL>{''.join(guest.to_xml() for guest in self.guests)}</VM_POOL>"
 
     def _vm_info(self, number: int, _decrypt: bool) -> str:
-        return next(guest for guest in self.guests if guest.id == number).document(alone=True)
+        return next(guest for guest in self.guests if guest.id == number).to_xml(with_history=True)
 
     def _vm_migrate(self, number: int, target: int, live: bool, enforce: bool, datastore: int, kind: int) -> int:
         assert (live, enforce, datastore, kind) == (True, True, -1, 0)
         assert target == 1 or self.nodes[0].probes == [DISABLED], "the node must be disabled before its VMs migrate"
         guest = next(guest for guest in self.guests if guest.id == number)
-        ((_state, node),) = guest.looks
-        guest.past = str(node)
+        ((_state, node),) = guest.states
+        guest.previous_node = str(node)
         # As in a real zone, the VM is listed on its target before the migration starts.
-        guest.looks = [
+        guest.states = [
             (RUNNING, target),
             (MIGRATE, target),
             (MIGRATE, target),
-            (RUNNING, target if self.arrives else node),
+            (RUNNING, target if self.migration_succeeds else node),
         ]
         return number
 
@@ -101,97 +105,101 @@ def auth(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return str(path)
 
 
-def go(run: Run, cloud: Cloud, auth: str, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, cloud: Cloud, auth: str, **arguments: Any) -> dict[str, Any]:
     given = {"host": "127.0.0.1", "port": cloud.port, "auth_file": auth, "name": "kvm1"}
     return run("evacuation", **{**given, **arguments})
 
 
 def test_node_is_disabled_and_all_its_vms_migrate(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)]), Guest(7, [(RUNNING, 2)])]) as cloud:
-        predicted = go(run, cloud, auth, check=True)
+        predicted = run_module(run, cloud, auth, check=True)
         assert (predicted["changed"], predicted["moved"]) == (True, {"vm5 (5)": "kvm2", "vm6 (6)": "kvm2"})
         assert [call for call in cloud.calls if call in ("host.status", "vm.migrate")] == []
-        result = go(run, cloud, auth)
+        result = run_module(run, cloud, auth)
         assert (result["failed"], result["changed"], result["moved"]) == (False, True, predicted["moved"]), result
-        assert go(run, cloud, auth)["changed"] is False
+        assert run_module(run, cloud, auth)["changed"] is False
 
 
-def test_booting_vm_is_awaited(run: Run, auth: str) -> None:
+def test_booting_vm_is_migrated_once_it_runs(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(2, 1), (2, 1), (2, 1), (RUNNING, 1)])]) as cloud:
-        assert go(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm2"}
+        assert run_module(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm2"}
 
 
 def test_nothing_changes_if_a_vm_cannot_migrate(run: Run, auth: str) -> None:
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)], "<PCI></PCI>")]) as cloud:
-        result = go(run, cloud, auth)
+        result = run_module(run, cloud, auth)
         assert result["failed"] and "vm6 (6) uses a PCI device of the node" in result["msg"]
         assert "host.status" not in cloud.calls
-        assert go(run, cloud, auth, check=True)["stays"] == {"vm6 (6)": "uses a PCI device of the node"}
+        assert run_module(run, cloud, auth, check=True)["stays"] == {"vm6 (6)": "uses a PCI device of the node"}
 
 
 def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
-    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])], arrives=False) as cloud:
-        result = go(run, cloud, auth)
+    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])], migration_succeeds=False) as cloud:
+        result = run_module(run, cloud, auth)
         assert result["failed"] and "vm5 (5) still runs on kvm1" in result["msg"]
         assert cloud.calls.count("vm.migrate") == 1
 
 
 def test_unknown_node_is_reported(run: Run, auth: str) -> None:
     with Cloud() as cloud:
-        assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in go(run, cloud, auth, name="kvm9")["msg"]
+        assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in run_module(run, cloud, auth, name="kvm9")["msg"]
 
 
-def test_requirements_on_the_load_select_the_target(run: Run, auth: str) -> None:
+def test_sched_requirements_on_free_cpu_select_the_target_node(run: Run, auth: str) -> None:
     guest = Guest(5, [(RUNNING, 1)], user_template="<SCHED_REQUIREMENTS>FREE_CPU > 100</SCHED_REQUIREMENTS>")
     with Cloud(nodes=[Node(number, f"kvm{number}") for number in (1, 2, 3)], guests=[guest]) as cloud:
-        assert go(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm3"}
+        assert run_module(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm3"}
         assert "host.update" not in cloud.calls
 
 
-def test_a_group_rule_is_broken_unless_it_is_strict(run: Run, auth: str) -> None:
+def test_evacuation_violates_anti_affinity_unless_the_vm_group_is_strict(run: Run, auth: str) -> None:
     group = (
         "<VM_GROUP><ID>0</ID><NAME>shop</NAME><ROLES><ROLE><NAME>web</NAME><POLICY>ANTI_AFFINED</POLICY><VMS>5,6</VMS>"
         "</ROLE></ROLES><TEMPLATE><NEBULA_HA_STRICT>{}</NEBULA_HA_STRICT></TEMPLATE></VM_GROUP>"
     )
     with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 2)])], groups=group.format("YES")) as cloud:
-        assert "a rule of the strict VM group shop" in go(run, cloud, auth)["msg"]
+        assert "a rule of the strict VM group shop" in run_module(run, cloud, auth)["msg"]
         cloud.groups = group.format("NO")
         expected = ["vm5 (5) and vm6 (6) share kvm2, but VM group shop wants them on different nodes"]
-        assert go(run, cloud, auth, check=True)["conflicts"] == go(run, cloud, auth)["conflicts"] == expected
+        assert (
+            run_module(run, cloud, auth, check=True)["conflicts"]
+            == run_module(run, cloud, auth)["conflicts"]
+            == expected
+        )
 
 
-def test_a_migration_of_a_killed_run_is_awaited(run: Run, auth: str) -> None:
-    guest = Guest(5, [*[(MIGRATE, 2)] * 6, (RUNNING, 2)], past="1")
+def test_migration_started_by_an_interrupted_run_is_awaited(run: Run, auth: str) -> None:
+    guest = Guest(5, [*[(MIGRATE, 2)] * 6, (RUNNING, 2)], previous_node="1")
     with Cloud(guests=[guest]) as cloud:
-        assert not go(run, cloud, auth)["failed"]
-        assert guest.looks == [(RUNNING, 2)]
+        assert not run_module(run, cloud, auth)["failed"]
+        assert guest.states == [(RUNNING, 2)]
 
 
 def test_evacuated_vms_return_to_their_node(run: Run, auth: str) -> None:
     with Cloud(guests=[*(Guest(number, [(RUNNING, 1)]) for number in (5, 6, 7)), Guest(8, [(RUNNING, 2)])]) as cloud:
-        go(run, cloud, auth, remember=True)
-        assert go(run, cloud, auth, remember=True)["changed"] is False
+        run_module(run, cloud, auth, remember=True)
+        assert run_module(run, cloud, auth, remember=True)["changed"] is False
         cloud.guests[1].vm_state = 8
         del cloud.guests[2]
         expected = (True, {"vm5 (5)": "kvm1"}, {"vm6 (6)": "was stopped since the evacuation"})
-        predicted = go(run, cloud, auth, state="returned", check=True)
+        predicted = run_module(run, cloud, auth, state="returned", check=True)
         assert (predicted["changed"], predicted["moved"], predicted["stays"]) == expected
-        assert (cloud.calls.count("vm.migrate"), cloud.record) == (3, "5:0:2 6:0:2 7:0:2")
-        assert "is in state DISABLED" in go(run, cloud, auth, state="returned")["msg"]
+        assert (cloud.calls.count("vm.migrate"), cloud.return_list) == (3, "5:0:2 6:0:2 7:0:2")
+        assert "is in state DISABLED" in run_module(run, cloud, auth, state="returned")["msg"]
         cloud.nodes[0].probes = [MONITORED]
-        result = go(run, cloud, auth, state="returned")
+        result = run_module(run, cloud, auth, state="returned")
         assert (result["changed"], result["moved"], result["stays"]) == expected
-        assert go(run, cloud, auth, state="returned")["changed"] is False
+        assert run_module(run, cloud, auth, state="returned")["changed"] is False
 
 
 def test_repeated_evacuation_extends_the_list_of_vms_to_return(run: Run, auth: str) -> None:
-    with Cloud(guests=[Guest(5, [(RUNNING, 2)]), Guest(6, [(RUNNING, 1)])], record="5:0:2 6:0:3") as cloud:
-        go(run, cloud, auth, remember=True)
-        assert cloud.record == "5:0:2 6:0:2"
+    with Cloud(guests=[Guest(5, [(RUNNING, 2)]), Guest(6, [(RUNNING, 1)])], return_list="5:0:2 6:0:3") as cloud:
+        run_module(run, cloud, auth, remember=True)
+        assert cloud.return_list == "5:0:2 6:0:2"
 
 
-def test_a_failed_return_does_not_fail_the_run(run: Run, auth: str) -> None:
-    with Cloud(guests=[Guest(5, [(RUNNING, 2)])], record="5:0:2", arrives=False) as cloud:
-        result = go(run, cloud, auth, state="returned")
-        assert (result["failed"], result["moved"], cloud.record) == (False, {}, "")
+def test_failed_migration_back_to_the_node_is_reported_without_failing(run: Run, auth: str) -> None:
+    with Cloud(guests=[Guest(5, [(RUNNING, 2)])], return_list="5:0:2", migration_succeeds=False) as cloud:
+        result = run_module(run, cloud, auth, state="returned")
+        assert (result["failed"], result["moved"], cloud.return_list) == (False, {}, "")
         assert "failed to migrate" in result["stays"]["vm5 (5)"]

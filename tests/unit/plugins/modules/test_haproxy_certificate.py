@@ -48,16 +48,16 @@ def installed(tmp_path, monkeypatch):
     return files
 
 
-def contents(files):
+def read_files(files):
     return [file.read_bytes() for file in files]
 
 
 def preflight(certificate, key, now=NOW):
     cloud = Cloud({"balancers": ["lb1"]}, {}, {"one_certificate": "crt", "one_certificate_key": "key"})
-    return " ".join(fault.sentence for fault in check_certificate(cloud, {"crt": certificate, "key": key}, now))
+    return " ".join(finding.sentence for finding in check_certificate(cloud, {"crt": certificate, "key": key}, now))
 
 
-def self_signed(directory, bits):
+def create_self_signed(directory, bits):
     files = directory / "rsa.crt", directory / "rsa.key"
     command = f"openssl req -x509 -nodes -subj /CN=test -newkey rsa:{bits}".split()
     subprocess.run([*command, "-out", files[0], "-keyout", files[1]], check=True, capture_output=True)
@@ -74,18 +74,18 @@ def test_preflight_agrees_with_haproxy_and_a_rejected_file_replaces_nothing(run,
     reported = preflight(content, KEY)
     assert message in reported and bool(message) == bool(reported)
     assert install(run, installed, content)["failed"] == bool(message)
-    assert contents(installed) == ([OTHER, OTHER_KEY] if message else [content, KEY])
+    assert read_files(installed) == ([OTHER, OTHER_KEY] if message else [content, KEY])
 
 
 def test_a_weak_key_is_rejected(run, installed, tmp_path):
-    weak = contents(self_signed(tmp_path, 1024))
+    weak = read_files(create_self_signed(tmp_path, 1024))
     assert "key too small" in preflight(*weak, now=None)
     assert "HAProxy rejects" in install(run, installed, *weak)["msg"]
 
 
-def test_the_pair_is_installed_once_and_for_root_only(run, installed):
+def test_certificate_and_key_are_installed_once_with_mode_0600(run, installed):
     assert install(run, installed, OWN, check=True)["changed"]
-    assert contents(installed) == [OTHER, OTHER_KEY]
+    assert read_files(installed) == [OTHER, OTHER_KEY]
     assert [install(run, installed, OWN)["changed"] for _ in range(2)] == [True, False]
     assert [file.stat().st_mode & 0o777 for file in installed[0].parent.iterdir()] == [0o600, 0o600]
 
@@ -93,12 +93,12 @@ def test_the_pair_is_installed_once_and_for_root_only(run, installed):
 @settings(max_examples=40)
 @given(st.integers(28, len(OTHER) - 2))
 def test_truncated_chain_is_diagnosed(length):
-    """HAProxy 2.6 would load it, and silently leave out the issuer."""
+    """HAProxy 2.6 would load the truncated file, and silently leave out the issuer."""
     assert "no END marker" in preflight(OWN + OTHER[:length], KEY)
 
 
 def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, installed, tmp_path):
-    rsa = self_signed(tmp_path, 2048)
+    rsa = create_self_signed(tmp_path, 2048)
     variables = {
         "ansible_python_interpreter": sys.executable,
         "__balancer_certificate": str(installed[0]),
@@ -118,21 +118,21 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
     def play(**changed):
         changed["__balancer_state"] = read_state()
         tasks = [{"import_tasks": str(ROOT / "roles/balancer/tasks/certificate.yml")}]
-        book = tmp_path / "play.yml"
-        book.write_text(
+        playbook = tmp_path / "play.yml"
+        playbook.write_text(
             json.dumps([{"hosts": "all", "gather_facts": False, "vars": variables | changed, "tasks": tasks}])
         )
-        command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "localhost,", "-c", "local", book]
+        command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "localhost,", "-c", "local", playbook]
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
         return done.stdout + done.stderr if done.returncode else ""
 
     assert play(balancer_certificate=str(rsa[0]), balancer_certificate_key=str(rsa[1])) == ""
     assert "with the CA's key" in play(one_ca_key="damaged")
-    assert contents(installed) == contents(rsa), "a run that fails before signing leaves the working pair"
+    assert read_files(installed) == read_files(rsa), "a run that fails before signing leaves the working pair"
     installed[1].unlink()
     assert play() == ""
-    signed = contents(installed)
-    assert signed != contents(rsa) and load_with_openssl(*signed) == ""
+    signed = read_files(installed)
+    assert signed != read_files(rsa) and load_with_openssl(*signed) == ""
     valid_for = datetime.now(UTC) - x509.load_pem_x509_certificate(signed[0]).not_valid_before_utc
     assert valid_for > timedelta(hours=14), "the controller's clock may be ahead by a time zone's offset"
     assert sorted(tmp_path.glob("one.pem*")) == list(installed)

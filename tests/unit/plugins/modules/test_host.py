@@ -22,101 +22,103 @@ def auth(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return str(path)
 
 
-def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     given = {"host": "127.0.0.1", "port": port, "auth_file": auth, "wait": 60, "name": "kvm1"}
     return run("host", **{**given, **arguments})
 
 
 def test_new_host_is_added_and_awaited_until_monitored(run: Run, auth: str) -> None:
     with Pools(probes=[INIT, INIT, MONITORED]) as oned:
-        result = go(run, oned.port, auth, vm_mad="qemu")
+        result = run_module(run, oned.port, auth, vm_mad="qemu")
         assert (result["failed"], result["changed"]) == (False, True), result
         assert (result["host"]["id"], result["host"]["state"], result["host"]["vm_mad"]) == (7, "MONITORED", "qemu")
         assert result["diff"]["before"] == "" and "kvm1: im_mad kvm, vm_mad qemu" in result["diff"]["after"]
-        again = go(run, oned.port, auth, vm_mad="qemu")
+        again = run_module(run, oned.port, auth, vm_mad="qemu")
         assert (again["changed"], again["host"]) == (False, result["host"])
         assert oned.writes == ["host.allocate"]
 
 
 def test_host_that_stays_in_init_times_out(run: Run, auth: str) -> None:
     with Pools(probes=[INIT]) as oned:
-        result = go(run, oned.port, auth, wait=0.7)
+        result = run_module(run, oned.port, auth, wait=0.7)
         assert result["failed"]
         assert "kvm1 is INIT after 0.7 s, not MONITORED" in result["msg"] and "monitor.log" in result["msg"]
-        assert go(run, oned.port, auth, wait=0)["host"]["state"] == "INIT"
+        assert run_module(run, oned.port, auth, wait=0)["host"]["state"] == "INIT"
 
 
 @pytest.mark.parametrize("state", [ERROR, INIT])
-def test_a_host_that_is_not_monitored_is_probed_at_once(run: Run, auth: str, state: int) -> None:
+def test_unmonitored_host_is_probed_again_immediately(run: Run, auth: str, state: int) -> None:
     with Pools(nodes=[Node(0, "kvm1", probes=[state])]) as oned:
-        result = go(run, oned.port, auth)
+        result = run_module(run, oned.port, auth)
         assert (result["failed"], result["changed"], result["host"]["state"]) == (False, True, "MONITORED"), result
         assert oned.writes == ["host.status"] * 2, "offline first: only then does oned probe the host at once"
-        assert go(run, oned.port, auth)["changed"] is False
+        assert run_module(run, oned.port, auth)["changed"] is False
 
 
 def test_host_that_stays_in_error_is_reported_with_cause_and_fix(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", probes=[ERROR])], probes=[INIT, ERROR]) as oned:
-        result = go(run, oned.port, auth, wait=30)
+        result = run_module(run, oned.port, auth, wait=30)
         assert result["failed"]
         assert MESSAGE.strip() in result["msg"] and "'ssh kvm1 true'" in result["msg"]
         assert oned.writes == ["host.status"] * 2
     with Pools(probes=[INIT, ERROR]) as oned:
-        assert MESSAGE.strip() in go(run, oned.port, auth, wait=30)["msg"]
+        assert MESSAGE.strip() in run_module(run, oned.port, auth, wait=30)["msg"]
         assert oned.writes == ["host.allocate"] + ["host.status"] * 2, "a new host is probed a second time"
 
 
 def test_check_mode_predicts_changes_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(3, "kvm2", vms=[5]), Node(4, "kvm3", probes=[ERROR])]) as oned:
-        added = go(run, oned.port, auth, check=True, cluster="other")
+        added = run_module(run, oned.port, auth, check=True, cluster="other")
         assert added["changed"] and added["host"]["cluster"] == "other"
-        moved = go(run, oned.port, auth, check=True, name="kvm2", vm_mad="qemu", state="disabled")
+        moved = run_module(run, oned.port, auth, check=True, name="kvm2", vm_mad="qemu", state="disabled")
         assert moved["changed"] and "vm_mad qemu, cluster default, disabled" in moved["diff"]["after"]
-        assert go(run, oned.port, auth, check=True, name="kvm3")["changed"], "the host would be probed again"
-        assert go(run, oned.port, auth, check=True, name="kvm3", state="absent")["changed"]
-        assert "kvm2 still has VMs (5)" in go(run, oned.port, auth, check=True, name="kvm2", state="absent")["msg"]
+        assert run_module(run, oned.port, auth, check=True, name="kvm3")["changed"], "the host would be probed again"
+        assert run_module(run, oned.port, auth, check=True, name="kvm3", state="absent")["changed"]
+        assert (
+            "kvm2 still has VMs (5)" in run_module(run, oned.port, auth, check=True, name="kvm2", state="absent")["msg"]
+        )
         assert oned.writes == []
 
 
 def test_drivers_and_cluster_of_a_host_can_change(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1")]) as oned:
-        result = go(run, oned.port, auth, vm_mad="qemu", cluster="other")
+        result = run_module(run, oned.port, auth, vm_mad="qemu", cluster="other")
         assert (result["host"]["vm_mad"], result["host"]["cluster"]) == ("qemu", "other"), result
         assert "vm_mad kvm, cluster default" in result["diff"]["before"]
         assert oned.writes == ["host.update", "cluster.addhost"]
-        result = go(run, oned.port, auth, vm_mad="qemu", cluster="third")
+        result = run_module(run, oned.port, auth, vm_mad="qemu", cluster="third")
         assert result["failed"] and "has no cluster third for kvm1 (available: default, other)" in result["msg"]
 
 
 def test_host_is_disabled_and_enabled_only_on_request(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1")]) as oned:
-        result = go(run, oned.port, auth, state="disabled")
+        result = run_module(run, oned.port, auth, state="disabled")
         assert (result["changed"], result["host"]["state"]) == (True, "DISABLED")
-        assert go(run, oned.port, auth, state="disabled")["changed"] is False
-        left = go(run, oned.port, auth)
+        assert run_module(run, oned.port, auth, state="disabled")["changed"] is False
+        left = run_module(run, oned.port, auth)
         assert (left["changed"], left["host"]["state"]) == (False, "DISABLED"), (
             "state=present keeps a disabled host disabled"
         )
         assert "kvm1 is DISABLED: no VMs are scheduled on it until it is enabled." in left["warnings"]
-        result = go(run, oned.port, auth, state="enabled")
+        result = run_module(run, oned.port, auth, state="enabled")
         assert (result["changed"], result["host"]["state"]) == (True, "MONITORED")
         assert oned.writes == ["host.status"] * 3
 
 
 def test_host_is_removed_only_without_vms(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1"), Node(1, "kvm2", vms=[3, 4])]) as oned:
-        result = go(run, oned.port, auth, name="kvm2", state="absent")
+        result = run_module(run, oned.port, auth, name="kvm2", state="absent")
         assert result["failed"] and "kvm2 still has VMs (3, 4)" in result["msg"]
-        result = go(run, oned.port, auth, state="absent")
+        result = run_module(run, oned.port, auth, state="absent")
         assert (result["changed"], result["host"], result["diff"]["after"]) == (True, None, "")
-        assert go(run, oned.port, auth, state="absent")["changed"] is False
+        assert run_module(run, oned.port, auth, state="absent")["changed"] is False
         assert oned.writes == ["host.delete"]
 
 
 def test_removal_of_a_dead_node_does_not_advise_live_migration(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", vms=[3], probes=[ERROR])]) as oned:
-        said = go(run, oned.port, auth, state="absent")["msg"]
-    assert "--live" not in said and "kvm1 is powered off" in said and "onevm migrate 3 HOST" in said
+        message = run_module(run, oned.port, auth, state="absent")["msg"]
+    assert "--live" not in message and "kvm1 is powered off" in message and "onevm migrate 3 HOST" in message
 
 
 @pytest.mark.parametrize(
@@ -133,50 +135,53 @@ def test_write_without_a_response_is_verified_and_not_repeated(
     run: Run, auth: str, method: str, arguments: dict[str, Any]
 ) -> None:
     with Pools(nodes=[Node(0, "kvm2")], trouble={method: "drop"}) as oned:
-        result = go(run, oned.port, auth, **arguments)
+        result = run_module(run, oned.port, auth, **arguments)
         assert (result["failed"], result["changed"]) == (False, True), result
         assert oned.writes == [method]
     with Pools(nodes=[Node(0, "kvm2")], trouble={method: "lose"}) as oned:
-        result = go(run, oned.port, auth, **{"wait": 0.5, **arguments})
+        result = run_module(run, oned.port, auth, **{"wait": 0.5, **arguments})
         assert result["failed"] and "may still be applied" in result["msg"]
         assert oned.writes == [method]
 
 
-def test_api_error_is_reported(run: Run, auth: str) -> None:
+def test_oned_api_error_is_reported(run: Run, auth: str) -> None:
     with Pools(trouble={"host.allocate": "NAME is already taken by HOST 1."}) as oned:
-        result = go(run, oned.port, auth)
+        result = run_module(run, oned.port, auth)
         assert result["msg"] == "The zone refused adding kvm1: NAME is already taken by HOST 1.."
 
 
-def test_only_check_mode_succeeds_before_the_first_deployment(run: Run, auth: str) -> None:
-    result = go(run, free_port(), auth, check=True)
+def test_unreachable_oned_is_an_error_except_in_check_mode(run: Run, auth: str) -> None:
+    result = run_module(run, free_port(), auth, check=True)
     assert (result["failed"], result["changed"], result["host"]["id"]) == (False, True, -1)
     assert any("oned does not respond yet" in text for text in result["warnings"])
-    result = go(run, free_port(), auth, wait=0)
+    result = run_module(run, free_port(), auth, wait=0)
     assert result["failed"] and "systemctl start opennebula" in result["msg"]
-    result = go(run, free_port(), auth + ".none")
+    result = run_module(run, free_port(), auth + ".none")
     assert result["failed"] and "deploy it first" in result["msg"]
-    assert go(run, free_port(), auth + ".none", check=True)["changed"]
+    assert run_module(run, free_port(), auth + ".none", check=True)["changed"]
 
 
-def test_offline_hosts_count_as_disabled(run: Run, auth: str) -> None:
+def test_offline_host_satisfies_state_disabled(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", probes=[OFFLINE])]) as oned:
-        assert go(run, oned.port, auth, state="disabled")["changed"] is False
-        assert go(run, oned.port, auth, state="enabled")["host"]["state"] == "MONITORED"
+        assert run_module(run, oned.port, auth, state="disabled")["changed"] is False
+        assert run_module(run, oned.port, auth, state="enabled")["host"]["state"] == "MONITORED"
         assert oned.writes == ["host.status"]
 
 
 def test_memory_is_reserved_once_and_only_on_request(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", reserved_mem="5")]) as oned:
-        assert go(run, oned.port, auth)["changed"] is False
-        assert go(run, oned.port, auth, check=True, name="new", reserved_memory_mb=2)["changed"]
-        assert go(run, oned.port, auth, check=True, reserved_memory_mb=2)["changed"]
+        assert run_module(run, oned.port, auth)["changed"] is False
+        assert run_module(run, oned.port, auth, check=True, name="new", reserved_memory_mb=2)["changed"]
+        assert run_module(run, oned.port, auth, check=True, reserved_memory_mb=2)["changed"]
         assert oned.nodes[0].reserved_mem == "5"
-        assert [go(run, oned.port, auth, reserved_memory_mb=2)["changed"] for _time in range(2)] == [True, False]
+        assert [run_module(run, oned.port, auth, reserved_memory_mb=2)["changed"] for _time in range(2)] == [
+            True,
+            False,
+        ]
         assert oned.nodes[0].reserved_mem == "2048"
 
 
-def test_twenty_hosts_are_registered_before_the_wait_and_fail_separately(run: Run, auth: str) -> None:
+def test_batch_of_hosts_is_registered_before_waiting_with_errors_per_host(run: Run, auth: str) -> None:
     hosts: list[dict[str, Any]] = [{"name": f"kvm{number}"} for number in range(20)]
     hosts[0]["cluster"], hosts[1]["wait"], hosts[3]["vm_mad"] = "missing", 0.5, "kvm"
     with Pools(probes=[INIT] * 25 + [MONITORED], probes_of={"kvm1": [INIT], "kvm2": [INIT, ERROR]}) as oned:
@@ -194,7 +199,7 @@ def test_twenty_hosts_are_registered_before_the_wait_and_fail_separately(run: Ru
         assert (again["changed"], again["errors"]) == (False, {})
 
 
-def test_full_timeout_is_spent_once_if_the_zone_loses_writes(run: Run, auth: str) -> None:
+def test_only_the_first_lost_write_waits_for_the_full_timeout(run: Run, auth: str) -> None:
     with Pools(trouble={"host.allocate": "lose"}) as oned:
         hosts = [{"name": "kvm1"}, {"name": "kvm2"}]
         errors = run("host", host="127.0.0.1", port=oned.port, auth_file=auth, hosts=hosts, wait=1)["errors"]

@@ -25,7 +25,7 @@ from ansible_collections.nebula.ha.plugins.modules.http_proxy import APT_CONF, C
 
 from tests.support.pace import TIMEOUT_S, growing_timeouts
 
-from .upstream import Handler, served, upstream
+from .upstream import Handler, build_repository, serve
 
 LOGIN = "ops:p@ss \"w'$d;#/%"
 # Reserved for tests: only the proxy knows this host.
@@ -68,7 +68,7 @@ class ProxyHandler(Handler):
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
     directory = tmp_path_factory.mktemp("upstream")
-    upstream(directory)
+    build_repository(directory)
     execute(
         *("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1"),
         *("-subj", "/CN=packages.test", "-addext", "subjectAltName=DNS:packages.test"),
@@ -115,7 +115,7 @@ def execute(*command, **environment):
 
 
 @pytest.mark.parametrize("own_curlrc", ["", "limit-rate = 10M\n"])
-def test_settings_are_written_once_and_removed(configure, root, proxy, own_curlrc):
+def test_proxy_settings_are_written_once_and_removed_with_the_proxy(configure, root, proxy, own_curlrc):
     if own_curlrc:
         (root / CURLRC).write_text(own_curlrc)
     before = read_tree(root)
@@ -132,7 +132,7 @@ def test_settings_are_written_once_and_removed(configure, root, proxy, own_curlr
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_user_cannot_obtain_a_file_of_root_by_linking_curlrc_to_it(configure, root):
+def test_curlrc_symlink_to_a_root_owned_file_is_refused(configure, root):
     (root / "private").write_text("only for root\n")
     (root / CURLRC).symlink_to(root / "private")
     os.lchown(root / CURLRC, pwd.getpwnam("nobody").pw_uid, -1)
@@ -149,14 +149,14 @@ def test_only_apt_is_configured_before_the_user_exists(configure, root, proxy):
 @pytest.mark.parametrize("client", ["apt", "curl"])
 def test_client_uses_the_proxy_except_for_loopback(configure, root, files, proxy, client):
     configure(proxy=proxy.url)
-    with served(files) as local:
+    with serve(files) as local:
         for base in (REMOTE, local):
             url, target = f"{base}/repo/repo2.key", root / "key"
             commands = {
                 "apt": ["/usr/lib/apt/apt-helper", "-c", root / APT_CONF, "download-file", url, target],
                 "curl": ["curl", "--fail", "--output", target, url],
             }
-            # The variable is what /etc/environment may set.
+            # /etc/environment may also set http_proxy, without credentials.
             execute(*commands[client], HOME=str((root / CURLRC).parent), http_proxy=proxy.bare)
             assert target.read_text() == (files / "repo/repo2.key").read_text()
             target.unlink()
@@ -164,7 +164,7 @@ def test_client_uses_the_proxy_except_for_loopback(configure, root, files, proxy
 
 
 @pytest.mark.parametrize("client", ["apt", "curl"])
-def test_client_tunnels_https_with_the_login(configure, root, files, proxy, client):
+def test_client_tunnels_https_with_the_proxy_credentials(configure, root, files, proxy, client):
     configure(proxy=proxy.url)
     url, target, certificate = "https://packages.test/repo/repo2.key", root / "key", files / "tls.crt"
     # apt's unprivileged user cannot read pytest's directories.
@@ -178,7 +178,7 @@ def test_client_tunnels_https_with_the_login(configure, root, files, proxy, clie
     assert proxy.requests == ["packages.test:443"]
 
 
-def test_restic_tunnels_https_with_the_login(configure, root, files, proxy):
+def test_restic_tunnels_https_with_the_proxy_credentials(configure, root, files, proxy):
     configure(proxy=proxy.url)
     command = ["restic", "--no-cache", "--cacert", files / "tls.crt", "-r", "s3:https://packages.test/bucket"]
     keys = {"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_DEFAULT_REGION": "us-east-1"}
@@ -188,7 +188,7 @@ def test_restic_tunnels_https_with_the_login(configure, root, files, proxy):
     assert set(proxy.requests) == {"packages.test:443"}
 
 
-def test_preflight_tells_a_refused_tunnel_from_an_untrusted_certificate(run, proxy):
+def test_preflight_distinguishes_a_refused_tunnel_from_an_untrusted_certificate(run, proxy):
     query = {"address": "https://packages.test/repo/6.10.4/Debian/12", "key": "https://packages.test/repo/repo2.key"}
     for url, kind in ((proxy.bare, "proxy"), (proxy.url, "certificate")):
         result = run("repository_offer", proxy=url, **query)
@@ -197,7 +197,7 @@ def test_preflight_tells_a_refused_tunnel_from_an_untrusted_certificate(run, pro
         assert LOGIN not in result["offer"]["key_problem"]
 
 
-def test_exceptions_apply_to_the_hosts_of_apt_sources(configure, root, proxy):
+def test_no_proxy_applies_to_the_hosts_of_apt_sources(configure, root, proxy):
     (root / "etc/apt/sources.list.d").mkdir(parents=True)
     (root / "etc/apt/sources.list").write_text("deb http://a.corp.test/debian stable main\n")
     (root / "etc/apt/sources.list.d/b.sources").write_text("URIs: https://u:p@10.1.2.3:8443/x http://b.test\n")
@@ -213,7 +213,7 @@ def test_exceptions_apply_to_the_hosts_of_apt_sources(configure, root, proxy):
     assert format_apt_conf(Proxy(), ["http://b.test"]) == ""
 
 
-def test_restic_driver_gets_the_proxy_only_where_it_is_installed(configure, root, proxy):
+def test_restic_driver_uses_the_proxy_only_on_hosts_with_the_wrapper_script(configure, root, proxy):
     configure(proxy=proxy.url)
     command = execute("ruby", "-r", root / RESTIC_DRIVER, "-e", "puts Restic::S3.new.restic('HTTPS_PROXY', 'a' => 1)")
     assert "p%40ss" not in command

@@ -9,7 +9,7 @@ import pytest
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.modules import libvirt_host
 
-from .test_service import Machine
+from .test_service import FakeHost
 
 BLOCK = "# BEGIN settings of OpenNebula, written by x\n{}\n# END settings of OpenNebula, written by x\n"
 
@@ -17,13 +17,13 @@ BLOCK = "# BEGIN settings of OpenNebula, written by x\n{}\n# END settings of Ope
 @pytest.fixture
 def host(monkeypatch):
     """A node whose units and groups are correct."""
-    found = Machine()
+    found = FakeHost()
     for name in ("libvirtd.service", "libvirt-guests.service", "polkit.service", *libvirt_host.LOCAL_SOCKETS):
-        found.runs(name)
+        found.add_unit(name)
     for name in libvirt_host.NETWORK_SOCKETS:
-        found.runs(name, ActiveState="inactive", UnitFileState="masked")
+        found.add_unit(name, ActiveState="inactive", UnitFileState="masked")
     monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda _self, name, **_more: name)
-    monkeypatch.setattr(AnsibleModule, "run_command", found.answer)
+    monkeypatch.setattr(AnsibleModule, "run_command", found.run_command)
     monkeypatch.setattr(libvirt_host, "is_member", lambda user, group: (user, group) != ("outsider", "libvirt"))
     return found
 
@@ -33,7 +33,7 @@ def apply(run, host):
     return lambda **options: run("libvirt_host", **{"author": "x", "user": "nobody", **options})
 
 
-def test_settings_go_first_and_restart_libvirt_even_after_an_interrupted_run(apply, host, tmp_path):
+def test_settings_are_prepended_and_restart_libvirt_even_after_an_interrupted_run(apply, host, tmp_path):
     conf = tmp_path / "qemu.conf"
     conf.write_text('user = "root"\n')
     settings = {str(conf): {"block": 'user = "oneadmin"', "mode": "0600"}}
@@ -41,10 +41,10 @@ def test_settings_go_first_and_restart_libvirt_even_after_an_interrupted_run(app
     assert conf.read_text() == 'user = "root"\n'
     apply(settings=settings, manage_units=False)
     assert conf.read_text() == BLOCK.format('user = "oneadmin"') + 'user = "root"\n'
-    assert (stat.S_IMODE(conf.stat().st_mode), host.orders) == (0o600, [])
+    assert (stat.S_IMODE(conf.stat().st_mode), host.calls) == (0o600, [])
     apply(settings=settings, configure=False)
-    assert host.orders == ["restart libvirtd.service"]
-    host.runs("libvirtd.service")
+    assert host.calls == ["restart libvirtd.service"]
+    host.add_unit("libvirtd.service")
     assert not apply(settings=settings)["changed"]
 
 
@@ -65,15 +65,15 @@ def test_missing_configuration_fails_except_in_check_mode(apply, tmp_path):
 def test_hook_restarts_libvirt_and_apparmor_rules_do_not(apply, host, tmp_path):
     rules, hook = tmp_path / "abstractions/rules", tmp_path / "qemu.d/hook"
     apply(apparmor={str(rules): "/dev/vhost-net rw,\n"})
-    assert (rules.read_text(), host.orders) == (
+    assert (rules.read_text(), host.calls) == (
         BLOCK.replace("settings", "datastores").format("/dev/vhost-net rw,"),
         [],
     )
     apply(hooks={str(hook): "#!/bin/sh\n"})
-    assert (stat.S_IMODE(hook.stat().st_mode), host.orders) == (0o755, ["restart libvirtd.service"])
+    assert (stat.S_IMODE(hook.stat().st_mode), host.calls) == (0o755, ["restart libvirtd.service"])
 
 
-def test_only_missing_paths_are_linked(apply, tmp_path):
+def test_fallback_links_are_created_only_for_missing_paths(apply, tmp_path):
     for name in ("target", "packaged"):
         (tmp_path / name).write_text(name)
     apply(fallback_links={str(tmp_path / name): "target" for name in ("packaged", "missing")})
@@ -82,13 +82,13 @@ def test_only_missing_paths_are_linked(apply, tmp_path):
 
 
 def test_user_joins_missing_groups(apply, host):
-    assert (apply(check=True, user="outsider")["changed"], host.orders) == (True, [])
+    assert (apply(check=True, user="outsider")["changed"], host.calls) == (True, [])
     apply(user="outsider")
-    assert host.orders == ["usermod --append --groups libvirt outsider"]
+    assert host.calls == ["usermod --append --groups libvirt outsider"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_user_gets_its_directories_but_not_what_they_link_to(apply, tmp_path):
+def test_user_directories_are_chowned_without_following_symlinks(apply, tmp_path):
     top, outside = tmp_path / "ca", tmp_path / "outside"
     (top / "sub").mkdir(parents=True)
     outside.mkdir()
@@ -115,12 +115,12 @@ def test_user_gets_its_directories_but_not_what_they_link_to(apply, tmp_path):
         ("libvirtd.service", "inactive", "enabled", []),
     ],
 )
-def test_units_are_corrected(apply, host, unit, active, enabled, commands):
-    host.runs(unit, ActiveState=active, UnitFileState=enabled)
-    assert (apply(check=True)["changed"], host.orders) == (bool(commands), [])
-    assert (apply()["changed"], host.orders) == (bool(commands), [f"{command} {unit}" for command in commands])
+def test_libvirt_units_are_masked_enabled_or_started_as_required(apply, host, unit, active, enabled, commands):
+    host.add_unit(unit, ActiveState=active, UnitFileState=enabled)
+    assert (apply(check=True)["changed"], host.calls) == (bool(commands), [])
+    assert (apply()["changed"], host.calls) == (bool(commands), [f"{command} {unit}" for command in commands])
 
 
 def test_dbus_is_reloaded_while_polkit_is_inactive(apply, host):
-    host.runs("polkit.service", ActiveState="inactive")
-    assert (apply()["changed"], host.orders) == (False, ["reload-or-restart dbus.service"])
+    host.add_unit("polkit.service", ActiveState="inactive")
+    assert (apply()["changed"], host.calls) == (False, ["reload-or-restart dbus.service"])

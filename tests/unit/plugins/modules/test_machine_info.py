@@ -23,23 +23,23 @@ def test_host_without_roles_probes_only_its_addresses(run: Run) -> None:
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_each_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, check: bool) -> None:
+def test_each_host_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, check: bool) -> None:
     monkeypatch.setattr(probes, "units", lambda names: {"opennebula-flow": "active", "keepalived": "active"})
     closed = free_port()
-    here = {"address": "127.0.0.1", "port": closed}
+    endpoint = {"address": "127.0.0.1", "port": closed}
     result = run(
         "machine_info",
         check=check,
         timeout=TIMEOUT_S,
         names=["localhost", "name.invalid"],
         balancer={"socket": "/nowhere", "certificate": "/nowhere", "units": ["keepalived"]},
-        cache=here,
-        sunstone={**here, "console_port": closed, "cache_port": closed, "oned_port": closed},
+        cache=endpoint,
+        sunstone={**endpoint, "console_port": closed, "cache_port": closed, "oned_port": closed},
         frontend={
-            **here,
+            **endpoint,
             "auth_file": "/nowhere",
             "services": [{"name": "OneFlow", "unit": "opennebula-flow.service", "port": closed}],
-            "login": {**here, "name": "cloud.example.org"},
+            "login": {**endpoint, "name": "cloud.example.org"},
         },
         share={"path": "/proc", "sentinel": ".nebula-share", "belongs_to": "us"},
         node={},
@@ -49,7 +49,7 @@ def test_each_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatch, ch
         *("web_interface", "package", "hosts", "names", "services", "login", "share", "libvirt", "ha_manager"),
     }
     assert result["looks"]["names"]["lost"] == ["name.invalid"]
-    refused = [name for name, look in result["looks"].items() if look["failure"] == "connection refused"]
+    refused = [name for name, probe in result["looks"].items() if probe["failure"] == "connection refused"]
     assert set(refused) == {"cache", "web", "consoles", "web_cache", "web_zone"}
     assert result["looks"]["services"]["services"] == {
         "OneFlow": {"unit": "opennebula-flow", "runs": True, "serves": False}
@@ -62,9 +62,9 @@ def test_web_host_skips_probes_without_a_port(run: Run) -> None:
     assert set(result["looks"]) == {"addresses", "web_interface", "web"}
 
 
-def test_probe_gets_the_settings_and_its_roles_options(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    question = probes.Probe("it", dict, of="cache")
-    monkeypatch.setattr(checks, "CHECKS", [Checks({}, (), (question,))])
+def test_probe_receives_global_settings_and_the_options_of_its_role(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    probe = probes.Probe("it", dict, of="cache")
+    monkeypatch.setattr(checks, "CHECKS", [Checks({}, (), (probe,))])
     result = run(
         "machine_info", timeout=99, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5}
     )
@@ -76,7 +76,7 @@ def test_zero_timeout_is_rejected(run: Run) -> None:
 
 
 @pytest.mark.parametrize("name", ["login", "cache", "haproxy"])
-def test_probes_that_can_be_fatal_are_repeated_once_after_a_timeout(run: Run, tmp_path: Path, name: str) -> None:
+def test_critical_probes_are_retried_once_after_a_timeout(run: Run, tmp_path: Path, name: str) -> None:
     assert any(is_repeated(run, tmp_path, name, seconds) for seconds in growing_timeouts(0.5))
 
 
@@ -84,14 +84,16 @@ def is_repeated(run: Run, directory: Path, name: str, timeout: float) -> bool:
     """Run a probe against a server that never responds to the first connection, and closes the second."""
     auth, path = directory / "one_auth", str(directory / f"socket-{timeout}")
     auth.write_text("oneadmin:secret")
-    here = {"address": "127.0.0.1", "port": free_port()}
+    endpoint = {"address": "127.0.0.1", "port": free_port()}
     options = {
-        "login": {"frontend": {**here, "port": free_port(), "auth_file": str(auth), "login": {**here, "name": "x"}}},
-        "cache": {"cache": here},
+        "login": {
+            "frontend": {**endpoint, "port": free_port(), "auth_file": str(auth), "login": {**endpoint, "name": "x"}}
+        },
+        "cache": {"cache": endpoint},
         "haproxy": {"balancer": {"socket": path, "certificate": "/nowhere"}},
     }[name]
     with socket.socket(socket.AF_UNIX if name == "haproxy" else socket.AF_INET) as listener:
-        listener.bind(path if name == "haproxy" else tuple(here.values()))
+        listener.bind(path if name == "haproxy" else tuple(endpoint.values()))
         listener.listen()
 
         def serve() -> None:
@@ -107,7 +109,7 @@ def is_repeated(run: Run, directory: Path, name: str, timeout: float) -> bool:
     return not served.exception() and not re.search("timed out|no response", failure)
 
 
-def test_a_confirmed_timeout_is_reported_and_other_errors_are_not_repeated() -> None:
+def test_confirm_timeout_retries_a_timeout_once_and_other_errors_never() -> None:
     for error, attempts in ((TimeoutError(), 2), (probes.ProbeError("timed out"), 2), (ConnectionRefusedError(), 1)):
         probe = Mock(side_effect=error)
         with pytest.raises(type(error)):

@@ -46,7 +46,7 @@ def kernel(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     unshare.chmod(0o755)
     systemctl = tmp_path / "systemctl"
     systemctl.write_text(
-        f'#!/bin/sh\ncd {tmp_path}; [ "$1" = show ] || {{ echo "$*" >> orders; exit; }}\n'
+        f'#!/bin/sh\ncd {tmp_path}; [ "$1" = show ] || {{ echo "$*" >> commands; exit; }}\n'
         "shift 3; for unit; do case $unit in one) cat unit ;; *) cat nftables ;; esac; echo; done\n"
     )
     systemctl.chmod(0o755)
@@ -58,98 +58,100 @@ def kernel(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def made(run: Run, folder: Path, rules: str = "rules\n", **more: Any) -> dict[str, Any]:
-    return run("nft_table", name="one", path=str(folder / "etc" / "one.nft"), rules=rules, unit="one", **more)
+def run_module(run: Run, directory: Path, rules: str = "rules\n", **more: Any) -> dict[str, Any]:
+    return run("nft_table", name="one", path=str(directory / "etc" / "one.nft"), rules=rules, unit="one", **more)
 
 
-def test_files_are_written_once(run: Run, kernel: Path) -> None:
+def test_rules_and_unit_files_are_written_once_and_drift_is_repaired(run: Run, kernel: Path) -> None:
     unit, conf = kernel / "etc" / "one.service", kernel / "etc" / "other.d" / "one.conf"
     files = {str(unit): "[Unit]\n", str(conf): "[Service]\n"}
     path = kernel / "etc" / "one.nft"
-    result = made(run, kernel, unit_files=files)
+    result = run_module(run, kernel, unit_files=files)
     assert (result["failed"], result["changed"]) == (False, True), result
     assert result["written"] == [str(path), *files]
     assert [path.read_text(), unit.read_text(), conf.read_text()] == ["rules\n", "[Unit]\n", "[Service]\n"]
     assert {stat.S_IMODE(file.stat().st_mode) for file in (path, unit, conf)} == {0o644}
-    again = made(run, kernel, unit_files=files)
+    again = run_module(run, kernel, unit_files=files)
     assert (again["changed"], again["written"], again["diff"]) == (False, [], [])
     unit.chmod(0o600)
     conf.write_text("edited\n")
-    mended = made(run, kernel, unit_files=files)
-    assert mended["written"] == [str(unit), str(conf)]
-    assert [(one["before"], one["after"]) for one in mended["diff"]] == [
+    repaired = run_module(run, kernel, unit_files=files)
+    assert repaired["written"] == [str(unit), str(conf)]
+    assert [(diff["before"], diff["after"]) for diff in repaired["diff"]] == [
         tuple(f"owner {os.geteuid()}, group {os.getegid()}, mode {mode}\n" for mode in ("0600", "0644")),
         ("edited\n", "[Service]\n"),
     ]
-    assert not made(run, kernel, unit_files=files)["changed"]
+    assert not run_module(run, kernel, unit_files=files)["changed"]
 
 
 def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, kernel: Path) -> None:
     (kernel / "here" / "one").write_text("RULES\n")
-    result = made(run, kernel, check=True)
+    result = run_module(run, kernel, check=True)
     assert (result["changed"], result["current"]) == (True, True)
     assert result["diff"][0]["after"] == "rules\n"
     assert not (kernel / "etc").exists()
 
 
 def test_current_reports_whether_the_loaded_table_matches(run: Run, kernel: Path) -> None:
-    assert made(run, kernel)["current"] is False  # no table
+    assert run_module(run, kernel)["current"] is False  # no table
     (kernel / "here" / "one").write_text("RULES\n")
-    assert made(run, kernel)["current"] is True
+    assert run_module(run, kernel)["current"] is True
     # The file is unchanged, but the loaded table differs.
     for edited in ("RULE\n", "RULES\nMORE\n", ""):
         (kernel / "here" / "one").write_text(edited)
-        found = made(run, kernel)
+        found = run_module(run, kernel)
         assert (found["changed"], found["current"]) == (False, False)
 
 
-@pytest.mark.parametrize("lacks", ["ActiveState=inactive", "UnitFileState=disabled", "NeedDaemonReload=yes"])
-def test_unit_is_not_ready_if_inactive_disabled_or_outdated(run: Run, kernel: Path, lacks: str) -> None:
-    assert made(run, kernel)["ready"] is True
-    name = lacks.partition("=")[0]
-    told = (kernel / "unit").read_text().splitlines()
-    (kernel / "unit").write_text("\n".join(lacks if line.startswith(name) else line for line in told) + "\n")
-    assert made(run, kernel)["ready"] is False
+@pytest.mark.parametrize("bad_property", ["ActiveState=inactive", "UnitFileState=disabled", "NeedDaemonReload=yes"])
+def test_unit_is_not_ready_if_inactive_disabled_or_outdated(run: Run, kernel: Path, bad_property: str) -> None:
+    assert run_module(run, kernel)["ready"] is True
+    name = bad_property.partition("=")[0]
+    properties = (kernel / "unit").read_text().splitlines()
+    (kernel / "unit").write_text(
+        "\n".join(bad_property if line.startswith(name) else line for line in properties) + "\n"
+    )
+    assert run_module(run, kernel)["ready"] is False
 
 
-@pytest.mark.parametrize(("kernel_has", "verb"), [("RULES\n", "start"), ("", "reload-or-restart")])
-def test_load_enables_and_starts_the_unit(run: Run, kernel: Path, kernel_has: str, verb: str) -> None:
+@pytest.mark.parametrize(("loaded_rules", "verb"), [("RULES\n", "start"), ("", "reload-or-restart")])
+def test_load_enables_and_starts_the_unit(run: Run, kernel: Path, loaded_rules: str, verb: str) -> None:
     """Nothing is loaded in check mode, or if the rules are current."""
-    (kernel / "here" / "one").write_text(kernel_has)
+    (kernel / "here" / "one").write_text(loaded_rules)
     (kernel / "unit").write_text("ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n")
-    made(run, kernel)
-    assert made(run, kernel, load=True, check=True)["changed"]
-    assert not (kernel / "orders").exists()
-    assert made(run, kernel, load=True)["changed"]
-    assert (kernel / "orders").read_text().splitlines() == ["daemon-reload", "enable one", f"{verb} one"]
+    run_module(run, kernel)
+    assert run_module(run, kernel, load=True, check=True)["changed"]
+    assert not (kernel / "commands").exists()
+    assert run_module(run, kernel, load=True)["changed"]
+    assert (kernel / "commands").read_text().splitlines() == ["daemon-reload", "enable one", f"{verb} one"]
     (kernel / "unit").write_text("ActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\n")
     (kernel / "here" / "one").write_text("RULES\n")
-    assert not made(run, kernel, load=True)["changed"]
+    assert not run_module(run, kernel, load=True)["changed"]
 
 
 def test_rules_that_were_flushed_are_loaded_again(run: Run, kernel: Path) -> None:
-    """Systemd still considers their unit active."""
-    made(run, kernel)
-    assert made(run, kernel, load=True)["changed"]
-    assert (kernel / "orders").read_text().splitlines() == ["daemon-reload", "reload-or-restart one"]
+    """Systemd still considers the table's unit active after the flush."""
+    run_module(run, kernel)
+    assert run_module(run, kernel, load=True)["changed"]
+    assert (kernel / "commands").read_text().splitlines() == ["daemon-reload", "reload-or-restart one"]
 
 
-def test_unread_drop_in_of_another_unit_means_not_ready(run: Run, kernel: Path) -> None:
+def test_table_is_not_ready_while_another_unit_needs_a_daemon_reload(run: Run, kernel: Path) -> None:
     files = {str(kernel / "nftables.service.d" / "one.conf"): "[Service]\n"}
-    assert made(run, kernel, unit_files=files)["ready"] is True
+    assert run_module(run, kernel, unit_files=files)["ready"] is True
     (kernel / "nftables").write_text("NeedDaemonReload=yes\n")
-    assert made(run, kernel, unit_files=files)["ready"] is False
+    assert run_module(run, kernel, unit_files=files)["ready"] is False
 
 
 def test_rules_that_nft_refuses_are_not_written(run: Run, kernel: Path) -> None:
-    result = made(run, kernel, "broken\n")
+    result = run_module(run, kernel, "broken\n")
     assert result["failed"] and "table one: syntax error" in result["msg"]
     assert not (kernel / "etc").exists()
 
 
 def test_missing_namespace_support_is_reported(run: Run, kernel: Path) -> None:
     (kernel / "here" / "one").write_text("RULES\n")
-    result = made(run, kernel, "forbidden\n")
+    result = run_module(run, kernel, "forbidden\n")
     assert result["failed"] and "not permitted. Try 'unshare" in result["msg"]
 
 

@@ -95,7 +95,7 @@ def test_backup_is_made_only_on_a_change(run: Run, conf: Path) -> None:
     assert "backup_file" not in run("oned_conf", path=str(conf), settings=WANTED, backup=True)
 
 
-def test_sections_are_edited_once(run: Run, conf: Path) -> None:
+def test_section_edits_are_idempotent(run: Run, conf: Path) -> None:
     sections = [
         {"name": "VM_MAD", "key": {"NAME": "kvm"}, "values": {"ARGUMENTS": "-t 30"}},
         {"name": "VM_RESTRICTED_ATTR", "value": "NIC/MAC"},
@@ -106,7 +106,7 @@ def test_sections_are_edited_once(run: Run, conf: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("arguments", "words"),
+    ("arguments", "message"),
     [
         ({"settings": {"RAFT": {"ELECTION_TIMEOUT_MS": 1}}}, "lacks LIMIT_PURGE"),
         ({"settings": {"DB": {"BACKEND": "mysql"}}}, "lacks SERVER, USER, PASSWD"),
@@ -115,10 +115,10 @@ def test_sections_are_edited_once(run: Run, conf: Path) -> None:
         ({"sections": [{"name": "VM_MAD"}]}, "needs either 'key'"),
     ],
 )
-def test_rejected_edit_leaves_the_file_unchanged(run: Run, conf: Path, arguments: dict[str, Any], words: str) -> None:
+def test_rejected_edit_leaves_the_file_unchanged(run: Run, conf: Path, arguments: dict[str, Any], message: str) -> None:
     before = conf.read_bytes()
     result = run("oned_conf", path=str(conf), **arguments)
-    assert result["failed"] and words in result["msg"] and SECRET not in str(result)
+    assert result["failed"] and message in result["msg"] and SECRET not in str(result)
     assert conf.read_bytes() == before
 
 
@@ -138,7 +138,7 @@ def test_missing_file_is_accepted_only_in_check_mode(run: Run, tmp_path: Path) -
     assert "install OpenNebula first" in run("oned_conf", path=str(path), settings=WANTED)["msg"]
 
 
-def test_no_secret_in_a_verbose_run_or_the_log(conf: Path, tmp_path: Path) -> None:
+def test_secrets_appear_neither_in_verbose_output_nor_in_syslog(conf: Path, tmp_path: Path) -> None:
     """Run through Ansible at the verbosity that shows arguments, with syslog redirected to a file."""
     log = tmp_path / "log"
     site = tmp_path / "site"

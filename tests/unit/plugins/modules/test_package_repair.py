@@ -57,11 +57,11 @@ def root(tmp_path, archives, monkeypatch):
     monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
     monkeypatch.setenv("DPKG_ROOT", str(tmp_path))
     monkeypatch.setenv("DPKG_FORCE", "not-root,script-chrootless,bad-path,unsafe-io")
-    assert not states(), "dpkg ignores DPKG_ROOT"
+    assert not package_states(), "dpkg ignores DPKG_ROOT"
     return tmp_path
 
 
-def states():
+def package_states():
     command = ["dpkg-query", "--show", "--showformat=${Package}${Version}:${db:Status-Abbrev} "]
     return set(subprocess.run(command, capture_output=True, text=True, check=False).stdout.split())
 
@@ -93,14 +93,14 @@ def kill_unpacking(root, archives, *names, option="--fsys-tarfile"):
     ],
     ids=" ".join,
 )
-def test_a_killed_installation_is_finished_without_starting_services(run, root, archives, unpacked, expected):
+def test_interrupted_installation_is_finished_without_starting_services(run, root, archives, unpacked, expected):
     kill_unpacking(root, archives, *unpacked)
-    before = states()
+    before = package_states()
     assert run("package_repair", check=True)["packages"] == sorted(name[:-1] for name in unpacked)
-    assert states() == before
+    assert package_states() == before
     result = run("package_repair")
     assert not result["failed"] and result["changed"], result
-    assert states() == {f"{name}:ii" for name in expected}
+    assert package_states() == {f"{name}:ii" for name in expected}
     assert {path.read_text() for path in root.glob("policy-of-*")} == {"101\n"}
     assert not (root / POLICY).exists()
     assert not run("package_repair")["changed"]
@@ -108,16 +108,16 @@ def test_a_killed_installation_is_finished_without_starting_services(run, root, 
 
 @pytest.mark.parametrize("option", ["--control", "--fsys-tarfile"], ids=["between packages", "in a package"])
 @pytest.mark.parametrize("unpacked", [["base2", "lib2"], ["app2", "base2"]], ids=" ".join)
-def test_a_killed_upgrade_is_finished(run, root, archives, unpacked, option):
+def test_interrupted_package_upgrade_is_finished(run, root, archives, unpacked, option):
     dpkg(archives, "--install", "base1.deb", "lib1.deb", "app1.deb")
     kill_unpacking(root, archives, *unpacked, option=option)
     service_policy.install(str(root), pytest.fail)
     result = run("package_repair")
-    assert states() == {"base2:ii", "lib2:ii", "app2:ii"}, result
+    assert package_states() == {"base2:ii", "lib2:ii", "app2:ii"}, result
     assert not (root / POLICY).exists()
 
 
-def test_commands_may_exit_before_the_module_is_scheduled_again(run, root, archives, monkeypatch):
+def test_repair_succeeds_if_child_processes_exit_before_their_output_is_read(run, root, archives, monkeypatch):
     class FinishedProcess(subprocess.Popen):
         def __init__(self, *arguments, **options):
             super().__init__(*arguments, **options)
@@ -126,27 +126,27 @@ def test_commands_may_exit_before_the_module_is_scheduled_again(run, root, archi
     kill_unpacking(root, archives, "base2", "lib2")
     monkeypatch.setattr(subprocess, "Popen", FinishedProcess)
     result = run("package_repair")
-    assert states() == {"base2:ii", "lib2:ii"}, result
+    assert package_states() == {"base2:ii", "lib2:ii"}, result
 
 
-def test_a_killed_removal_is_finished(run, root, archives):
+def test_interrupted_package_removal_is_finished(run, root, archives):
     dpkg(archives, "--install", "base2.deb", "lib2.deb")
     assert dpkg(archives, "--remove", "lib", KILL_REMOVAL="1").returncode == -9
     assert not run("package_repair")["failed"]
-    assert states() == {"base2:ii"}
+    assert package_states() == {"base2:ii"}
 
 
-def test_a_killed_repair_is_continued(run, root, archives):
+def test_interrupted_repair_is_resumed_by_the_next_run(run, root, archives):
     dpkg(archives, "--install", "--force-depends", "lib2.deb")
     assert not was_interrupted(str(root))
     service_policy.install(str(root), pytest.fail)
     assert was_interrupted(str(root))
     run("package_repair")
-    assert states() == {"base2:ii", "lib2:ii"}
+    assert package_states() == {"base2:ii", "lib2:ii"}
 
 
 @pytest.mark.parametrize("status", [0, 101])
-def test_the_administrators_policy_is_overridden_and_restored(run, root, archives, status):
+def test_existing_policy_rc_d_is_overridden_and_restored(run, root, archives, status):
     own = f"#!/bin/sh\nexit {status}\n"
     (root / POLICY).write_text(own)
     (root / POLICY).chmod(0o755)
@@ -162,23 +162,23 @@ def test_no_package_is_removed_for_an_unavailable_dependency(run, root, archives
     (root / "etc/apt/sources.list").write_text("")
     result = run("package_repair")
     assert result["failed"] and "remove is disabled" in result["msg"]
-    assert states() == {"lib2:iU"}
+    assert package_states() == {"lib2:iU"}
 
 
-def test_a_failed_repair_is_continued(run, root, archives):
+def test_failed_repair_is_resumed_by_the_next_run(run, root, archives):
     """The failed repair leaves only configured packages, whose versions do not match."""
     dpkg(archives, "--install", "base1.deb", "lib1.deb")
     kill_unpacking(root, archives, "base2", "lib2", option="--control")
     sources = (root / "etc/apt/sources.list").read_text()
     (root / "etc/apt/sources.list").write_text("")
     assert run("package_repair")["failed"]
-    assert states() == {"base2:ii", "lib1:ii"}
+    assert package_states() == {"base2:ii", "lib1:ii"}
     (root / "etc/apt/sources.list").write_text(sources)
     assert "changed the version of lib." in run("package_repair")["warnings"][0]
-    assert states() == {"base2:ii", "lib2:ii"}
+    assert package_states() == {"base2:ii", "lib2:ii"}
 
 
-def test_only_a_repair_requests_a_reboot_and_does_so_before_it_ends(run, root, archives):
+def test_reboot_marker_is_written_only_by_a_repair_even_if_it_fails(run, root, archives):
     marker = root / "run/nebula-ha-reboot-required"
     run("package_repair")
     kill_unpacking(root, archives, "lib2", "base2", option="--control")
@@ -189,7 +189,7 @@ def test_only_a_repair_requests_a_reboot_and_does_so_before_it_ends(run, root, a
     assert marker.exists()
 
 
-def test_an_edited_leftover_policy_starts_no_service(run, root, archives):
+def test_edited_leftover_policy_rc_d_does_not_let_services_start(run, root, archives):
     kill_unpacking(root, archives, "base2")
     service_policy.install(str(root), pytest.fail)
     (root / POLICY).write_text(service_policy.SCRIPT.replace("\n", "\nexit 0\n", 1))
@@ -203,27 +203,27 @@ def test_a_package_is_unpacked_again_in_its_recorded_version(run, root, archives
     dpkg(archives, "--install", "base1.deb", "lib1.deb")
     kill_unpacking(root, archives, "base1")
     assert run("package_repair")["warnings"] == []
-    assert states() == {"base1:ii", "lib1:ii"}
+    assert package_states() == {"base1:ii", "lib1:ii"}
 
 
 def test_a_package_that_dpkg_refused_to_remove_is_repaired(run, root, archives):
     kill_unpacking(root, archives, "base2")
     dpkg(archives, "--remove", "base")
-    assert {state.partition(":")[2] for state in states()} == {"rHR"}
+    assert {state.partition(":")[2] for state in package_states()} == {"rHR"}
     assert not run("package_repair")["failed"]
-    assert states() == {"base2:ii"}
+    assert package_states() == {"base2:ii"}
 
 
-def test_a_hold_is_respected_and_explained(run, root, archives):
+def test_held_package_is_not_repaired_and_the_error_suggests_unhold(run, root, archives):
     dpkg(archives, "--install", "base1.deb")
     kill_unpacking(root, archives, "base1")
     subprocess.run(["dpkg", "--set-selections"], input=b"base hold\n", check=True)
     assert "apt-mark unhold" in run("package_repair")["msg"]
-    assert states() == {"base1:hHR"}
+    assert package_states() == {"base1:hHR"}
 
 
 @pytest.mark.parametrize("lock", ["var/lib/dpkg/lock-frontend", "var/lib/apt/lists/lock"])
-def test_a_running_apt_is_left_alone(run, root, lock):
+def test_repair_changes_nothing_while_apt_holds_a_lock(run, root, lock):
     service_policy.install(str(root), pytest.fail)
     script = f"import fcntl; lock = open('{root}/{lock}', 'w'); fcntl.lockf(lock, {fcntl.LOCK_EX})"
     command = [sys.executable, "-uc", f"{script}; print(); open(0).read()"]

@@ -26,13 +26,13 @@ def root(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def put(root: Path, name: str, text: str = "") -> None:
+def write_file(root: Path, name: str, text: str = "") -> None:
     path = root / name
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text)
 
 
-def go(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
     result = run("preflight_facts", root=str(root), **{**PASSWORDS, **arguments})
     assert not result["failed"] and not result["changed"]
     for password in PASSWORDS.values():
@@ -41,7 +41,7 @@ def go(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
 
 
 def test_facts_describe_a_fresh_host(run: Run, root: Path) -> None:
-    facts = go(run, root)
+    facts = run_module(run, root)
     assert (facts["system"], facts["release"], facts["init"]) == ("debian", "12", "")
     assert facts["database"] == {"names": [], "ours": False, "populated": False}
     assert facts["opennebula"]["oneadmin_password_fits"] is None
@@ -51,24 +51,24 @@ def test_facts_describe_a_fresh_host(run: Run, root: Path) -> None:
 
 def test_facts_describe_a_deployed_front_end(run: Run, root: Path) -> None:
     for name in (preflight_facts.DATABASE_MARK, preflight_facts.NEBULA_MARK, "var/lib/mysql/opennebula/zone_pool.ibd"):
-        put(root, name)
+        write_file(root, name)
     for name in ("mysql", "sys", "notes", "performance_schema", "#innodb_redo"):
-        put(root, f"var/lib/mysql/{name}/x")
+        write_file(root, f"var/lib/mysql/{name}/x")
     (root / "run/systemd/system").mkdir(parents=True)
-    put(root, "var/lib/one/.one/one_auth", "oneadmin:password-of-oneadmin\n")
-    put(root, "etc/one/oned.conf", 'DB = [ BACKEND = "mysql", PASSWD = "another" ]\n')
-    facts = go(run, root)
+    write_file(root, "var/lib/one/.one/one_auth", "oneadmin:password-of-oneadmin\n")
+    write_file(root, "etc/one/oned.conf", 'DB = [ BACKEND = "mysql", PASSWD = "another" ]\n')
+    facts = run_module(run, root)
     assert facts["init"] == "systemd"
     assert facts["database"] == {"names": ["notes", "opennebula"], "ours": True, "populated": True}
     nebula = facts["opennebula"]
     assert (nebula["ours"], nebula["oneadmin_password_fits"], nebula["db_password_fits"]) == (True, True, False)
-    assert go(run, root, database="other")["database"]["populated"] is False
-    assert go(run, root, oneadmin_password=None)["opennebula"]["oneadmin_password_fits"] is None
+    assert run_module(run, root, database="other")["database"]["populated"] is False
+    assert run_module(run, root, oneadmin_password=None)["opennebula"]["oneadmin_password_fits"] is None
 
 
 def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    put(root, "var/lib/mysql/opennebula/zone_pool.ibd")
-    put(
+    write_file(root, "var/lib/mysql/opennebula/zone_pool.ibd")
+    write_file(
         root,
         "etc/one/oned.conf",
         'DB = [ BACKEND = "mysql", USER = "one", PASSWD = "another", DB_NAME = "opennebula" ]\n',
@@ -77,29 +77,29 @@ def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypa
         "<ZONE><ID>0</ID><NAME>z</NAME><STATE>0</STATE><SERVER_POOL><SERVER><ENDPOINT>http://x/RPC2</ENDPOINT><ID>0</ID>"
         "<NAME>frontend1</NAME></SERVER></SERVER_POOL></ZONE>"
     )
-    put(root, "bin/mariadb", f"#!/bin/sh\n[ $1 = --skip-ssl ] && cat <<'END'\n{body}\nEND\n")
+    write_file(root, "bin/mariadb", f"#!/bin/sh\n[ $1 = --skip-ssl ] && cat <<'END'\n{body}\nEND\n")
     (root / "bin/mariadb").chmod(0o755)
     monkeypatch.setenv("PATH", f"{root}/bin:{os.environ['PATH']}")
-    nebula = go(run, root)["opennebula"]
+    nebula = run_module(run, root)["opennebula"]
     assert nebula["database"] == {"BACKEND": "mysql", "USER": "one", "DB_NAME": "opennebula"}
     assert nebula["servers"] == [{"name": "frontend1", "endpoint": "http://x/RPC2"}]
-    put(root, "bin/mariadb", "#!/bin/sh\nexit 1\n")
-    assert go(run, root)["opennebula"]["servers"] is None
+    write_file(root, "bin/mariadb", "#!/bin/sh\nexit 1\n")
+    assert run_module(run, root)["opennebula"]["servers"] is None
 
 
 def test_sqlite_zone_is_detected(run: Run, root: Path) -> None:
-    put(root, "var/lib/one/one.db", "x")
-    put(root, "etc/one/oned.conf", "this is = [ no oned.conf")
-    facts = go(run, root)
+    write_file(root, "var/lib/one/one.db", "x")
+    write_file(root, "etc/one/oned.conf", "this is = [ no oned.conf")
+    facts = run_module(run, root)
     assert facts["opennebula"]["sqlite"] is True and facts["opennebula"]["db_password_fits"] is None
 
 
-def test_test_double_is_detected_in_a_local_repository(run: Run, root: Path) -> None:
-    put(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1+standin1\n")
-    assert go(run, root, source=str(root / "repo"))["source_is_standin"] is True
-    put(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1\nDescription: no standin\n")
-    assert go(run, root, source=str(root / "repo"))["source_is_standin"] is False
-    assert go(run, root, source="upstream")["source_is_standin"] is False
+def test_standin_packages_are_detected_in_a_local_repository(run: Run, root: Path) -> None:
+    write_file(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1+standin1\n")
+    assert run_module(run, root, source=str(root / "repo"))["source_is_standin"] is True
+    write_file(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1\nDescription: no standin\n")
+    assert run_module(run, root, source=str(root / "repo"))["source_is_standin"] is False
+    assert run_module(run, root, source="upstream")["source_is_standin"] is False
 
 
 def test_package_facts_include_held_but_not_removed_packages(
@@ -121,7 +121,7 @@ def test_package_facts_include_held_but_not_removed_packages(
 
 
 @pytest.mark.parametrize(
-    ("line", "journal", "half"),
+    ("line", "journal", "interrupted"),
     [
         ("ii  tzdata 2024a", "", False),
         ("rc  tzdata 2024a", "", False),
@@ -133,12 +133,12 @@ def test_package_facts_include_held_but_not_removed_packages(
     ],
 )
 def test_interrupted_installation_is_detected(
-    run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str, journal: str, half: bool
+    run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str, journal: str, interrupted: bool
 ) -> None:
-    monkeypatch.setenv("PATH", f"{programs(tmp_path, **{'dpkg-query': line})}:/usr/bin:/bin")
+    monkeypatch.setenv("PATH", f"{install_programs(tmp_path, **{'dpkg-query': line})}:/usr/bin:/bin")
     if journal:
-        put(root, f"var/lib/dpkg/updates/{journal}", "")
-    assert run("preflight_facts", root=str(root))["ansible_facts"]["packages_half_installed"] is half
+        write_file(root, f"var/lib/dpkg/updates/{journal}", "")
+    assert run("preflight_facts", root=str(root))["ansible_facts"]["packages_half_installed"] is interrupted
 
 
 @pytest.mark.parametrize(
@@ -153,8 +153,8 @@ def test_host_name_and_time_zone_are_reported_only_if_persistent(
     run: Run, root: Path, hostname: str | None, timezone: str | None, expected: dict[str, str]
 ) -> None:
     if hostname and timezone:
-        put(root, "etc/hostname", f"{hostname}\n")
-        put(root, "etc/timezone", f"{timezone}\n")
+        write_file(root, "etc/hostname", f"{hostname}\n")
+        write_file(root, "etc/timezone", f"{timezone}\n")
         (root / "etc/localtime").symlink_to("/usr/share/zoneinfo/Europe/Vienna")
     facts = run("preflight_facts", root=str(root))["ansible_facts"]
     assert {name: facts[name] for name in expected} == expected
@@ -165,23 +165,23 @@ def test_cloud_init_hosts_template_is_found(run: Run, root: Path) -> None:
         return str(run("preflight_facts", root=str(root))["ansible_facts"]["hosts_template"])
 
     assert template() == ""
-    put(root, "etc/cloud/templates/hosts.debian.tmpl", "127.0.0.1 localhost")
+    write_file(root, "etc/cloud/templates/hosts.debian.tmpl", "127.0.0.1 localhost")
     assert template() == "/etc/cloud/templates/hosts.debian.tmpl"
 
 
-def programs(folder: Path, **texts: str) -> Path:
+def install_programs(directory: Path, **texts: str) -> Path:
     """Create programs that print the given strings."""
     for name, text in texts.items():
-        program = folder / name
+        program = directory / name
         program.write_text(f"#!/bin/sh\ncat <<'END'\n{text}\nEND\n")
         program.chmod(0o755)
-    return folder
+    return directory
 
 
 def test_other_firewalls_are_detected(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     saved = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp --dport 22 -j ACCEPT\nCOMMIT"
-    told = {"iptables-save": saved, "ip6tables-save": "", "nft": '{"nftables": []}'}
-    monkeypatch.setenv("PATH", f"{programs(tmp_path, **told)}:/usr/bin:/bin")
+    outputs = {"iptables-save": saved, "ip6tables-save": "", "nft": '{"nftables": []}'}
+    monkeypatch.setenv("PATH", f"{install_programs(tmp_path, **outputs)}:/usr/bin:/bin")
     (found,) = run("preflight_facts")["facts"]["firewalls"]
     assert (found["name"], found["family"], found["policy"]) == ("iptables", "ip", "drop")
 
@@ -197,46 +197,46 @@ LINKS = [
 ]
 
 
-def test_interfaces_are_listed_and_the_vip_is_probed_on_the_hosts_own(
+def test_interfaces_are_listed_and_the_vip_is_probed_on_the_one_with_the_hosts_address(
     run: Run, root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("PATH", f"{programs(tmp_path, ip=json.dumps(LINKS))}:/usr/bin:/bin")
+    monkeypatch.setenv("PATH", f"{install_programs(tmp_path, ip=json.dumps(LINKS))}:/usr/bin:/bin")
     monkeypatch.setattr(preflight_facts, "probe_arp", lambda interface, address: [interface, address])
 
-    def look(**given: str) -> dict[str, Any]:
+    def gather(**given: str) -> dict[str, Any]:
         facts: dict[str, Any] = run("preflight_facts", root=str(root), **given)["facts"]
         return facts
 
-    facts = look(address="192.0.2.11")
+    facts = gather(address="192.0.2.11")
     assert facts["addresses"] == ["127.0.0.1", "192.0.2.11", "192.0.2.100"]
     assert facts["interfaces"]["eth1"]["addresses"] == ["192.0.2.11", "192.0.2.100"]
     assert facts["interfaces"]["tun0"] == {"addresses": [], "master": "br0", "parent": "eth1"}
     assert facts["hardware"] == ["00:00:00:00:00:00", "52:54:00:00:00:01"]
     assert facts["floating_answers"] is None
-    asked = {"floating_address": "192.0.2.10"}
-    assert look(address="192.0.2.11", **asked)["floating_answers"] == ["eth1", "192.0.2.10"]
-    assert look(address="192.0.2.7", **asked)["floating_answers"] is None
-    assert look(**asked)["floating_answers"] is None
+    options = {"floating_address": "192.0.2.10"}
+    assert gather(address="192.0.2.11", **options)["floating_answers"] == ["eth1", "192.0.2.10"]
+    assert gather(address="192.0.2.7", **options)["floating_answers"] is None
+    assert gather(**options)["floating_answers"] is None
 
 
-class Wire:
+class FakePacketSocket:
     """A packet socket test double that receives the given ARP frames."""
 
     def __init__(self, *frames: bytes) -> None:
         self.frames = list(frames)
         self.sent: list[bytes] = []
 
-    def __enter__(self) -> Wire:
+    def __enter__(self) -> FakePacketSocket:
         return self
 
     def __exit__(self, *_error: object) -> None:
         pass
 
-    def bind(self, place: tuple[str, int]) -> None:
-        assert place == ("eth1", 0)
+    def bind(self, address: tuple[str, int]) -> None:
+        assert address == ("eth1", 0)
 
     def getsockname(self) -> tuple[str, int, int, int, bytes]:
-        return ("eth1", preflight_facts.ARP, 0, 1, OWN)
+        return ("eth1", preflight_facts.ARP, 0, 1, OWN_MAC)
 
     def send(self, frame: bytes) -> None:
         self.sent.append(frame)
@@ -245,38 +245,38 @@ class Wire:
         return self.frames.pop(0)
 
 
-OWN = bytes.fromhex("525400000001")
-OTHERS = [bytes.fromhex("525400000002"), bytes.fromhex("525400000003")]
+OWN_MAC = bytes.fromhex("525400000001")
+OTHER_MACS = [bytes.fromhex("525400000002"), bytes.fromhex("525400000003")]
 
 
-def reply(sender: bytes, address: str, operation: int = 2) -> bytes:
-    start = OWN + sender + bytes.fromhex(f"0806000108000604{operation:04x}")
-    return start + sender + socket.inet_aton(address) + OWN + socket.inet_aton("0.0.0.0") + bytes(18)  # noqa: S104
+def arp_frame(sender: bytes, address: str, operation: int = 2) -> bytes:
+    start = OWN_MAC + sender + bytes.fromhex(f"0806000108000604{operation:04x}")
+    return start + sender + socket.inet_aton(address) + OWN_MAC + socket.inet_aton("0.0.0.0") + bytes(18)  # noqa: S104
 
 
 @pytest.mark.parametrize(
-    ("frames", "answers"),
+    ("frames", "expected"),
     [
         ([], []),
-        ([reply(OTHERS[0], "192.0.2.100")], ["52:54:00:00:00:02"]),
-        ([reply(other, "192.0.2.100") for other in OTHERS], ["52:54:00:00:00:02", "52:54:00:00:00:03"]),
-        ([reply(OTHERS[0], "192.0.2.101")], []),
-        ([reply(OWN, "192.0.2.100")], []),
-        ([reply(OTHERS[0], "192.0.2.100", operation=1)], ["52:54:00:00:00:02"]),
+        ([arp_frame(OTHER_MACS[0], "192.0.2.100")], ["52:54:00:00:00:02"]),
+        ([arp_frame(other, "192.0.2.100") for other in OTHER_MACS], ["52:54:00:00:00:02", "52:54:00:00:00:03"]),
+        ([arp_frame(OTHER_MACS[0], "192.0.2.101")], []),
+        ([arp_frame(OWN_MAC, "192.0.2.100")], []),
+        ([arp_frame(OTHER_MACS[0], "192.0.2.100", operation=1)], ["52:54:00:00:00:02"]),
     ],
     ids=["no reply", "one reply", "two replies", "other address", "own reply", "gratuitous ARP"],
 )
 def test_arp_probe_returns_the_macs_that_claim_an_address(
-    frames: list[bytes], answers: list[str], monkeypatch: pytest.MonkeyPatch
+    frames: list[bytes], expected: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    wire = Wire(*frames)
-    monkeypatch.setattr(preflight_facts.socket, "socket", lambda *_kind: wire)
-    monkeypatch.setattr(preflight_facts.select, "select", lambda *_wait: (wire.frames, [], []))
-    assert preflight_facts.probe_arp("eth1", "192.0.2.100") == answers
-    (question,) = wire.sent
-    assert question[:6] == b"\xff" * 6 and question[6:12] == OWN
-    assert question[28:32] == bytes(4), "a sender address would change other hosts' ARP caches"
-    assert question[38:42] == socket.inet_aton("192.0.2.100")
+    packet_socket = FakePacketSocket(*frames)
+    monkeypatch.setattr(preflight_facts.socket, "socket", lambda *_kind: packet_socket)
+    monkeypatch.setattr(preflight_facts.select, "select", lambda *_wait: (packet_socket.frames, [], []))
+    assert preflight_facts.probe_arp("eth1", "192.0.2.100") == expected
+    (request,) = packet_socket.sent
+    assert request[:6] == b"\xff" * 6 and request[6:12] == OWN_MAC
+    assert request[28:32] == bytes(4), "a sender address would change other hosts' ARP caches"
+    assert request[38:42] == socket.inet_aton("192.0.2.100")
 
 
 def test_arp_probe_returns_none_for_ipv6_or_an_unknown_interface() -> None:
@@ -294,7 +294,7 @@ def test_mount_is_detected_from_mountinfo() -> None:
 
 
 @pytest.fixture
-def checks(monkeypatch):
+def storage_checks(monkeypatch):
     """Run the storage check as the current user. Yield the requested identities and the processes."""
     started, real = [], subprocess.Popen
 
@@ -312,23 +312,23 @@ def checks(monkeypatch):
         process.wait()
 
 
-def test_shared_storage_is_checked_for_writes_as_oneadmin(run, root, tmp_path, monkeypatch, checks):
-    assert go(run, root)["share"] is None
-    assert go(run, root, share=str(tmp_path))["share"] == {"mounted": False, "writable": None}
+def test_shared_storage_is_checked_for_writes_as_oneadmin(run, root, tmp_path, monkeypatch, storage_checks):
+    assert run_module(run, root)["share"] is None
+    assert run_module(run, root, share=str(tmp_path))["share"] == {"mounted": False, "writable": None}
     monkeypatch.setattr(preflight_facts, "is_mounted", lambda path, _mounts: path == str(tmp_path))
-    assert go(run, root, share=str(tmp_path))["share"] == {"mounted": True, "writable": True}
-    assert checks[0][0] == [9869, 9869, []]
+    assert run_module(run, root, share=str(tmp_path))["share"] == {"mounted": True, "writable": True}
+    assert storage_checks[0][0] == [9869, 9869, []]
     assert preflight_facts.writable(str(tmp_path / "nowhere")) is False
 
 
-def test_a_check_that_cannot_be_killed_is_abandoned(tmp_path, monkeypatch, checks):
+def test_unkillable_storage_check_is_abandoned(tmp_path, monkeypatch, storage_checks):
     (tmp_path / "test").write_text("#!/bin/sh\nexec sleep 30\n")
     (tmp_path / "test").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.setattr(preflight_facts, "STORAGE_TIMEOUT_S", 0.1)
     monkeypatch.setattr(REAL_POPEN, "kill", lambda _process: None)
     assert preflight_facts.writable("/var/lib/one/datastores") is None
-    process = checks[0][1]
+    process = storage_checks[0][1]
     assert process.poll() is None
     assert {str(Path(f"/proc/{process.pid}/fd/{number}").readlink()) for number in range(3)} == {os.devnull}
 
@@ -342,7 +342,7 @@ def test_only_the_collections_services_are_listed(run: Run, root: Path) -> None:
     assert facts["own_units"] == ["nebula-backup.service", "nebula-probes.service"]
 
 
-def test_interrupted_update_leaves_onecfg_due(run: Run, root: Path) -> None:
+def test_marker_of_an_interrupted_update_sets_onecfg_due(run: Run, root: Path) -> None:
     assert not run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
     (root / "var/lib").mkdir(parents=True, exist_ok=True)
     (root / "var/lib/nebula-ha-onecfg").touch()
@@ -350,7 +350,9 @@ def test_interrupted_update_leaves_onecfg_due(run: Run, root: Path) -> None:
 
 
 def test_loopback_names_are_listed(run, root):
-    put(root, "etc/hosts", " 127.0.1.1\tFE1.example.org FE1 # fe2\r\n#127.0.1.1 fe3\n\n127.0.1.10 fe4\n127.0.1.1 fe5")
+    write_file(
+        root, "etc/hosts", " 127.0.1.1\tFE1.example.org FE1 # fe2\r\n#127.0.1.1 fe3\n\n127.0.1.10 fe4\n127.0.1.1 fe5"
+    )
     facts = run("preflight_facts", root=str(root))["ansible_facts"]
     assert facts["loopback_names"] == ["fe1.example.org", "fe1", "fe5"]
 
@@ -360,7 +362,7 @@ def test_every_file_with_proxy_settings_is_detected(run, root):
         return run("preflight_facts", root=str(root))["ansible_facts"]["proxy_configured"]
 
     for name in (CURLRC, RESTIC_DRIVER):
-        put(root, name, "# The operator's own line\n")
+        write_file(root, name, "# The operator's own line\n")
     proxy = {"proxy": "http://proxy.test:3128", "user": getpass.getuser()}
     files = {path: Path(path).read_text() for path in run("http_proxy", root=str(root), **proxy)["written"]}
     assert len(files) == 4

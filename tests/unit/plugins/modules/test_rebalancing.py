@@ -11,7 +11,7 @@ from .test_resources_stored import maria, server, values, zone  # noqa: F401
 PACKAGED = Path(__file__).parents[4] / "lab/standin/packages/payload"
 
 
-def test_cluster_follows_the_policy_unless_it_has_its_own(zone):  # noqa: F811
+def test_rebalancing_policy_is_applied_unless_the_operator_configured_one_drs(zone):  # noqa: F811
     def apply(policy, **options):
         connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth)}
         result = zone.run("rebalancing", policy=policy, hosts=["node1"], **connection, **options)
@@ -29,7 +29,7 @@ def test_cluster_follows_the_policy_unless_it_has_its_own(zone):  # noqa: F811
 
 
 @pytest.mark.parametrize(("live", "arguments"), [(0, "-t 15 -p rank -o one_drs"), (1, "-o mine -p one_drs")])
-def test_oned_conf_gets_its_earlier_values_back(run, tmp_path, live, arguments):
+def test_disabling_rebalancing_restores_the_original_oned_conf(run, tmp_path, live, arguments):
     original = (PACKAGED / "opennebula@7.4/etc/one/oned.conf").read_text()
     original = original.replace("-t 15 -p rank -o one_drs", arguments).replace("RESCHEDS = 0", f"RESCHEDS = {live}")
     path = tmp_path / "oned.conf"

@@ -13,13 +13,13 @@ from ansible_collections.nebula.ha.plugins.filter.release_source import release_
 from ansible_collections.nebula.ha.plugins.modules import repository_source
 
 from .conftest import Run
-from .upstream import TOKEN, served, upstream
+from .upstream import TOKEN, build_repository, serve
 
 TEMPLATES = Path(__file__).resolve().parents[4] / "roles/repository/templates"
 KEY = "-----BEGIN PGP PUBLIC KEY BLOCK-----\n"
 
 
-def texts(base: str, version: str, chosen: str, **variables: Any) -> dict[str, str]:
+def render_files(base: str, version: str, chosen: str, **variables: Any) -> dict[str, str]:
     """Render the role's files for a declared version and the release that preflight chose."""
     release = release_source(version, chosen)
     values = {
@@ -36,8 +36,8 @@ def texts(base: str, version: str, chosen: str, **variables: Any) -> dict[str, s
     return {option: loader.get_template(name).render(values) for option, name in names.items()}
 
 
-def candidate(etc: Path, state: Path) -> str:
-    """The version of OpenNebula that apt installs with these files."""
+def query_candidate(etc: Path, state: Path) -> str:
+    """Return the version of OpenNebula that apt installs with these files."""
     source = etc / "sources.list.d/opennebula.sources"
     # Point the source at the keyring in the test directory instead of /etc/apt.
     source.write_text(source.read_text().replace("/etc/apt/", f"{etc}/"))
@@ -53,22 +53,22 @@ def candidate(etc: Path, state: Path) -> str:
     ]
     (state / "lists/partial").mkdir(parents=True)
     subprocess.run(["apt-get", *options, "update"], check=True, capture_output=True)
-    asked = subprocess.run(["apt-cache", *options, "policy", "opennebula"], check=True, capture_output=True, text=True)
-    return asked.stdout.partition("Candidate: ")[2].split()[0]
+    result = subprocess.run(["apt-cache", *options, "policy", "opennebula"], check=True, capture_output=True, text=True)
+    return result.stdout.partition("Candidate: ")[2].split()[0]
 
 
 def test_apt_is_pinned_to_the_chosen_release(run: Run, tmp_path: Path) -> None:
-    upstream(tmp_path)
-    with served(tmp_path) as site:
+    build_repository(tmp_path)
+    with serve(tmp_path) as site:
         base = f"{site}/enterprise"
         given = {"key": f"{base}/repo2.key", "token": TOKEN, "token_for": base, "folder": str(tmp_path / "apt")}
-        result = run("repository_source", **texts(base, "", "6.10.4"), **given)
+        result = run("repository_source", **render_files(base, "", "6.10.4"), **given)
         assert len(result["written"]) == 4 and TOKEN.partition(":")[2] not in str(result)
-        assert candidate(tmp_path / "apt", tmp_path / "state") == "6.10.4-1"
+        assert query_candidate(tmp_path / "apt", tmp_path / "state") == "6.10.4-1"
 
 
 def test_auth_file_is_root_only_and_removed_with_the_token(run: Run, tmp_path: Path) -> None:
-    given = {**texts("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
+    given = {**render_files("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path), token_for="https://repo.example.com")
     login = tmp_path / "auth.conf.d/nebula-ha.conf"
     assert str(login) in run("repository_source", check=True, token=TOKEN, **given)["written"]
@@ -87,15 +87,15 @@ def test_auth_file_is_root_only_and_removed_with_the_token(run: Run, tmp_path: P
 def test_a_key_is_fetched_when_the_source_changes(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     fetched: list[str] = []
 
-    def fetch(place: str, *_token: str) -> tuple[str, str]:
-        fetched.append(place)
-        return ("", "Could not resolve 'x'") if "nowhere" in place else (KEY, "")
+    def fetch(url: str, *_token: str) -> tuple[str, str]:
+        fetched.append(url)
+        return ("", "Could not resolve 'x'") if "nowhere" in url else (KEY, "")
 
     monkeypatch.setattr(repository_source, "fetch_key", fetch)
     key = "https://repo.example.com/repo2.key"
 
     def write(version: str, key: str) -> dict[str, Any]:
-        return run("repository_source", **texts("https://x", version, ""), key=key, folder=str(tmp_path))
+        return run("repository_source", **render_files("https://x", version, ""), key=key, folder=str(tmp_path))
 
     assert write("6.10.4", key)["changed"] and fetched == [key]
     assert not write("6.10.4", key)["changed"] and fetched == [key]
@@ -107,7 +107,7 @@ def test_a_key_is_fetched_when_the_source_changes(run: Run, tmp_path: Path, monk
 
 def test_possible_leftover_policy_rc_d_is_reported_and_kept(run: Run, tmp_path: Path) -> None:
     policy = tmp_path / "policy-rc.d"
-    given = {**texts("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
+    given = {**render_files("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path / "apt"), policy_rc_d=str(policy))
     policy.write_text("#!/bin/sh\nexit 101\n")
     assert str(policy) in run("repository_source", **given)["warnings"][0]
@@ -121,6 +121,6 @@ def test_credentials_in_a_url_are_written_but_not_shown(run: Run, tmp_path: Path
     given = {"folder": str(tmp_path), "policy_rc_d": str(tmp_path / "policy"), "key": "/unused", "key_text": KEY}
     # The second run removes the credentials, which are then only in the old side of the diff.
     for url in (f"https://{credentials}@repo.example.org", "https://repo.example.org"):
-        result = run("repository_source", **given, **texts(url, "6.10", "6.10.5"))
+        result = run("repository_source", **given, **render_files(url, "6.10", "6.10.5"))
         assert result["changed"] and "s3cret" not in str(result)
         assert url in (tmp_path / "sources.list.d/opennebula.sources").read_text()

@@ -81,14 +81,14 @@ def values(element, path):
         ("managed: true, template: {VN_MAD: bridge, AR: {TYPE: IP4, IP: 192.0.2.9, SIZE: 4}}", "AR_POOL/AR/SIZE", "4"),
     ],
 )
-def test_network_converges(zone, typed, path, stored):
+def test_declared_network_converges_although_oned_normalizes_its_values(zone, typed, path, stored):
     network = yaml.safe_load(f"{{{typed}}}")
     assert values(zone.converge("networks", network), path) == [stored]
     assert values(zone.converge("networks", {**network, "MTU": 1400}), path) == [stored]
 
 
 @pytest.mark.parametrize("script", [SCRIPT, 'echo "a \\"b\\"" # [ü], $X', "cd <a> && dir C:\\", " a\r\nb\r\n"])
-def test_script_is_stored_as_typed(zone, script):
+def test_start_script_is_stored_verbatim(zone, script):
     for text in (script, f"true; {script}"):
         stored = zone.converge("templates", {"CONTEXT": {"START_SCRIPT": text, "NETWORK": True}, "MEMORY": "4G"})
         assert values(stored, "TEMPLATE/CONTEXT/START_SCRIPT") == [text.replace("\r", "").strip()]
@@ -123,7 +123,7 @@ def test_encrypted_password_converges_and_is_never_shown(zone, monkeypatch):
         {"TYPE": "IP6_STATIC", "IP6": "2001:DB8::0:1", "PREFIX_LENGTH": 64, "SIZE": 20},
     ],
 )
-def test_range_is_added_and_enlarged(zone, added):
+def test_address_range_is_added_and_enlarged(zone, added):
     zone.converge("networks", {**BRIDGE, "AR": FIRST})
     stored = zone.converge("networks", {**BRIDGE, "AR": [{**added, "DNS": "192.0.2.1"}, FIRST]})
     assert values(stored, "AR_POOL/AR/SIZE") == ["6", "20"]
@@ -136,7 +136,7 @@ def test_range_is_added_and_enlarged(zone, added):
     ("edit", "command"),
     [({"SIZE": 2}, "updatear"), ({"SIZE": 91}, "rmar"), ({"IP": "198.51.100.15"}, "rmar"), ({"TYPE": "IP4_6"}, "rmar")],
 )
-def test_unsafe_range_change_only_warns(zone, edit, command):
+def test_unsafe_address_range_change_only_warns(zone, edit, command):
     number = zone.converge("networks", {**BRIDGE, "AR": [FIRST, SECOND]}).findtext("ID")
     result = zone.declare("networks", {**BRIDGE, "AR": {**FIRST, **edit}})
     assert not result["changed"] and f"onevnet {command} {number} " in result["warnings"][0]
@@ -150,7 +150,7 @@ def test_ranges_on_different_vlans_may_share_addresses(zone):
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_switch_between_fixed_and_automatic_vlan_names_the_cause(zone, order):
+def test_switch_between_fixed_and_automatic_vlan_is_rejected_with_the_cause(zone, order):
     before, after = [{"VLAN_ID": 90000}, {"AUTOMATIC_VLAN_ID": True}][::order]
     zone.converge("networks", {"VN_MAD": "vxlan", "PHYDEV": "eth1", **before})
     message = zone.declare("networks", {"VN_MAD": "vxlan", "PHYDEV": "eth2", **after})["msg"]
@@ -158,6 +158,6 @@ def test_switch_between_fixed_and_automatic_vlan_names_the_cause(zone, order):
     assert values(zone.read("networks"), "TEMPLATE/PHYDEV") == ["eth1"]
 
 
-def test_value_that_oned_overrides_is_named(zone):
+def test_attribute_that_oned_overrides_is_named_in_the_error(zone):
     result = zone.declare("datastores", {"DS_MAD": "fs", "TM_MAD": "shared", "LN_TARGET": "SELF"}, wait=0.5)
     assert 'stores LN_TARGET = "NONE"' in result["msg"] and "leader" not in result["msg"]

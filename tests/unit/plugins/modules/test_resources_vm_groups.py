@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Declared VM groups are reached in one run, as far as oned allows."""
+"""Declared VM groups converge in one run, as far as oned allows."""
 
 from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, parse_one
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import plan_group
@@ -33,14 +33,14 @@ def test_policies_and_rules_change_in_an_order_that_oned_accepts(zone):  # noqa:
     assert values(stored, "ROLES/ROLE/POLICY") == ["NONE", "ANTI_AFFINED"]
 
 
-def test_template_names_the_owner_of_a_declared_group(zone):  # noqa: F811
+def test_template_references_a_declared_vm_group_with_its_owner_uid(zone):  # noqa: F811
     template = {"VMGROUP": {"VMGROUP_NAME": zone.name, "ROLE": "app"}}
     runs = [zone.declare("templates", template, vm_groups={zone.name: {"ROLE": APP}}) for _run in range(2)]
     assert [result["changed"] for result in runs] == [True, False]
     assert values(zone.read("templates"), "TEMPLATE/VMGROUP/VMGROUP_UID") == ["0"]
 
 
-def test_role_lists_its_vms(zone):  # noqa: F811
+def test_vm_group_role_lists_its_member_vms(zone):  # noqa: F811
     zone.converge("vm_groups", {"ROLE": [APP, "db"]})
     template = f'CPU = 1\nMEMORY = 64\nVMGROUP = [ VMGROUP_NAME = "{zone.name}", ROLE = "app" ]'
     first, second = (zone.call("vm.allocate", template, True) for _vm in range(2))

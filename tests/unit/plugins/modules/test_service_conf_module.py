@@ -45,7 +45,7 @@ def test_missing_file_is_reported_with_a_fix(run: Run, tmp_path: Path) -> None:
     assert "install OpenNebula first" in result["msg"]
 
 
-def test_a_refusal_names_the_file(run: Run, tmp_path: Path) -> None:
+def test_error_for_a_non_scalar_setting_names_the_file(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "x.conf"
     path.write_text(":log:\n  :level: 3\n")
     result = run("service_conf", path=str(path), settings={"log": 1})

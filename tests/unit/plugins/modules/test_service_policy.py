@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The temporary policy-rc.d affects only the apt that asks for it, and never loses the administrator's."""
+"""The temporary policy-rc.d affects only the module's own apt run, and preserves an existing policy."""
 
 import subprocess
 
@@ -16,17 +16,17 @@ def policy(tmp_path, monkeypatch):
     return tmp_path / PATH
 
 
-def ask(policy, *arguments, **environment):
+def query_policy(policy, *arguments, **environment):
     return subprocess.run([policy, *arguments], env=environment, check=False).returncode
 
 
-def test_other_processes_get_debians_default(run, policy):
+def test_temporary_policy_gives_other_processes_debians_default_behavior(run, policy):
     assert run("service_policy", state="present", check=True)["changed"]
     assert not policy.exists()
     assert [run("service_policy", state="present")["changed"] for _ in range(2)] == [True, False]
-    assert ask(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
-    assert ask(policy, "ssh", "start") == 0
-    assert ask(policy, "--quiet", "disabled", "(start)", "5") == 101
+    assert query_policy(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
+    assert query_policy(policy, "ssh", "start") == 0
+    assert query_policy(policy, "--quiet", "disabled", "(start)", "5") == 101
     assert [run("service_policy", state="absent")["changed"] for _ in range(2)] == [True, False]
     assert list(policy.parent.iterdir()) == []
 
@@ -42,14 +42,14 @@ def test_administrators_policy_applies_to_other_processes_and_is_restored(run, p
     # The first run is killed before it restores the policy.
     run("service_policy", state="present")
     run("service_policy", state="present")
-    assert [ask(policy, name, "start") for name in ("forbidden", "ssh")] == [101, 104]
-    assert ask(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
+    assert [query_policy(policy, name, "start") for name in ("forbidden", "ssh")] == [101, 104]
+    assert query_policy(policy, "ssh", "start", **{VARIABLE: "101"}) == 101
     run("service_policy", state="absent")
     assert (policy.read_text(), policy.is_symlink(), list(policy.parent.iterdir())) == (OWN, link, [policy])
 
 
 @pytest.mark.parametrize("state", ["present", "absent"])
-def test_every_edited_leftover_is_kept_and_the_administrators_policy_returns(run, policy, state):
+def test_edited_temporary_policies_are_backed_up_and_the_original_is_restored(run, policy, state):
     policy.write_text(OWN)
     copies = {}
     for rule in ("# One rule\n", "# Another rule\n"):
@@ -65,7 +65,7 @@ def test_every_edited_leftover_is_kept_and_the_administrators_policy_returns(run
     assert {path: path.read_text() for path in policy.parent.iterdir()} == {policy: OWN, **copies}
 
 
-def test_a_deleted_policy_does_not_return(run, policy):
+def test_policy_deleted_by_the_administrator_is_not_restored(run, policy):
     policy.write_text(OWN)
     run("service_policy", state="present")
     policy.unlink()

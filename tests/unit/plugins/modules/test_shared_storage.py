@@ -17,7 +17,7 @@ SQUASH = ["setpriv", "--inh-caps=-all", "--bounding-set=-dac_override,-dac_read_
 
 
 class Host:
-    """A mount point, and a directory that plays the server's export."""
+    """A mount point, and a directory that simulates the server's export."""
 
     def __init__(self, root):
         self.local, self.export, self.fstab = root / "one/datastores", root / "export", root / "fstab"
@@ -61,7 +61,7 @@ def host():
         yield Host(Path(root))
 
 
-def tree(top):
+def read_tree(top):
     return {str(p.relative_to(top)): (p.stat().st_uid, p.stat().st_mode & 0o777) for p in (top, *top.rglob("*"))}
 
 
@@ -83,25 +83,25 @@ def test_new_storage_is_initialized_once(host, squash, before, after):
     os.chown(host.export, before[0], before[0])
     host.export.chmod(before[1])
     assert host.storage(squash=squash, check=True)["changed"]
-    assert tree(host.export) == {".": before}
+    assert read_tree(host.export) == {".": before}
     assert [host.storage(squash=squash, check=check)["changed"] for check in (False, False, True)] == [
         True,
         False,
         False,
     ]
     datastore = (ONEADMIN, 0o751 if squash else 0o750)
-    assert tree(host.export) == {".": after, "0": datastore, "1": datastore, ".nebula-share": (ONEADMIN, 0o644)}
+    assert read_tree(host.export) == {".": after, "0": datastore, "1": datastore, ".nebula-share": (ONEADMIN, 0o644)}
     assert "failed" not in host.storage("verified", squash=squash)
 
 
-def test_health_works_with_root_squash(host):
+def test_storage_health_probe_works_with_root_squash(host):
     create(host.export / ".nebula-share", "home\n")
     share = {"path": str(host.local), "sentinel": ".nebula-share", "belongs_to": "home"}
     found = host.call("machine_info", squash=True, share=share)["looks"]["share"]
     assert (found["failure"], found["sentinel"], found["writable"]) == (None, "home", True)
 
 
-def test_a_squashed_export_of_another_user_is_rejected_with_the_fix(host):
+def test_root_squash_export_with_the_wrong_owner_is_rejected_with_a_chown_hint(host):
     os.chown(host.export, 1024, 1024)
     host.export.chmod(0o755)
     assert "chown 9869:9869" in host.storage(squash=True)["msg"]
@@ -117,30 +117,30 @@ def test_a_squashed_export_of_another_user_is_rejected_with_the_fix(host):
 )
 def test_rejected_storage_is_left_unchanged(host, file, message):
     create(host.export / file, "other")
-    before = tree(host.export)
+    before = read_tree(host.export)
     result = host.storage()
     assert result["rejected"] and message in result["msg"]
-    assert tree(host.export) == before
+    assert read_tree(host.export) == before
 
 
-def test_directories_of_a_nas_are_accepted(host):
+def test_nas_system_directories_do_not_block_initialization(host):
     for name in ("@eaDir", "#recycle", ".snapshot", "lost+found"):
         (host.export / name).mkdir()
     assert host.storage()["changed"]
 
 
-def test_write_behind_on_storage_in_use_is_a_warning(host):
+def test_gluster_write_behind_on_initialized_storage_only_warns(host):
     create(host.export / ".nebula-share", "home\n")
     create(host.export / ".meta/graphs/active/vms-write-behind")
     assert "failed" not in host.storage()
     assert "write-behind off" in str(host.storage("verified")["warnings"])
 
 
-def test_a_host_that_mounted_other_storage_is_rejected(host):
+def test_verification_fails_without_the_sentinel_file(host):
     assert ".nebula-share is missing" in host.storage("verified")["msg"]
 
 
-def test_the_bare_mount_point_is_never_initialized(host):
+def test_unmounted_mount_point_is_never_initialized(host):
     assert "nothing is mounted" in host.storage(mounted=False)["msg"]
     assert list(host.local.iterdir()) == []
 
@@ -149,19 +149,19 @@ def test_the_bare_mount_point_is_never_initialized(host):
 def test_the_mount_point_is_protected_without_touching_the_storage(host, mounted):
     create(host.local / "1/.monitor")
     create(host.export / "1/image")
-    local, export = tree(host.local), tree(host.export)
+    local, export = read_tree(host.local), read_tree(host.export)
     assert host.protect(mounted=mounted, check=True)["changed"]
-    assert tree(host.local) == local
+    assert read_tree(host.local) == local
     first, second = host.protect(mounted=mounted), host.protect(mounted=mounted)
     assert (first["changed"], second["changed"], bool(first["source"])) == (True, False, mounted)
-    assert (tree(host.local), tree(host.export)) == ({".": (0, 0o555)}, export)
+    assert (read_tree(host.local), read_tree(host.export)) == ({".": (0, 0o555)}, export)
 
 
 def test_local_images_are_reported_and_kept(host):
     create(host.local / "1/image", "data")
     assert "1/image, which the shared storage would hide" in host.protect(mounted=False)["msg"]
     assert "1/image" in str(host.protect()["warnings"])
-    assert ((host.local / "1/image").read_text(), tree(host.local)["1"]) == ("data", (0, 0o555))
+    assert ((host.local / "1/image").read_text(), read_tree(host.local)["1"]) == ("data", (0, 0o555))
 
 
 def test_storage_is_ready_once_it_is_mounted_and_initialized(host):
@@ -181,12 +181,12 @@ def test_storage_is_ready_once_it_is_mounted_and_initialized(host):
     ],
     ids=["directory", "mode", "owner", "write-behind"],
 )
-def test_storage_with_a_drift_is_not_ready_and_left_unchanged(host, drift):
+def test_drifted_storage_is_not_ready_and_left_unchanged(host, drift):
     host.storage()
     drift(host.export)
-    before = tree(host.export)
+    before = read_tree(host.export)
     assert not host.is_ready()
-    assert tree(host.export) == before
+    assert read_tree(host.export) == before
 
 
 @pytest.mark.parametrize(

@@ -27,12 +27,12 @@ def generate(path, passphrase=""):
     return path.read_text(), path.with_suffix(".pub").read_text()
 
 
-def test_check_mode_predicts_a_new_host_without_its_user(apply, tmp_path):
+def test_check_mode_predicts_a_change_before_the_user_exists(apply, tmp_path):
     result = apply(check=True, user="no-such-user", known_hosts={"a": "a key"})
     assert (result["changed"], result["public_key"], list(tmp_path.iterdir())) == (True, "", [])
 
 
-def test_pair_is_created_once_and_the_private_key_is_not_returned(apply, key):
+def test_key_pair_is_created_once_and_the_private_key_is_not_returned(apply, key):
     first, second = apply(), apply()
     assert (first["changed"], second["changed"]) == (True, False)
     assert first["public_key"] == second["public_key"] == key.with_suffix(".pub").read_text().strip()
@@ -56,7 +56,7 @@ def test_existing_key_is_kept_and_drift_is_repaired(apply, key, damage):
     assert [stat.S_IMODE(path.stat().st_mode) for path in (key.parent, key)] == [0o700, 0o600]
 
 
-def test_linked_key_is_used(apply, key):
+def test_symlinked_private_key_is_used(apply, key):
     _private, public = generate(key.with_name("own"))
     key.symlink_to("own")
     assert public.startswith(apply()["public_key"] + " ")

@@ -12,13 +12,20 @@ from .conftest import Run
 AUTHOR = "the.role"
 
 
-def marked(name: str, *lines: str) -> str:
+def format_block(name: str, *lines: str) -> str:
     return "\n".join([f"# BEGIN {name}, written by {AUTHOR}", *lines, f"# END {name}, written by {AUTHOR}", ""])
 
 
 def test_blocks_are_replaced_added_and_removed_and_the_rest_stays(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
-    path.write_text("mine\n" + marked("a", "old") + "between\n" + marked("b", "1", "2") + marked("c", "stays") + "last")
+    path.write_text(
+        "mine\n"
+        + format_block("a", "old")
+        + "between\n"
+        + format_block("b", "1", "2")
+        + format_block("c", "stays")
+        + "last"
+    )
     path.chmod(0o644)
     arguments = {
         "path": str(path),
@@ -29,12 +36,17 @@ def test_blocks_are_replaced_added_and_removed_and_the_rest_stays(run: Run, tmp_
     before = path.read_text()
     predicted = run("text_blocks", **arguments, check=True)
     assert path.read_text() == before
-    made = run("text_blocks", **arguments)
-    assert made["blocks"] == predicted["blocks"] == ["a", "b", "d"]
+    result = run("text_blocks", **arguments)
+    assert result["blocks"] == predicted["blocks"] == ["a", "b", "d"]
     wanted = (
-        "mine\n" + marked("a", "new") + "between\n" + marked("c", "stays") + "last\n" + marked("d", "more", "lines")
+        "mine\n"
+        + format_block("a", "new")
+        + "between\n"
+        + format_block("c", "stays")
+        + "last\n"
+        + format_block("d", "more", "lines")
     )
-    assert path.read_text() == made["diff"]["after"] == predicted["diff"]["after"] == wanted
+    assert path.read_text() == result["diff"]["after"] == predicted["diff"]["after"] == wanted
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
     assert run("text_blocks", **arguments)["changed"] is False
 
@@ -45,31 +57,31 @@ def test_missing_file_is_created(run: Run, tmp_path: Path) -> None:
     assert run("text_blocks", **arguments, check=True)["changed"] is True
     assert not path.exists()
     run("text_blocks", **arguments)
-    assert path.read_text() == marked("a", "one")
+    assert path.read_text() == format_block("a", "one")
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
 def test_wrong_mode_is_corrected(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
-    path.write_text(marked("a", "one"))
+    path.write_text(format_block("a", "one"))
     path.chmod(0o666)
-    made = run("text_blocks", path=str(path), author=AUTHOR, mode="0600", blocks={"a": "one"})
-    assert (made["changed"], made["blocks"]) == (True, [])
+    result = run("text_blocks", path=str(path), author=AUTHOR, mode="0600", blocks={"a": "one"})
+    assert (result["changed"], result["blocks"]) == (True, [])
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-@pytest.mark.parametrize("half", ["BEGIN", "END"])
-def test_unpaired_marker_is_not_a_block(run: Run, tmp_path: Path, half: str) -> None:
+@pytest.mark.parametrize("marker", ["BEGIN", "END"])
+def test_unpaired_marker_is_not_a_block(run: Run, tmp_path: Path, marker: str) -> None:
     path = tmp_path / "keys"
-    path.write_text(f"# {half} a, written by {AUTHOR}\nsomebody's\n")
+    path.write_text(f"# {marker} a, written by {AUTHOR}\nsomebody's\n")
     for changed in (True, False):
-        made = run("text_blocks", path=str(path), author=AUTHOR, mode="0600", blocks={"a": "one"})
-        assert made["changed"] is changed
-        assert "somebody's\n" + marked("a", "one") in path.read_text()
+        result = run("text_blocks", path=str(path), author=AUTHOR, mode="0600", blocks={"a": "one"})
+        assert result["changed"] is changed
+        assert "somebody's\n" + format_block("a", "one") in path.read_text()
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
-def test_users_link_is_followed_only_to_that_users_file(run, tmp_path):
+def test_user_owned_symlink_is_followed_only_to_a_file_of_that_user(run, tmp_path):
     target, path = tmp_path / "target", tmp_path / "keys"
     target.write_text("hunter2\n")
     path.symlink_to(target)
@@ -79,4 +91,4 @@ def test_users_link_is_followed_only_to_that_users_file(run, tmp_path):
     assert result["failed"] and "hunter2" not in str(result) and path.is_symlink()
     os.chown(target, 65534, 65534)
     run("text_blocks", **arguments)
-    assert path.read_text() == "hunter2\n" + marked("a", "key")
+    assert path.read_text() == "hunter2\n" + format_block("a", "key")

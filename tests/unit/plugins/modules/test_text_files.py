@@ -21,12 +21,12 @@ def test_only_changed_files_are_written(run: Run, tmp_path: Path) -> None:
     assert (edited.read_text(), new.exists()) == ("old\n", False)
     before = os.umask(0o077)
     try:
-        made = run("text_files", files=files)
+        result = run("text_files", files=files)
     finally:
         os.umask(before)
-    assert made["written"] == predicted["written"] == [str(edited), str(new)]
-    assert made["diff"] == predicted["diff"]
-    assert [one["before"] for one in made["diff"]] == ["old\n", ""]
+    assert result["written"] == predicted["written"] == [str(edited), str(new)]
+    assert result["diff"] == predicted["diff"]
+    assert [diff["before"] for diff in result["diff"]] == ["old\n", ""]
     assert {str(path): path.read_text() for path in (kept, edited, new)} == files
     assert kept.stat().st_mtime == 0
     modes = {stat.S_IMODE(path.stat().st_mode) for path in (new, new.parent, new.parent.parent)}
@@ -57,7 +57,7 @@ NOBODY = {"owner": "nobody", "group": "nogroup"}
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
 
 
-def access(path):
+def read_access(path):
     status = path.lstat()
     return status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode)
 
@@ -78,7 +78,7 @@ def test_directories_files_links_and_removals_converge(run, tmp_path):
     result = run("text_files", **wanted)
     assert result["written"] == predicted["written"] == [str(path) for path in (home, conf, key, link, old)]
     assert result["diff"] == predicted["diff"]
-    assert [access(path) for path in (home.parent, home, conf, key)] == [
+    assert [read_access(path) for path in (home.parent, home, conf, key)] == [
         (0, 0, 0o755),
         (65534, 65534, 0o2750),
         (0, 65534, 0o640),
@@ -90,7 +90,7 @@ def test_directories_files_links_and_removals_converge(run, tmp_path):
     link.unlink()
     link.symlink_to(key)
     assert run("text_files", **wanted)["written"] == [str(home), str(link)]
-    assert (access(home)[2], link.readlink()) == (0o2750, conf)
+    assert (read_access(home)[2], link.readlink()) == (0o2750, conf)
 
 
 @as_root
@@ -123,7 +123,7 @@ def test_invalid_entry_is_reported_by_path_only(run, tmp_path, value):
     assert "hunter2" not in str(result) and not list(tmp_path.iterdir())
 
 
-def test_secret_is_private_from_its_creation(run, tmp_path, monkeypatch):
+def test_secret_file_is_created_with_mode_0600_regardless_of_umask(run, tmp_path, monkeypatch):
     modes = []
     monkeypatch.setattr(os, "fchown", lambda descriptor, *_ids: modes.append(os.fstat(descriptor).st_mode & 0o777))
     before = os.umask(0)
@@ -141,13 +141,13 @@ def test_link_in_place_of_a_file_is_replaced_without_being_read(run, tmp_path):
     path.symlink_to(shadow)
     result = run("text_files", files={str(path): "x"})
     assert "hunter2" not in str(result)
-    assert (path.is_symlink(), shadow.read_text(), access(shadow)[2]) == (False, "hunter2", 0o600)
+    assert (path.is_symlink(), shadow.read_text(), read_access(shadow)[2]) == (False, "hunter2", 0o600)
 
 
 @as_root
 @pytest.mark.parametrize("through", ["users-link", "roots-link"])
 @pytest.mark.parametrize("option", ["files", "directories", "links", "absent"])
-def test_users_link_to_a_directory_of_root_is_refused(run, tmp_path, option, through):
+def test_user_owned_symlink_to_a_root_owned_directory_is_refused(run, tmp_path, option, through):
     private = tmp_path / "private"
     private.mkdir(mode=0o700)
     (private / "file").write_text("kept")
@@ -158,12 +158,12 @@ def test_users_link_to_a_directory_of_root_is_refused(run, tmp_path, option, thr
     values = {"directories": {f"{tmp_path}/{through}": NOBODY}, "absent": [path]}
     result = run("text_files", **{option: values.get(option, {path: "x"})})
     assert result["failed"] and "users-link is a symbolic link of user 65534" in result["msg"]
-    assert ((private / "file").read_text(), access(private)) == ("kept", (0, 0, 0o700))
+    assert ((private / "file").read_text(), read_access(private)) == ("kept", (0, 0, 0o700))
 
 
 @as_root
 @pytest.mark.parametrize("link_owner", [0, 65534])
-def test_link_of_root_or_of_the_targets_owner_is_followed(run, tmp_path, link_owner):
+def test_symlink_owned_by_root_or_by_the_targets_owner_is_followed(run, tmp_path, link_owner):
     (tmp_path / "moved").mkdir()
     os.chown(tmp_path / "moved", 65534, 65534)
     (tmp_path / "home").symlink_to("moved")

@@ -15,33 +15,33 @@ from .conftest import Run
 @pytest.fixture
 def systemd(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     """Return the properties that systemd reports, of a unit that has just started."""
-    told = {
+    properties = {
         "LoadState": "loaded",
         "ActiveState": "active",
         "NeedDaemonReload": "no",
         "ExecMainStartTimestampMonotonic": str(int(time.monotonic() * 1e6)),
     }
 
-    def answer(_module: Any, command: list[str]) -> tuple[int, str, str]:
+    def run_command(_module: Any, command: list[str]) -> tuple[int, str, str]:
         assert command[-1] == "opennebula-sunstone"
-        return 0, "".join(f"{name}={value}\n" for name, value in told.items()), ""
+        return 0, "".join(f"{name}={value}\n" for name, value in properties.items()), ""
 
     monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda *_arguments, **_more: "/bin/systemctl")
-    monkeypatch.setattr(AnsibleModule, "run_command", answer)
-    return told
+    monkeypatch.setattr(AnsibleModule, "run_command", run_command)
+    return properties
 
 
-def several(monkeypatch: pytest.MonkeyPatch, told: dict[str, str]) -> None:
+def fake_units(monkeypatch: pytest.MonkeyPatch, properties: dict[str, str]) -> None:
     """Make systemctl report each requested unit, separated by empty lines."""
 
-    def answer(_module: Any, command: list[str]) -> tuple[int, str, str]:
-        return 0, "\n".join(told[unit] for unit in command[4:]), ""
+    def run_command(_module: Any, command: list[str]) -> tuple[int, str, str]:
+        return 0, "\n".join(properties[unit] for unit in command[4:]), ""
 
     monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda *_arguments, **_more: "/bin/systemctl")
-    monkeypatch.setattr(AnsibleModule, "run_command", answer)
+    monkeypatch.setattr(AnsibleModule, "run_command", run_command)
 
 
-def look(run: Run, *files: Path) -> tuple[str, bool, bool]:
+def query_unit(run: Run, *files: Path) -> tuple[str, bool, bool]:
     result = run("unit_info", name="opennebula-sunstone", files=[str(path) for path in files])
     assert (result["failed"], result["changed"]) == (False, False), result
     return result["state"], result["stale"], result["reload"]
@@ -55,10 +55,10 @@ def test_unit_is_stale_if_a_file_is_newer_than_its_process(
     for path, age in ((old, -3600), (other, seconds)):
         path.touch()
         os.utime(path, (time.time() + age, time.time() + age))
-    assert look(run, old, other, tmp_path / "missing") == ("active", seconds > 0, False)
+    assert query_unit(run, old, other, tmp_path / "missing") == ("active", seconds > 0, False)
 
 
-def test_reload_clears_the_flag_behind_but_not_the_flag_stale(
+def test_unit_reloaded_after_a_file_change_is_stale_but_not_behind(
     run: Run, systemd: dict[str, str], tmp_path: Path
 ) -> None:
     path = tmp_path / "conf"
@@ -76,9 +76,9 @@ def test_inactive_unit_is_not_stale(run: Run, systemd: dict[str, str], tmp_path:
     path.touch()
     os.utime(path, (time.time() + 60, time.time() + 60))
     systemd.update(ActiveState="inactive", NeedDaemonReload="yes")
-    assert look(run, path) == ("inactive", False, True)
+    assert query_unit(run, path) == ("inactive", False, True)
     systemd.update(LoadState="not-found")
-    assert look(run, path)[0] == "absent"
+    assert query_unit(run, path)[0] == "absent"
 
 
 def test_systemctl_failure_is_reported(run: Run, systemd: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -90,12 +90,12 @@ def test_systemctl_failure_is_reported(run: Run, systemd: dict[str, str], monkey
     )
 
 
-def test_units_of_the_option_beside_are_included(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    told = {
+def test_units_listed_in_beside_are_included_in_the_result(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    properties = {
         "one": "ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n",
         "two": "ActiveState=inactive\nUnitFileState=enabled\nNeedDaemonReload=yes\n",
     }
-    several(monkeypatch, told)
+    fake_units(monkeypatch, properties)
     alone = run("unit_info", name="one")
     assert (alone["reload"], alone["active"], alone["enabled"]) == (False, ["one"], [])
     both = run("unit_info", name="one", beside=["two"])
@@ -120,6 +120,6 @@ def test_masked_units_are_listed(run: Run, systemd: dict[str, str]) -> None:
 def test_ready_requires_all_units_active_enabled_and_loaded(
     run: Run, monkeypatch: pytest.MonkeyPatch, other: str, ready: bool
 ) -> None:
-    told = {"one": "ActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\n", "two": other}
-    several(monkeypatch, told)
+    properties = {"one": "ActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\n", "two": other}
+    fake_units(monkeypatch, properties)
     assert run("unit_info", name="one", beside=["two"])["ready"] is ready

@@ -22,7 +22,7 @@ def systemd(monkeypatch):
     def prepare(state, crashing=False):
         restarts = itertools.count(7, int(crashing))
 
-        def answer(_module, command):
+        def run_command(_module, command):
             if command[0] == "journalctl":
                 return 0, ERROR if "--unit=flow" in command else "", ""
             if command[1] == "restart":
@@ -30,7 +30,7 @@ def systemd(monkeypatch):
             return 0, f"ActiveState={state}\nNRestarts={next(restarts)}\n", ""
 
         monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda _self, name, **_more: name)
-        monkeypatch.setattr(AnsibleModule, "run_command", answer)
+        monkeypatch.setattr(AnsibleModule, "run_command", run_command)
         monkeypatch.setattr(unit_ready, "PAUSE", 0.01)
         monkeypatch.setattr(unit_ready, "GRACE_S", 0)
         monkeypatch.setattr(unit_ready, "PROBE_TIMEOUT_S", TIMEOUT_S)
@@ -84,7 +84,7 @@ def test_earlier_restarts_do_not_count_as_a_crash(run, systemd, closed_port):
     assert ERROR in message
 
 
-def test_http_status_decides_and_no_proxy_is_used(run, systemd, closed_port, monkeypatch):
+def test_readiness_requires_the_expected_http_status_and_ignores_the_proxy(run, systemd, closed_port, monkeypatch):
     monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{closed_port}")
     monkeypatch.setenv("no_proxy", "")
     systemd("active")

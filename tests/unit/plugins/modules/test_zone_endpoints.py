@@ -39,6 +39,6 @@ def test_each_server_gets_its_endpoint_once(run: Run, monkeypatch: pytest.Monkey
     state["ActiveState"] = "inactive"
     assert run("zone_endpoints", endpoints=WANTED)["changed"]
     connection.commit.assert_called_once_with()
-    for text in ("<NAME>Zürich</NAME>", *(f"<ENDPOINT>{place}</ENDPOINT>" for place in WANTED.values()), "<ID>3</ID>"):
+    for text in ("<NAME>Zürich</NAME>", *(f"<ENDPOINT>{url}</ENDPOINT>" for url in WANTED.values()), "<ID>3</ID>"):
         assert text in body[0]
     assert not run("zone_endpoints", endpoints=WANTED)["changed"]

@@ -29,7 +29,7 @@ LOG = "INSERT INTO logdb VALUES (0,0,1,''),(5,1,1,''),(6,1,0,''),(7,2,1,''),(8,3
 
 
 @pytest.fixture
-def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def frontend(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Create a front-end's files, and make systemd report oned as inactive."""
     (tmp_path / ".one").mkdir()
     (tmp_path / ".one" / "one_auth").write_text(SESSION + "\n")
@@ -39,15 +39,15 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def go(run: Run, machine: Path, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, frontend: Path, **arguments: Any) -> dict[str, Any]:
     given = {
         "name": "fe1",
         "endpoint": "http://10.0.0.1:2633/RPC2",
         "host": "127.0.0.1",
-        "config": str(machine / "oned.conf"),
-        "home": str(machine),
-        "auth_file": str(machine / ".one" / "one_auth"),
-        "socket": str(machine / "mysqld.sock"),
+        "config": str(frontend / "oned.conf"),
+        "home": str(frontend),
+        "auth_file": str(frontend / ".one" / "one_auth"),
+        "socket": str(frontend / "mysqld.sock"),
         **arguments,
     }
     result = run("zone_member", **given)
@@ -65,9 +65,9 @@ def database(servers: tuple[Server, Server]) -> Server:
 
 
 @needs_mariadb
-def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, machine: Path, database: Server) -> None:
+def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, frontend: Path, database: Server) -> None:
     database.sql(ZONE + LOG)
-    member = go(run, machine, socket=str(database.socket))
+    member = run_module(run, frontend, socket=str(database.socket))
     assert (member["installed"], member["server_id"], member["unit"], member["running"]) == (True, 4, "inactive", None)
     assert member["database"] == {
         "populated": True,
@@ -98,35 +98,42 @@ def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, machin
         ("INSERT INTO user_pool VALUES (2, 'me', '')", {"used": True}),
         ("UPDATE user_pool SET body = '<USER><PASSWORD>older</PASSWORD></USER>'", {"admits": False}),
     ],
-    ids=["interrupted import", "no such zone", "never had a leader", "a document", "a user", "a password"],
+    ids=[
+        "interrupted import",
+        "no such zone",
+        "never had a leader",
+        "has a document",
+        "has another user",
+        "other password",
+    ],
 )
 def test_database_state_is_classified(
-    run: Run, machine: Path, database: Server, change: str, expected: dict[str, bool]
+    run: Run, frontend: Path, database: Server, change: str, expected: dict[str, bool]
 ) -> None:
     database.sql(f"{ZONE} INSERT INTO logdb VALUES (0,0,1,''),(1,1,1,''); {change}")
-    found = go(run, machine, socket=str(database.socket))["database"]
+    found = run_module(run, frontend, socket=str(database.socket))["database"]
     assert {name: found[name] for name in expected} == expected
 
 
-def test_stopped_mariadb_is_not_mistaken_for_a_missing_database(run: Run, machine: Path) -> None:
-    (machine / "mysql" / "opennebula").mkdir(parents=True)
-    arguments = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2", "datadir": str(machine / "mysql")}
-    result = run("zone_member", socket=str(machine / "no"), config=str(machine / "oned.conf"), **arguments)
+def test_stopped_mariadb_is_not_mistaken_for_a_missing_database(run: Run, frontend: Path) -> None:
+    (frontend / "mysql" / "opennebula").mkdir(parents=True)
+    arguments = {"name": "fe1", "endpoint": "http://10.0.0.1:2633/RPC2", "datadir": str(frontend / "mysql")}
+    result = run("zone_member", socket=str(frontend / "no"), config=str(frontend / "oned.conf"), **arguments)
     assert "The database opennebula exists, but MariaDB is not running" in result["msg"]
 
 
 def test_fresh_host_has_no_installation_or_database(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_member, "unit_state", lambda *_: {"LoadState": "not-found", "ActiveState": "inactive"})
-    member = go(run, tmp_path)
+    member = run_module(run, tmp_path)
     assert (member["installed"], member["server_id"], member["unit"]) == (False, None, "absent")
     assert member["credentials"] == {}
     assert not member["database"]["populated"]
 
 
-def test_running_server_reports_its_raft_state(run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_running_server_reports_its_raft_state(run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_member, "unit_state", lambda *_: {"LoadState": "loaded", "ActiveState": "active"})
     with Oned(state=3, server_id=4, term=6) as oned:
-        member = go(run, machine, port=oned.port)
+        member = run_module(run, frontend, port=oned.port)
     assert member["unit"] == "active"
     assert {key: member["running"][key] for key in ("server_id", "state", "term")} == {
         "server_id": 4,
@@ -135,33 +142,35 @@ def test_running_server_reports_its_raft_state(run: Run, machine: Path, monkeypa
     }
 
 
-def test_enabled_and_closed_are_read_from_units(run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_enabled_and_closed_flags_are_read_from_systemd_units(
+    run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     units = {
         "opennebula.service": {"ActiveState": "inactive", "UnitFileState": "enabled"},
         "nebula-lost-servers.service": {"ActiveState": "active"},
     }
     monkeypatch.setattr(zone_member, "unit_state", lambda _module, unit: units[unit])
-    member = go(run, machine)
+    member = run_module(run, frontend)
     assert (member["enabled"], member["closed"]) == (True, True)
     units["opennebula.service"]["UnitFileState"] = "disabled"
     units["nebula-lost-servers.service"]["ActiveState"] = "inactive"
-    member = go(run, machine)
+    member = run_module(run, frontend)
     assert (member["enabled"], member["closed"]) == (False, False)
 
 
 @pytest.mark.parametrize(("given", "stale"), [("stale", True), ("outdated", True), ("database_stale", False)], ids=str)
 def test_staleness_options_are_reported_and_can_mark_the_server_stale(
-    run: Run, machine: Path, given: str, stale: bool
+    run: Run, frontend: Path, given: str, stale: bool
 ) -> None:
-    member = go(run, machine, **{given: True})
+    member = run_module(run, frontend, **{given: True})
     assert (member[given], member["stale"]) == (True, stale)
-    assert not go(run, machine)[given]
+    assert not run_module(run, frontend)[given]
 
 
 @pytest.mark.parametrize("seconds", [-60, 60])
-@pytest.mark.parametrize("younger", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"])
+@pytest.mark.parametrize("touched_file", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"])
 def test_server_is_stale_if_a_file_is_newer_than_oned(
-    run: Run, machine: Path, monkeypatch: pytest.MonkeyPatch, younger: str, seconds: int
+    run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch, touched_file: str, seconds: int
 ) -> None:
     started = int(time.monotonic() * 1e6)
     monkeypatch.setattr(
@@ -173,20 +182,20 @@ def test_server_is_stale_if_a_file_is_newer_than_oned(
             "ExecMainStartTimestampMonotonic": str(started),
         },
     )
-    (machine / "monitord.conf").touch()
-    (machine / "defaultrc").touch()
+    (frontend / "monitord.conf").touch()
+    (frontend / "defaultrc").touch()
     for name in ("oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"):
-        os.utime(machine / name, (time.time() - 3600, time.time() - 3600))
-    os.utime(machine / younger, (time.time() + seconds, time.time() + seconds))
+        os.utime(frontend / name, (time.time() - 3600, time.time() - 3600))
+    os.utime(frontend / touched_file, (time.time() + seconds, time.time() + seconds))
     with Oned() as oned:
-        assert go(run, machine, port=oned.port)["stale"] is (seconds > 0)
+        assert run_module(run, frontend, port=oned.port)["stale"] is (seconds > 0)
 
 
-def test_credentials_are_reported_by_digest_mode_and_owner_except_the_password(run: Run, machine: Path) -> None:
-    (machine / ".one" / "one_key").chmod(0o600)
-    before = go(run, machine)["credentials"]
+def test_credentials_are_reported_by_digest_mode_and_owner_except_the_password(run: Run, frontend: Path) -> None:
+    (frontend / ".one" / "one_key").chmod(0o600)
+    before = run_module(run, frontend)["credentials"]
     assert list(before) == [".one/one_key"]
     digest, mode, owner = before[".one/one_key"].split()
     assert (len(digest), mode, owner) == (64, "0600", str(os.getuid()))
-    (machine / ".one" / "one_key").chmod(0o644)
-    assert go(run, machine)["credentials"] != before
+    (frontend / ".one" / "one_key").chmod(0o644)
+    assert run_module(run, frontend)["credentials"] != before

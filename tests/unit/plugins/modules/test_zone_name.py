@@ -19,20 +19,20 @@ def auth(tmp_path: Path) -> str:
     return str(path)
 
 
-def go(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, Any]:
     return run("zone_name", host="127.0.0.1", port=port, auth_file=auth, **arguments)
 
 
 def test_zone_with_the_right_name_is_unchanged(run: Run, auth: str) -> None:
     with Oned() as oned:
-        result = go(run, oned.port, auth, name="OpenNebula")
+        result = run_module(run, oned.port, auth, name="OpenNebula")
         assert (result["failed"], result["changed"]) == (False, False), result
         assert oned.calls == ["zone.info"]
 
 
 def test_check_mode_shows_both_names_and_renames_nothing(run: Run, auth: str) -> None:
     with Oned() as oned:
-        result = go(run, oned.port, auth, name="Lisbon", check=True)
+        result = run_module(run, oned.port, auth, name="Lisbon", check=True)
         assert result["changed"]
         assert result["diff"] == {"before": "OpenNebula\n", "after": "Lisbon\n"}
         assert oned.calls == ["zone.info"]
@@ -41,7 +41,7 @@ def test_check_mode_shows_both_names_and_renames_nothing(run: Run, auth: str) ->
 def test_rename_without_a_response_fails(run: Run, auth: str) -> None:
     with Oned() as oned:
         oned.trouble["zone.rename"] = "lose"
-        result = go(run, oned.port, auth, name="Lisbon")
+        result = run_module(run, oned.port, auth, name="Lisbon")
         assert oned.calls == ["zone.info", "zone.rename"]
         assert result["failed"], "no response confirmed the rename"
         assert "Cannot update zone Lisbon" in result["msg"]
@@ -55,13 +55,13 @@ def test_rename_without_a_response_fails(run: Run, auth: str) -> None:
         (True, True, ["zone.rename"]),
         (True, None, ["zone.rename"]),
     ],
-    ids=["enabled first", "disabled last", "enabled already", "not asked for"],
+    ids=["enabled first", "disabled last", "enabled already", "not specified"],
 )
-def test_a_zone_is_enabled_and_disabled(
+def test_zone_is_enabled_before_a_rename_and_disabled_after_it(
     run: Run, auth: str, before: bool, wanted: bool | None, calls: list[str]
 ) -> None:
     with Oned(enabled=before) as oned:
-        result = go(run, oned.port, auth, name="Lisbon", enabled=wanted)
+        result = run_module(run, oned.port, auth, name="Lisbon", enabled=wanted)
         assert (result["failed"], result["changed"], result["enabled"]) == (False, True, before), result
         assert oned.calls == ["zone.info", *calls]
         assert (oned.zone_name, oned.enabled) == ("Lisbon", before if wanted is None else wanted)
@@ -69,21 +69,21 @@ def test_a_zone_is_enabled_and_disabled(
 
 def test_diff_shows_that_the_zone_is_disabled(run: Run, auth: str) -> None:
     with Oned(enabled=False) as oned:
-        result = go(run, oned.port, auth, name="OpenNebula", enabled=True, check=True)
+        result = run_module(run, oned.port, auth, name="OpenNebula", enabled=True, check=True)
         assert not result["failed"], result
         assert result["diff"] == {"before": "OpenNebula, disabled\n", "after": "OpenNebula\n"}
         assert not oned.enabled
 
 
 def test_unreachable_oned_is_reported(run: Run, auth: str) -> None:
-    result = go(run, free_port(), auth, name="Lisbon")
+    result = run_module(run, free_port(), auth, name="Lisbon")
     assert result["failed"]
     assert "connection refused" in result["msg"]
     assert "nebula.ha.health" in result["msg"]
 
 
 def test_missing_credentials_file_is_named(run: Run, tmp_path: Path) -> None:
-    result = go(run, free_port(), str(tmp_path / "none"), name="Lisbon")
+    result = run_module(run, free_port(), str(tmp_path / "none"), name="Lisbon")
     assert result["failed"]
     assert str(tmp_path / "none") in result["msg"]
 
@@ -91,10 +91,10 @@ def test_missing_credentials_file_is_named(run: Run, tmp_path: Path) -> None:
 def test_zone_endpoint_is_set_once(run: Run, auth: str) -> None:
     wanted = {"name": "OpenNebula", "endpoint": "https://192.0.2.10:2633/RPC2"}
     with Oned() as oned:
-        predicted = go(run, oned.port, auth, check=True, **wanted)
+        predicted = run_module(run, oned.port, auth, check=True, **wanted)
         assert predicted["diff"]["before"] == "OpenNebula, http://localhost:2633/RPC2\n"
         assert (predicted["changed"], oned.calls) == (True, ["zone.info"])
-        assert go(run, oned.port, auth, **wanted)["changed"]
+        assert run_module(run, oned.port, auth, **wanted)["changed"]
         assert oned.endpoint == wanted["endpoint"]
-        assert not go(run, oned.port, auth, **wanted)["changed"]
+        assert not run_module(run, oned.port, auth, **wanted)["changed"]
         assert oned.calls.count("zone.update") == 1

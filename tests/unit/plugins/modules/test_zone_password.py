@@ -31,7 +31,7 @@ def zone() -> Iterator[tuple[Oned, Oned]]:
         yield leader, follower
 
 
-def go(run: Run, port: int, auth: Path, state: str, **arguments: Any) -> dict[str, Any]:
+def run_module(run: Run, port: int, auth: Path, state: str, **arguments: Any) -> dict[str, Any]:
     return run(
         "zone_password", host="127.0.0.1", port=port, auth_file=str(auth), password=NEXT, state=state, **arguments
     )
@@ -39,32 +39,32 @@ def go(run: Run, port: int, auth: Path, state: str, **arguments: Any) -> dict[st
 
 def test_state_known_adds_the_new_password_on_every_server(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     leader, follower = zone
-    result = go(run, leader.port, auth, "known")
+    result = run_module(run, leader.port, auth, "known")
     assert (result["failed"], result["changed"], result["servers"]) == (False, True, ["fe1", "fe2"]), result
     assert follower.sessions == {SESSION, f"oneadmin:{NEXT}"}, "the old password is still valid"
-    assert not go(run, leader.port, auth, "known")["changed"]
+    assert not run_module(run, leader.port, auth, "known")["changed"]
     assert leader.calls.count("user.login") == 1
 
 
 def test_state_only_revokes_the_old_password(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     leader, follower = zone
-    go(run, leader.port, auth, "known")
+    run_module(run, leader.port, auth, "known")
     auth.write_text(f"oneadmin:{NEXT}")
-    result = go(run, leader.port, auth, "only")
+    result = run_module(run, leader.port, auth, "only")
     assert (result["failed"], result["servers"]) == (False, ["fe1", "fe2"]), result
     assert follower.sessions == {f"oneadmin:{NEXT}"}
-    assert not go(run, leader.port, auth, "only")["changed"]
+    assert not run_module(run, leader.port, auth, "only")["changed"]
 
 
 def test_check_mode_lists_the_servers_and_changes_nothing(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
-    result = go(run, zone[0].port, auth, "known", check=True)
+    result = run_module(run, zone[0].port, auth, "known", check=True)
     assert (result["changed"], result["diff"]["after"]) == (True, "fe1\nfe2\n")
     assert zone[0].sessions == {SESSION}
 
 
-def test_no_password_is_in_a_result(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_password_is_masked_in_an_api_error(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     zone[0].trouble["user.login"] = f"the token {NEXT} is refused"
-    result = go(run, zone[0].port, auth, "known", wait=1)
+    result = run_module(run, zone[0].port, auth, "known", wait=1)
     assert result["failed"]
     assert NEXT not in str(result)
 
@@ -73,6 +73,6 @@ def test_unreachable_server_blocks_the_password_change(run: Run, auth: Path, zon
     """The unreachable server would keep the old password."""
     leader, _follower = zone
     leader.servers.append((2, "fe3", f"http://127.0.0.1:{free_port()}/RPC2"))
-    result = go(run, leader.port, auth, "known", wait=1)
+    result = run_module(run, leader.port, auth, "known", wait=1)
     assert result["failed"]
     assert "user.login" not in leader.calls

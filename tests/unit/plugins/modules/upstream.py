@@ -23,14 +23,14 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
 
 
 @contextmanager
-def signer(folder: Path) -> Iterator[Path]:
-    """Yield a GnuPG home with a temporary signing key, and export the public key to FOLDER/repo2.key."""
+def signing_key(directory: Path) -> Iterator[Path]:
+    """Yield a GnuPG home with a temporary signing key, and export the public key to DIRECTORY/repo2.key."""
     # The path of gpg's socket has to be short.
     home = Path(tempfile.mkdtemp(prefix="gpg"))
     gpg = ("gpg", "--homedir", home, "--batch")
     try:
         run(*gpg, "--passphrase", "", "--quick-generate-key", "Test <test@example.org>", "ed25519", "sign", "never")
-        (folder / "repo2.key").write_text(run(*gpg, "--armor", "--export"))
+        (directory / "repo2.key").write_text(run(*gpg, "--armor", "--export"))
         yield home
     finally:
         run("gpgconf", "--homedir", home, "--kill", "all")
@@ -38,25 +38,25 @@ def signer(folder: Path) -> Iterator[Path]:
         shutil.rmtree(home, ignore_errors=True)
 
 
-def package(folder: Path, version: str) -> None:
+def build_package(directory: Path, version: str) -> None:
     """Build an empty package."""
-    source = folder / f"opennebula-{version}"
+    source = directory / f"opennebula-{version}"
     (source / "DEBIAN").mkdir(parents=True)
     fields = {"Package": "opennebula", "Version": version, "Architecture": "all", "Maintainer": "Test <t@example.org>"}
     lines = [f"{name}: {value}\n" for name, value in {**fields, "Description": "nothing"}.items()]
     (source / "DEBIAN/control").write_text("".join(lines))
-    run("dpkg-deb", "--build", "--root-owner-group", "-Znone", source, folder)
+    run("dpkg-deb", "--build", "--root-owner-group", "-Znone", source, directory)
 
 
-def publish(folder: Path, versions: Sequence[str], home: Path) -> None:
+def publish(directory: Path, versions: Sequence[str], home: Path) -> None:
     """Publish one directory of upstream's layout, such as repo/6.10/Debian/12."""
-    pool, dist = folder / "pool", folder / "dists/stable"
+    pool, dist = directory / "pool", directory / "dists/stable"
     index = dist / "opennebula/binary-amd64"
     index.mkdir(parents=True)
     pool.mkdir()
     for version in versions:
-        package(pool, version)
-    packages = run("apt-ftparchive", "packages", "pool", cwd=folder)
+        build_package(pool, version)
+    packages = run("apt-ftparchive", "packages", "pool", cwd=directory)
     for architecture in ("amd64", "arm64"):
         (dist / f"opennebula/binary-{architecture}").mkdir(exist_ok=True)
         (dist / f"opennebula/binary-{architecture}/Packages").write_text(packages)
@@ -66,15 +66,15 @@ def publish(folder: Path, versions: Sequence[str], home: Path) -> None:
     run("gpg", "--homedir", home, "--batch", "--clearsign", "--output", dist / "InRelease", dist / "Release")
 
 
-def upstream(root: Path) -> None:
+def build_repository(root: Path) -> None:
     """Publish packages under ROOT/repo, by series and by release, as in `repo/6.10/Debian/12`."""
     (root / "repo").mkdir()
-    with signer(root / "repo") as home:
-        for folder, versions in {
+    with signing_key(root / "repo") as home:
+        for directory, versions in {
             "6.10": ("6.10.0.1-1", "6.10.4-1", "6.10.5-1"),
             "6.10.4": ("6.10.4-1",),
         }.items():
-            publish(root / "repo" / folder / "Debian/12", versions, home)
+            publish(root / "repo" / directory / "Debian/12", versions, home)
 
 
 class Handler(SimpleHTTPRequestHandler):
@@ -97,7 +97,7 @@ class Handler(SimpleHTTPRequestHandler):
 
 
 @contextmanager
-def served(root: Path) -> Iterator[str]:
+def serve(root: Path) -> Iterator[str]:
     """Serve ROOT and yield its URL."""
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Handler, directory=str(root))) as server:
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})

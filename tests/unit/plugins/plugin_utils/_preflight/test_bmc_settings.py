@@ -7,7 +7,7 @@ import pytest
 import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.bmc_settings import check_bmcs
 
-from tests.unit.plugins.action.test_preflight import INVENTORY, SECRETS, Play, three
+from tests.unit.plugins.action.test_preflight import INVENTORY, SECRETS, Play, three_frontends
 
 PASSWORD = "made-up-word"
 OPTIONS = {"ip": "192.0.2.101", "username": "cloud", "password": PASSWORD, "lanplus": True}
@@ -43,7 +43,7 @@ def test_nodes_may_share_a_chassis_but_not_a_bmc():
 
 
 def test_a_play_reports_each_node_once(tmp_path):
-    hosts = three()
+    hosts = three_frontends()
     for host, board in zip(hosts.values(), (OPTIONS, COMMAND, {**GOOD, "ip": "{{ undefined }}"}), strict=True):
         host["vm_failover_board"] = board
     groups = {"frontends": {"hosts": hosts}, "nodes": {"hosts": dict.fromkeys(hosts)}}

@@ -6,7 +6,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
-from tests.unit.plugins.action.test_preflight import INVENTORY, SECRETS, Play, three
+from tests.unit.plugins.action.test_preflight import INVENTORY, SECRETS, Play, three_frontends
 
 
 def declare(typed, variable="one_networks"):
@@ -72,7 +72,7 @@ def test_refusal_shows_no_password(context):
 
 
 def test_preflight_reports_all_errors_and_no_password(tmp_path):
-    play, hosts = Play(tmp_path), three(one_templates={"small": {"CONTEXT": {"PASSWORD": "guest-word-1"}}})
+    play, hosts = Play(tmp_path), three_frontends(one_templates={"small": {"CONTEXT": {"PASSWORD": "guest-word-1"}}})
     hosts["fe2"]["one_templates"] = {"small": {"CONTEXT": {"PASSWORD": "guest-word-2"}}}
     play.inventory(hosts, one_subnet="192.0.2.0/24", one_networks={"a": {"VN_MAD": "vxlan"}, "b/24": {}}, **SECRETS)
     _code, text, found = play.run("localhost", INVENTORY)
