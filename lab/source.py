@@ -63,7 +63,7 @@ def wanted_choice(wanted: str, upstream: str) -> Choice:
 
 
 def choose(wanted: str, stored: Choice | None, upstream: str, reachable: Callable[[], bool]) -> Choice:
-    """Return the stored choice, else `wanted`, else upstream if it is reachable, else the test double."""
+    """Select the package source: the stored one, else `wanted`, else upstream if reachable, else the test double."""
     if stored is not None:
         if wanted and (asked := wanted_choice(wanted, upstream)) != stored:
             raise LabError(

@@ -1,4 +1,4 @@
-"""Hash the files of a checkout, to tell whether a snapshot or a test result is from the same code."""
+"""Hash the files of a checkout, to detect whether a snapshot or a test result is from the same code."""
 
 from __future__ import annotations
 

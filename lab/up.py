@@ -29,7 +29,7 @@ class Phase:
     name: str
     act: Callable[[], str | None]  # returns a short summary, or None if the phase prints its own
     waits: bool = False  # wait for the earlier phases; otherwise run in parallel with them
-    awaited: bool = True  # waiting phases wait for this one; otherwise it only has to finish by the end
+    awaited: bool = True  # if False, later phases do not wait for this one, which runs in the background
 
 
 def heading(number: int, total: int, name: str) -> str:
@@ -59,7 +59,7 @@ def perform(phases: Sequence[Phase], clock: Callable[[], float] = time.monotonic
                     print(f"{seconds:6.1f} s  {result}", flush=True)
         finally:
             for future in early.values():
-                future.result()  # a background phase's failure is the cause of the others', so raise it
+                future.result()  # raise a background phase's error, which is the cause of any later one
 
 
 def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.CHECKOUT) -> None:
@@ -67,7 +67,7 @@ def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.
     settings = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg"), "ANSIBLE_SSH_ARGS": SSH}
     environment = {**os.environ, **settings}
     command = [str(Path(sys.executable).parent / "ansible-playbook"), f"--inventory={inventory.resolve()}"]
-    # Pass the file as an option: the final report repeats the options, and a new shell would lack a variable.
+    # Pass the vault password file as an option, not in the environment: the final report prints commands with it.
     password = inventory / ".vault-password"
     if password.exists():
         command.append(f"--vault-password-file={password.resolve()}")

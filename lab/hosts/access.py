@@ -102,7 +102,7 @@ def wait_until_answering(lab: Lab, host: Host, seconds: float = 60) -> None:
 
 
 def close_masters(folder: Path) -> None:
-    """Close the SSH master connections whose sockets are in `folder`. They would outlive their hosts."""
+    """Close the SSH master connections whose sockets are in `folder`. Otherwise they outlive the hosts."""
     if not folder.is_dir():
         return
     for path in folder.iterdir():

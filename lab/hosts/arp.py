@@ -1,4 +1,4 @@
-"""Find the holders of an IP address by ARP on the lab's bridge. A virtual IP must have only one.
+"""Find the holders of an IP address by ARP on the lab's bridge. A virtual IP must have only one holder.
 
 The kernel of a frozen host still replies, so this shows which host holds an address, not which one serves it.
 """

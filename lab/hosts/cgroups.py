@@ -115,7 +115,7 @@ class Groups(ABC):
 
     @abstractmethod
     def clear(self, host: Host) -> None:
-        """Remove what a stopped host left behind."""
+        """Remove the cgroups or the failed unit of a stopped host."""
 
     def pids(self, host: Host) -> list[int]:
         return sorted({pid for folder in self.folders(host) for pid in processes(folder)})
@@ -178,7 +178,7 @@ class Groups(ABC):
         return handle.read_text().strip() == "1" and not self._runs(host)
 
     def _runs(self, host: Host) -> bool:
-        """Return whether any thread of the host is runnable. A thread that has yet to freeze never goes to sleep."""
+        """Return whether any thread of the host is runnable. A sleeping thread counts as frozen."""
         return any(_state(task / "stat") == "R" for pid in self.pids(host) for task in _threads(pid))
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
-# The hosts fall behind the lab server. Without a lead, they would reject new signatures as not yet valid.
+# The slow clocks start ahead of the lab server's. Hosts that are behind reject new apt signatures as not yet valid.
 LEAD_S = 6 * 3600
 
 

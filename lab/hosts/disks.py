@@ -18,7 +18,7 @@ def path_of(number: int) -> str:
 
 
 def create(host: Host) -> None:
-    """Create the host's missing disks. They are in the directory that snapshots keep."""
+    """Create the host's missing disks. Snapshots include their directory."""
     for number in range(1, host.spare_disks + 1):
         host.disk.mkdir(exist_ok=True)
         with (host.disk / f"spare{number}.img").open("ab") as file:
@@ -46,8 +46,8 @@ def nspawn_options(host: Host) -> list[str]:
     options = []
     for file in files(host):
         device = run(["losetup", "--find", "--show", file]).strip()
-        # docs/ceph.md asks for SSDs. A loop device inherits this flag from the lab server's disk, and Ceph selects its
-        # defaults by it.
+        # Present the disk as an SSD, which docs/ceph.md requires. A loop device inherits the rotational flag from the
+        # lab server's disk, and Ceph selects its defaults by that flag.
         Path("/sys/block", Path(device).name, "queue/rotational").write_text("0\n")
         (links / f"virtio-{file.stem}").symlink_to(device)
         options.append(f"--bind={device}")

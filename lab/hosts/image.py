@@ -18,7 +18,7 @@ from lab.hosts import layers, state
 from lab.hosts.plan import CACHE, CEPH, SHARE, SUITES, USER, LabError
 from lab.hosts.run import locked, run, succeeds
 
-# The suite suffixes that every release has, unlike backports.
+# The apt suite suffixes that every Debian release has, unlike backports.
 PARTS = ("", "updates", "security")
 PACKAGES = (
     "ca-certificates",
@@ -55,8 +55,8 @@ ExecStart=mount -o remount,bind,rw /sys/fs/cgroup/cpu
 [Install]
 WantedBy=sysinit.target
 """
-# Generators that only a host with its own firmware and disks needs. systemd runs them on every reload, dozens of times
-# during package installation.
+# systemd generators to mask: only a host with its own firmware and disks needs them, and they run on every reload,
+# dozens of times during package installation.
 GENERATORS = (
     "cryptsetup",
     "debug",
@@ -165,7 +165,7 @@ def extend(
     units: Sequence[str] = (),
     files: Mapping[str, str] | None = None,
 ) -> tuple[Path, ...]:
-    """Return the layers with a cached one on top that has the files written, packages installed and units enabled."""
+    """Return `lower` plus a cached overlay layer that adds these files, packages and enabled units."""
     recipe = json.dumps([list(map(str, lower)), packages, units, files])
     folder = CACHE / f"{kind}-{hashlib.sha256(recipe.encode()).hexdigest()[:12]}"
     with locked(CACHE / f".{kind}.lock"):
@@ -197,7 +197,7 @@ def storage(apt: Apt, mirrors: dict[str, str], group: str) -> tuple[Path, ...]:
 
 def install(root: Path, mirrors: dict[str, str], packages: Sequence[str]) -> None:
     """Install packages in a chroot without starting their services."""
-    # Each host overwrites both files later.
+    # Each host replaces /etc/hosts and /etc/resolv.conf when it is created.
     (root / "etc/hosts").write_text("".join(f"{address} {name}\n" for name, address in mirrors.items()))
     (root / "etc/resolv.conf").write_text("")
     policy = root / "usr/sbin/policy-rc.d"
@@ -256,12 +256,12 @@ def prepare(root: Path, apt: Apt) -> None:
     (root / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
     (root / "etc/apt/apt.conf.d/90lab").write_text("".join(f"{line}\n" for line in apt.options))
     (root / "etc/apt/sources.list").write_text("".join(f"{line}\n" for line in apt.sources))
-    # Lists that look fresh would make cache_valid_time skip an update that a real server needs.
+    # Backdate the apt lists, or cache_valid_time would skip the update that a real server needs.
     lists = root / "var/lib/apt/lists"
     for path in (lists, *lists.iterdir()):
         os.utime(path, (946684800, 946684800))
     (root / "var/lib/apt/periodic/update-success-stamp").unlink(missing_ok=True)
-    run(["chroot", root, "apt-cache", "gencaches"])  # otherwise every host does this at its first installation
+    run(["chroot", root, "apt-cache", "gencaches"])  # or every host would build apt's cache on its first install
 
     run(["chroot", root, "useradd", "--create-home", "--gid", "operator", "--shell", "/bin/bash", USER])
     sudoers = root / "etc/sudoers.d" / USER
@@ -269,13 +269,13 @@ def prepare(root: Path, apt: Apt) -> None:
     sudoers.chmod(0o440)
     (root / "home" / USER / ".ssh").mkdir(mode=0o700)
     run(["chroot", root, "chown", f"{USER}:{USER}", f"/home/{USER}/.ssh"])
-    for key in (root / "etc/ssh").glob("ssh_host_*"):  # each host generates its own
+    for key in (root / "etc/ssh").glob("ssh_host_*"):  # each host gets its own SSH host key
         key.unlink()
     (root / "etc/ssh/sshd_config.d/lab.conf").write_text(
         # One host key is enough for a short-lived host, and an RSA key takes seconds to generate.
         "PermitRootLogin no\nPasswordAuthentication no\nUseDNS no\nHostKey /etc/ssh/ssh_host_ed25519_key\n"
     )
-    (site,) = (root / "usr/local/lib").glob("python3.*/dist-packages")  # every Python process reads it at startup
+    (site,) = (root / "usr/local/lib").glob("python3.*/dist-packages")  # Python runs its .pth files at startup
     shutil.copy(Path(__file__).with_name("compiled.py"), site)
     (site / "compiled.pth").write_text("import compiled\n")
     (root / "var/cache/compiled").mkdir()

@@ -18,7 +18,7 @@ SYSTEM = (
     *("linux-image-amd64", "initramfs-tools", "zstd", "udev", "kmod", "e2fsprogs"),
     *("apparmor", "systemd-timesyncd", "ifupdown", "ifenslave", "bridge-utils"),
 )
-# An initramfs with every driver takes long to build and to unpack.
+# Limit the initramfs to the needed drivers: a full one is slow to build and to unpack.
 SYSTEM_FILES = {
     "etc/initramfs-tools/conf.d/lab": "MODULES=list\nRESUME=none\nFSTYPE=ext4\n",
     "usr/share/initramfs-tools/modules.d/lab": "virtio_pci\nvirtio_blk\next4\ncrc32c\n",
@@ -77,7 +77,7 @@ def install(lab: Lab, host: Host) -> None:
     root = host.root
     (root / "etc/fstab").write_text(FSTAB)
     (root / "etc/network/interfaces").write_text(interfaces(lab, host))
-    # The base is made for containers.
+    # The base image enables these units for containers only.
     run(["systemctl", f"--root={root}", "disable", "--quiet", "systemd-networkd.service", "lab-cpu-groups.service"])
     if NFS in host.groups:
         configure_nas(lab, root)

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 STATE = Path("/var/lib/nebula-lab")
-# Overridden for benchmarks that start with an empty cache.
+# Benchmarks set NEBULA_LAB_CACHE to start with an empty cache.
 CACHE = Path(os.environ.get("NEBULA_LAB_CACHE", "/var/cache/nebula-lab"))
 LOCKS = Path("/run/lock/nebula-lab")
 SNAPSHOTS = CACHE / "snapshots"

@@ -16,7 +16,7 @@ QEMU = "qemu-system-x86_64"
 # Without virtualization extensions the host has no /dev/kvm, like the containers, so VMs can migrate between both.
 KVM = ("-accel", "kvm", "-cpu", "host,-vmx,-svm")
 EMULATED = ("-accel", "tcg,tb-size=1024", "-cpu", "qemu64,-svm")
-# Debian's Ceph daemons crash without these.
+# Debian's Ceph daemons crash without these CPU features.
 CEPH_FEATURES = ",+ssse3,+sse4.1,+sse4.2,+popcnt,+pclmulqdq"
 MACHINE = ("-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio")
 # no_timer_check: the kernel's timer test fails on a starved emulator. Self-tests and mitigations only cost time.
@@ -68,7 +68,7 @@ def command(lab: Lab, host: Host) -> list[str]:
     options = KERNEL_OPTIONS
     if (factor := time_dilation(lab)) > 1:
         options += f" {clock.kernel_options(factor, CPUINFO.read_text())}"
-        # The SSH key is as old as the lab.
+        # The SSH key's mtime is the lab's creation time.
         words += ["-rtc", f"base={clock.rtc_base(factor, lab.key.stat().st_mtime, time.time())}"]
     for index, link in enumerate(host.links):
         words += ["-netdev", f"tap,id=nic{index},ifname={link},script=no,downscript=no"]
@@ -77,7 +77,7 @@ def command(lab: Lab, host: Host) -> list[str]:
         *words,
         *("-m", str(memory_mib(host))),
         *("-kernel", str(kernel), "-initrd", str(host.folder / "initrd.img"), "-append", options),
-        # A power loss drops the host's own page cache. What it has flushed survives in the lab server's.
+        # cache=unsafe suffices: after a simulated power loss, flushed writes are still in the lab server's page cache.
         *("-drive", f"file={host.image},format=raw,if=none,id=root,cache=unsafe"),
         *("-device", "virtio-blk-pci,drive=root"),
         *("-device", "virtio-rng-pci"),

@@ -24,12 +24,12 @@ PRODUCT = (
     *(":(exclude)*.md", ":(exclude)*/tests/*"),
 )
 SELECTORS = ("ONE_SOURCE", "ONE_SERIES")
-# The hyperconverged cloud starts a backup 11 to 12 hours after its deployment, and is unhealthy after two days without.
+# Snapshots expire before the hyperconverged cloud's first backup, which starts 11 to 12 hours after its deployment.
 LIFETIME_S = 8 * 3600
 
 
 def key(lab: Lab) -> str:
-    """Hash the hosts' names, addresses and releases. A snapshot fits only those, as its files contain addresses."""
+    """Hash the hosts' names, addresses and releases. A snapshot is valid only for the same values."""
     text = json.dumps(sorted((host.name, str(host.address), host.debian) for host in lab.hosts))
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
@@ -76,7 +76,7 @@ def is_current(lab: Lab, name: str) -> bool:
 
 
 def stop_hosts(lab: Lab, ways: Groups) -> None:
-    """Stop all hosts. Those of the cloud's own Ceph lose power together, because the last could not unmount CephFS."""
+    """Stop all hosts. Ceph hosts are powered off together, because the last to shut down could not unmount CephFS."""
     together = [host for host in lab.of("ceph_hosts") if ways.running(host)]
     machines.each(lambda host: network.switch(host, "down"), together)
     machines.each(machines.power_cut, together)

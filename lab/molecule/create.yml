@@ -25,7 +25,7 @@
       vars:
         hosts_verb: "{{ ['create'] + (['--from-snapshot', snapshot] if from_snapshot else []) }}"
 
-    # `default` and `hyperconverged-install` take the snapshots. A scenario that runs without them deploys the cloud first, once.
+    # The scenarios `default` and `hyperconverged-install` save the snapshots. If they have not run, deploy the cloud and save one here.
     - name: Deploy the cloud if the snapshot is missing
       when: snapshot | length > 0 and not from_snapshot
       block:
@@ -35,7 +35,7 @@
             chdir: "{{ project }}"
           changed_when: true
 
-        # Replace any snapshot of other code or with other passwords.
+        # Delete first: an outdated snapshot, or one with other secrets, may have the same name.
         - name: Save the snapshot
           ansible.builtin.include_tasks: tasks/hosts.yml
           loop: "{{ ['forget', 'snapshot'] | product([snapshot]) }}"

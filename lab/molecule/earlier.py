@@ -1,6 +1,6 @@
 """python -m lab.molecule.earlier PLAYBOOK INVENTORY: run a playbook of an earlier release of this collection.
 
-versions.yml names the commit of each format. NEBULA_FORMAT selects one other than the newest.
+versions.yml names a commit for each format of the files on hosts. NEBULA_FORMAT selects one; the default is the newest.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""python -m lab.molecule.images: build the images of later scenarios, while an earlier one leaves a core idle."""
+"""python -m lab.molecule.images: prebuild the guest and own-kernel images, in parallel with other scenarios."""
 
 from __future__ import annotations
 

@@ -27,5 +27,5 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="module")
 def before(inventory: Path) -> Footprint:
     """Record the lab server's state before the module creates the hosts of its `inventory` fixture."""
-    clear(inventory)  # leftovers of an interrupted run
+    clear(inventory)  # remove the leftovers of an interrupted run
     return footprint()

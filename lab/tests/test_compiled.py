@@ -33,17 +33,17 @@ def kept(tmp_path: Path) -> list[Path]:
     return sorted((tmp_path / "kept").iterdir())
 
 
-def test_module_is_compiled_once(tmp_path: Path) -> None:
+def test_ansible_module_is_compiled_once_and_then_run_from_the_cache(tmp_path: Path) -> None:
     (tmp_path / "kept").mkdir()
     first, second = (f"def said():\n    return '{word}'\n" for word in ("one", "two"))
     assert run(tmp_path, first) == ["one", f"{tmp_path}/module.zip/module.py"]
     (of_first,) = kept(tmp_path)
-    assert run(tmp_path, second)[0] == "two", "another source is not mistaken for the first"
+    assert run(tmp_path, second)[0] == "two", "a different source must not use the first one's cache entry"
     (of_second,) = set(kept(tmp_path)) - {of_first}
     # Swapping the cache entries proves that the cached code is what runs.
     of_first.write_bytes(of_second.read_bytes())
     assert run(tmp_path, first, "later.zip") == ["two", f"{tmp_path}/later.zip/module.py"]
 
 
-def test_module_runs_without_a_cache_directory(tmp_path: Path) -> None:
+def test_ansible_module_runs_without_a_cache_directory(tmp_path: Path) -> None:
     assert run(tmp_path, "def said():\n    return 'one'\n")[0] == "one"

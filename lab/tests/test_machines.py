@@ -63,7 +63,7 @@ def ssh(inventory: Path) -> list[str]:
     return ["ssh", "-F", "none", "-i", str(made.key), *ssh_options(made), "-o", "BatchMode=yes"]
 
 
-def test_ssh_admits_the_operator_with_sudo_but_not_root(hosts: Path) -> None:
+def test_ssh_login_works_for_operator_with_sudo_but_not_for_root(hosts: Path) -> None:
     assert on(hosts, "one1", "id -un; hostname; sudo -n id -un").split() == ["operator", "one1", "root"]
     root = subprocess.run([*ssh(hosts), f"root@{ONE}", "true"], capture_output=True, text=True, check=False)
     assert root.returncode == 255
@@ -99,7 +99,7 @@ def test_base_image_apt_lists_look_outdated(hosts: Path) -> None:
     assert age > 86400
 
 
-def test_second_create_does_not_restart_hosts(hosts: Path) -> None:
+def test_repeated_lab_create_does_not_restart_hosts(hosts: Path) -> None:
     boots = [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
     done("create", hosts)
     assert boots == [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
@@ -114,7 +114,7 @@ def test_changing_the_package_source_requires_destroy(hosts: Path) -> None:
 
 
 @pytest.mark.parametrize(("fault", "mend", "state"), [("freeze", "thaw", "frozen"), ("cut", "heal", "cut")])
-def test_fault_affects_one_host_and_can_be_undone(hosts: Path, fault: str, mend: str, state: str) -> None:
+def test_freeze_or_link_cut_affects_one_host_and_can_be_undone(hosts: Path, fault: str, mend: str, state: str) -> None:
     assert answers(ONE)
     done(fault, hosts, "one1")
     assert not answers(ONE)
@@ -200,7 +200,7 @@ def test_rewind_resets_only_one_host_to_the_snapshot(hosts: Path) -> None:
         snapshots.rewind(made, made.host("one1"), "second")
 
 
-def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
+def test_destroy_removes_all_lab_resources_from_the_server(hosts: Path, before: Footprint) -> None:
     shared = ["-o", "ControlMaster=auto", "-o", "ControlPersist=600", "-o", f"ControlPath={FOLDER}/ssh/%C"]
     subprocess.run(
         [*ssh(hosts), *shared, f"operator@{TWO}", "true"],
@@ -209,7 +209,7 @@ def test_destroy_leaves_nothing(hosts: Path, before: Footprint) -> None:
         stderr=subprocess.DEVNULL,
     )
     done("freeze", hosts, "one1")
-    done("cut", hosts, "one2")  # the host's end of the SSH master connection cannot close it now
+    done("cut", hosts, "one2")  # with the link down, the host cannot close the SSH master connection
     here = left(before, footprint())
     assert here.keys() == before.keys(), f"the comparison does not detect {before.keys() - here.keys()}"
     done("destroy", hosts)

@@ -1,4 +1,4 @@
-"""Hosts with their own kernel, without booting one. The scenarios kernel and rack boot them."""
+"""Hosts with their own kernel, without booting one. The scenarios own-kernel and rack boot them."""
 
 import os
 from dataclasses import replace
@@ -18,7 +18,7 @@ def plan(kernel="own", group="nodes"):
     return make_lab("labdev", "10.213.92.0/24", ADDRESSES, groups=groups, kernels={"node1": kernel})
 
 
-def test_setting_and_nfs_group_give_a_host_its_own_kernel():
+def test_host_has_its_own_kernel_if_configured_or_an_nfs_server():
     assert [host.own_kernel for host in plan().hosts] == [False, True, True]
 
 
@@ -35,7 +35,7 @@ def test_hosts_file_maps_the_fqdn_like_debians_installer():
 
 
 @pytest.mark.parametrize(("works", "accelerator"), [(True, "kvm"), (False, "tcg")])
-def test_kvm_is_used_where_it_works(monkeypatch, works, accelerator):
+def test_qemu_uses_kvm_if_it_works_and_tcg_otherwise(monkeypatch, works, accelerator):
     monkeypatch.setattr(qemu, "kvm_works", lambda _kernel: works)
     command = qemu.command(plan(), plan().host("nas"))
     assert command[command.index("-accel") + 1].startswith(accelerator)
@@ -64,7 +64,7 @@ def test_invalid_time_dilation_is_refused(factor, message):
 
 
 @pytest.mark.parametrize(("given", "factor"), [("", 10), ("16", 16)])
-def test_environment_sets_the_racks_time_dilation(monkeypatch, given, factor):
+def test_environment_variable_sets_the_rack_scenarios_time_dilation(monkeypatch, given, factor):
     monkeypatch.setenv("LAB_RACK_DILATION", given)
     assert read_lab(Path(__file__).parents[2] / "molecule/rack/inventory").time_dilation == factor
 

@@ -22,7 +22,7 @@ def read(directory, value):
 
 
 @pytest.mark.parametrize("render", [interfaces, network_files])
-def test_a_plain_node_has_no_bridge(tmp_path, render):
+def test_node_with_lab_network_plain_has_no_bridge(tmp_path, render):
     lab = read(tmp_path, "plain")
     assert "br0" in str(render(lab, lab.host("usual")))
     assert "br0" not in str(render(lab, lab.host("bare")))

@@ -83,7 +83,7 @@ def test_arp_reply_yields_the_holders_mac_address() -> None:
     assert arp.answer(reply[:20], wanted) is None
 
 
-def test_kernel_settings_are_restored_after_the_last_lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sysctls_are_restored_when_the_last_lab_is_destroyed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     low, high = tmp_path / "low", tmp_path / "high"
     low.write_text("128\n")
     high.write_text("9000\n")
@@ -102,7 +102,7 @@ def test_kernel_settings_are_restored_after_the_last_lab(tmp_path: Path, monkeyp
 def test_only_storage_servers_get_preinstalled_packages_and_a_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """On all other hosts, the installation is what the role tests exercise."""
+    """Other hosts start without packages, because the scenarios test their installation by the roles."""
     monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
     monkeypatch.setattr(image, "machine_apt", lambda suite: image.Apt(suite, (), (), ()))
     monkeypatch.setattr(image, "base", lambda apt: Path(f"/{apt.suite}"))
@@ -153,7 +153,7 @@ def test_unknown_host_error_lists_the_known_hosts(lab: Lab) -> None:
         lab.host("one9")
 
 
-def test_long_names_give_unique_links_within_the_kernel_limit() -> None:
+def test_long_host_names_give_unique_interface_names_within_the_kernel_limit() -> None:
     names = {f"front-end-number-{number}": f"10.213.92.{10 + number}" for number in range(1, 10)}
     made = make_lab("a-lab-with-a-long-name", "10.213.92.0/24", names)
     links = {host.link for host in made.hosts}
@@ -162,7 +162,7 @@ def test_long_names_give_unique_links_within_the_kernel_limit() -> None:
     assert short("just-fits", 9) == "just-fits"
 
 
-def test_lower_layers_come_newest_first() -> None:
+def test_overlayfs_lower_layers_are_listed_newest_first() -> None:
     options = layers.overlay_options([Path("/s2"), Path("/s1"), Path("/base")], Path("/h/upper"), Path("/h/work"))
     assert options == "lowerdir=/s2:/s1:/base,upperdir=/h/upper,workdir=/h/work"
 
@@ -173,7 +173,7 @@ def test_path_with_overlayfs_separator_is_refused(name: str) -> None:
         layers.overlay_options([Path(name)], Path("/u"), Path("/w"))
 
 
-def test_too_many_layers_for_one_mount_are_refused() -> None:
+def test_too_many_overlayfs_layers_for_one_mount_are_refused() -> None:
     with pytest.raises(LabError, match="exceed the size limit of mount options"):
         layers.overlay_options(
             [Path(f"/var/cache/nebula-lab/{number:090}") for number in range(60)], Path("/u"), Path("/w")
@@ -216,7 +216,7 @@ def test_subnet_overlapping_a_local_address_is_refused(lab: Lab) -> None:
     assert "the address 10.213.92.1 on docker0" in wrong
 
 
-def test_labs_own_routes_and_bridge_are_not_a_conflict(lab: Lab) -> None:
+def test_labs_own_routes_and_bridge_are_not_a_subnet_conflict(lab: Lab) -> None:
     own = [{"dst": "10.213.92.0/24", "dev": "br-labdev"}, {"dst": "10.213.92.0/24", "type": "unreachable"}]
     bridge = {"ifname": "br-labdev", "addr_info": [{"local": "10.213.92.1", "prefixlen": 24}]}
     assert (
@@ -363,7 +363,9 @@ def test_snapshot_expires_before_its_cloud_starts_a_backup(lab, tmp_path, monkey
     assert not snapshots.is_current(lab, "zone")
 
 
-def test_snapshot_with_other_secrets_is_not_offered(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_snapshot_is_not_listed_if_its_secrets_differ_from_the_inventory(
+    lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(snapshots, "SNAPSHOTS", tmp_path / "snapshots")
     place, inventory = snapshots.folder(lab, "zone"), tmp_path / "inventory"
     (place / "lab").mkdir(parents=True)

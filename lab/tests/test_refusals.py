@@ -54,7 +54,7 @@ def test_non_root_user_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> 
     assert "run it as root" in refusal(lab)
 
 
-def test_a_missing_tool_is_named_with_its_package(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_tool_error_names_its_package(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(shutil, "which", lambda tool: None if tool == "nft" else "/bin/x")
     assert "apt-get install nftables" in refusal(lab)
 
@@ -65,7 +65,7 @@ def test_kernel_without_overlayfs_is_refused(lab: Lab, monkeypatch: pytest.Monke
     assert "no overlayfs" in refusal(lab)
 
 
-def test_missing_device_is_named_with_its_kernel_module(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_device_error_names_its_kernel_module(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "DEVICES", {"/dev/none": "none"})
     monkeypatch.setattr(checks, "succeeds", lambda command: False)
     assert "no /dev/none, which the hosts need: use a kernel with the module none" in refusal(lab)
@@ -112,11 +112,11 @@ def test_lab_of_another_existing_checkout_is_refused(lab: Lab, tmp_path: Path) -
     with pytest.raises(LabError, match=f"belongs to the checkout {tmp_path}"):
         state.belongs_here("lab")
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.92.0/24", "checkout": "/gone/away"}))
-    state.belongs_here("lab")  # a deleted checkout cannot destroy its lab, so any other may
+    state.belongs_here("lab")  # any checkout may take over the lab of a deleted checkout
 
 
 @pytest.mark.parametrize("runs", [True, False])
-def test_abandoned_lab_can_be_destroyed_only_if_no_host_runs(
+def test_lab_of_another_checkout_can_be_destroyed_only_if_no_host_runs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, runs: bool
 ) -> None:
     inventory = write_inventory(tmp_path / "inventory", "lab_name: lab\nlab_subnet: 10.213.92.0/24\n", HOSTS)
@@ -167,7 +167,9 @@ def test_inventory_templates_are_evaluated(tmp_path: Path, monkeypatch: pytest.M
     assert not lab.source
 
 
-def test_one_source_variable_overrides_the_inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_package_source_from_the_environment_overrides_the_inventory(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     inventory = write_inventory(tmp_path, VARIABLES + "lab_source: standin\n", HOSTS)
     monkeypatch.delenv("ONE_SOURCE", raising=False)
     assert read_lab(inventory).source == "standin"
@@ -205,12 +207,12 @@ def test_existing_host_keeps_its_debian_release(lab: Lab, tmp_path: Path, monkey
         made(read_lab(inventory), "one1")
 
 
-def test_a_variable_that_is_missing_is_named(tmp_path: Path) -> None:
+def test_missing_inventory_variable_is_reported_by_name(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="lab_subnet of host one1 is not set"):
         read_lab(write_inventory(tmp_path, "lab_name: labtest\n", "all: {hosts: {one1: {ansible_host: 10.213.92.11}}}"))
 
 
-def test_a_missing_inventory_is_named(tmp_path: Path) -> None:
+def test_missing_inventory_is_reported(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="There is no inventory"):
         read_lab(tmp_path / "nowhere")
 
@@ -235,7 +237,7 @@ def test_hosts_keep_the_order_of_the_inventory_file(tmp_path: Path) -> None:
     assert [host.name for host in lab.of("c")] == ["b1", "a1"]
 
 
-def test_host_that_is_not_created_at_its_address_is_never_contacted(lab: Lab) -> None:
+def test_host_is_not_contacted_if_missing_or_created_with_another_address(lab: Lab) -> None:
     """Packets for a host that does not exist, or was created at another address, would leave the lab server."""
     host = lab.host("one1")
     with pytest.raises(LabError, match="one1 has not been created: run create"):

@@ -44,14 +44,14 @@ def node(brick: tuple[str, str, str]) -> str:
     return "<node><hostname>{}</hostname><path>{}</path><status>{}</status></node>".format(*brick)
 
 
-def test_server_is_offline_unless_its_brick_is_online() -> None:
+def test_glusterfs_server_is_offline_unless_its_brick_is_online() -> None:
     made = make_lab("labdev", f"{PREFIX}.0/24", {name: f"{PREFIX}.{number}" for name, number in SERVERS.items()})
     healer = ("Self-heal Daemon", f"{PREFIX}.53", "1")
     up, down = (f"{PREFIX}.51", share.BRICK, "1"), (f"{PREFIX}.52", share.BRICK, "0")
     assert share.offline(status(up, down, healer), made.hosts) == ["share2", "share3"]
 
 
-def test_peer_counts_only_if_connected_and_in_the_cluster() -> None:
+def test_glusterfs_peer_counts_only_if_connected_and_in_the_cluster() -> None:
     told = "".join(
         f"<peer><hostname>{name}</hostname><connected>{connected}</connected><state>{state}</state></peer>"
         for name, connected, state in (("a", 1, 3), ("b", 0, 3), ("c", 1, 4))
@@ -59,7 +59,7 @@ def test_peer_counts_only_if_connected_and_in_the_cluster() -> None:
     assert share.peers(f"<cliOutput><peerStatus>{told}</peerStatus></cliOutput>") == {"a"}
 
 
-def test_only_options_that_differ_are_set() -> None:
+def test_only_volume_options_that_differ_are_set() -> None:
     told = "<option><name>a</name><value>1</value></option><option><name>b</name><value>2</value></option>"
     info = f"<cliOutput><volume><statusStr>Created</statusStr><options>{told}</options></volume></cliOutput>"
     assert share.missing(info, {"a": "1", "b": "3", "c": "4"}) == {"b": "3", "c": "4"}
@@ -67,7 +67,7 @@ def test_only_options_that_differ_are_set() -> None:
     assert share.started(info.replace("Created", "Started"))
 
 
-def test_two_replicas_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_volume_with_two_replicas_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     def never(*_: object) -> None:
         raise AssertionError("no host may be created")
 
@@ -113,7 +113,7 @@ class TestMachines:
         write(hosts, "first")
         assert copies(hosts) == ["first 2"] * 3
 
-    def test_a_second_create_changes_nothing(self, hosts: Path) -> None:
+    def test_repeated_lab_create_does_not_change_the_volume(self, hosts: Path) -> None:
         def found() -> str:
             return on(hosts, "share1", "sudo gluster volume info one; pgrep gluster")
 
@@ -156,7 +156,7 @@ class TestMachines:
         for host in ("one1", "share2"):
             on(hosts, host, f"sudo ip address add {shared}/32 dev host0")
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
-        done("freeze", hosts, "share2")  # its kernel still replies
+        done("freeze", hosts, "share2")  # a frozen container's kernel still replies to ARP
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
         done("thaw", hosts, "share2")
 
@@ -172,7 +172,7 @@ class TestMachines:
         write(hosts, "renewed")
         assert copies(hosts) == ["renewed 2"] * 3
 
-    def test_destroy_leaves_nothing_of_a_mounted_volume(self, hosts: Path, before: Footprint) -> None:
+    def test_destroy_removes_all_resources_while_the_volume_is_mounted(self, hosts: Path, before: Footprint) -> None:
         done("freeze", hosts, "share3")
         assert "frozen" in lab("status", hosts).stdout
         done("destroy", hosts)

@@ -35,24 +35,24 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_default_is_upstream_if_reachable() -> None:
+def test_package_source_defaults_to_upstream_if_reachable() -> None:
     assert choose("", None, UPSTREAM, yes) == Choice("upstream", UPSTREAM, "upstream")
 
 
-def test_default_is_the_test_double_if_upstream_is_unreachable() -> None:
+def test_package_source_defaults_to_the_test_double_if_upstream_is_unreachable() -> None:
     assert choose("", None, UPSTREAM, no) == STANDIN
 
 
-def test_explicit_source_is_not_probed() -> None:
+def test_upstream_is_not_probed_if_the_package_source_is_set() -> None:
     assert choose("standin", None, UPSTREAM, never) == STANDIN
     assert choose("upstream", None, UPSTREAM, never).one_source == "upstream"
 
 
-def test_url_source_is_passed_to_the_hosts() -> None:
+def test_repository_url_is_passed_to_the_hosts() -> None:
     assert wanted_choice("http://packages.example/one", UPSTREAM).one_source == "http://packages.example/one"
 
 
-def test_directory_source_is_mounted_in_the_hosts(folder: Path) -> None:
+def test_package_directory_is_mounted_in_the_hosts(folder: Path) -> None:
     assert wanted_choice(str(folder), UPSTREAM) == Choice("folder", str(folder), "/srv/one-repo")
 
 
@@ -62,17 +62,17 @@ def test_directory_without_packages_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("wanted", ["stand-in", "debs", "ftp://packages.example"])
-def test_unknown_source_is_refused(wanted: str) -> None:
+def test_unknown_package_source_is_refused(wanted: str) -> None:
     with pytest.raises(LabError, match="use upstream, standin, the URL"):
         wanted_choice(wanted, UPSTREAM)
 
 
-def test_stored_source_is_kept() -> None:
+def test_existing_lab_keeps_its_package_source() -> None:
     assert choose("", STANDIN, UPSTREAM, never) == STANDIN
     assert choose("standin", STANDIN, UPSTREAM, never) == STANDIN
 
 
-def test_changing_the_source_requires_destroy(folder: Path) -> None:
+def test_changing_the_package_source_requires_destroy(folder: Path) -> None:
     with pytest.raises(LabError) as caught:
         choose(str(folder), STANDIN, UPSTREAM, never)
     assert "STAND-IN" in str(caught.value)
@@ -97,7 +97,7 @@ def test_unresponsive_server_counts_as_unreachable() -> None:
 
 
 @pytest.mark.parametrize(("status", "reachable"), [("200 OK", True), ("404 Not Found", False)])
-def test_server_is_reachable_only_if_it_serves_the_key(status: str, reachable: bool) -> None:
+def test_repository_is_reachable_only_if_it_serves_the_signing_key(status: str, reachable: bool) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def serve() -> None:
@@ -112,7 +112,7 @@ def test_server_is_reachable_only_if_it_serves_the_key(status: str, reachable: b
         thread.join()
 
 
-def test_fingerprint_depends_on_content_and_names(tmp_path: Path) -> None:
+def test_package_fingerprint_depends_on_file_contents_and_names(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("1")
     first = source.fingerprint([tmp_path / "a"], tmp_path)
     (tmp_path / "a").write_text("2")

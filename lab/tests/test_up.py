@@ -79,13 +79,13 @@ def test_background_phase_failure_is_raised_at_the_end(capsys: pytest.CaptureFix
     assert "continues in the background" in capsys.readouterr().out
 
 
-def test_first_and_last_screen_name_the_package_source() -> None:
+def test_banner_and_summary_name_the_package_source() -> None:
     for screen in (up.first_screen(LAB, STANDIN), up.last_screen(LAB, STANDIN, 125)):
         assert "STAND-IN" in screen
         assert "NOT OpenNebula" in screen
 
 
-def test_first_screen_lists_the_hosts_by_group() -> None:
+def test_banner_lists_the_hosts_by_group() -> None:
     assert up.first_screen(LAB, STANDIN).splitlines()[:4] == [
         "The lab lab in 10.213.92.0/24",
         "  frontends   one1 10.213.92.11, one2 10.213.92.12",
@@ -94,7 +94,7 @@ def test_first_screen_lists_the_hosts_by_group() -> None:
     ]
 
 
-def test_last_screen_lists_the_next_commands() -> None:
+def test_summary_lists_the_next_commands() -> None:
     screen = up.last_screen(LAB, STANDIN, 125)
     assert "2 min 5 s" in screen
     for command in ("make lab-shell HOST=one1", "make lab-status", "make lab-destroy"):
@@ -110,7 +110,7 @@ def test_time_estimate_matches_the_readme_and_grows_with_load(monkeypatch: pytes
     assert f"about {up.MINUTES * 3} at the current load" in up.first_screen(LAB, STANDIN)
 
 
-def test_wait_is_announced_and_extended_under_load(
+def test_long_wait_prints_a_notice_and_its_timeout_grows_with_load(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     now = [0.0]

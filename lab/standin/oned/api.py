@@ -249,7 +249,7 @@ class Document:
 
 
 def whose(oid: int, owner: Caller, name: str) -> str:
-    """Return the first elements of the XML of every user-owned object."""
+    """Render the ID, owner and name with which the XML of every user-owned object begins."""
     return (
         f"<ID>{oid}</ID><UID>{owner.uid}</UID><GID>{owner.gid}</GID><UNAME>{escape(owner.name)}</UNAME>"
         f"<GNAME>{owner.group}</GNAME><NAME>{escape(name)}</NAME>"
@@ -336,7 +336,7 @@ def _token() -> Template:
 
 
 def _signed_for(store: Store, server: User, text: str) -> Caller | None:
-    """Return the user whom a web service acts for.
+    """Verify a web service's token, and return the user on whose behalf it calls.
 
     The token is NAME:EXPIRY.SIGNATURE, signed with the service's password. The real services encrypt EXPIRY.
     """

@@ -64,7 +64,7 @@ class Datastore:
             f"<DS_MAD>{cdata(self.ds_mad)}</DS_MAD><TM_MAD>{cdata(self.tm_mad)}</TM_MAD>"
             f"<BASE_PATH>{cdata(f'/var/lib/one//datastores/{self.oid}')}</BASE_PATH><TYPE>{self.kind}</TYPE>"
             "<DISK_TYPE>0</DISK_TYPE><STATE>0</STATE><CLUSTERS><ID>0</ID></CLUSTERS>"
-            # As after oned's first monitoring, for which clients wait before they create an image.
+            # Report a capacity at once: clients wait for the datastore to be monitored before they create an image.
             "<TOTAL_MB>102400</TOTAL_MB><FREE_MB>102400</FREE_MB><USED_MB>0</USED_MB><IMAGES></IMAGES>"
             f"<TEMPLATE>{body(self.template)}</TEMPLATE></DATASTORE>"
         )
@@ -217,7 +217,7 @@ class Host:
         return replace(self, im_mad=str(new["IM_MAD"]), vm_mad=str(new["VM_MAD"]), template=list(new.items()))
 
     def set_status(self, status: int) -> Host:
-        """Apply an operator's request: 0 enabled, 1 disabled, 2 offline."""
+        """Apply one.host.status: 0 enabled, 1 disabled, 2 offline."""
         if status == 0:
             return replace(self, state=MONITORED if self.state == DISABLED and self.cpu else INIT)
         if status == 1:

@@ -24,12 +24,12 @@ def inherited(store: Datastore) -> dict[str, str]:
 
 
 def access(image_type: str) -> dict[str, str]:
-    """Return how a disk uses its image. All VMs read a CD-ROM image in place."""
+    """Return a disk's CLONE and READONLY attributes. All VMs read a CD-ROM image in place."""
     return dict(_CDROM) if image_type == "CDROM" else {"CLONE": "YES", "READONLY": "NO"}
 
 
 def image_format(store: Datastore, path: str) -> str:
-    """Detect the format of a file to import. The copy reports a file that cannot be read."""
+    """Detect the format of a file to import. An unreadable file is reported later, by the copy."""
     if in_ceph(inherited(store)) or restricted(store, path):
         return "raw"
     with contextlib.suppress(OSError), Path(path).open("rb") as file:

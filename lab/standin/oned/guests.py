@@ -96,7 +96,7 @@ class Guest:
 
     @property
     def hosts(self) -> set[int]:
-        """The hosts whose capacity the VM holds: also when powered off, and two during a live migration."""
+        """The hosts on which the VM reserves capacity, even if powered off. A live migration reserves it on two."""
         return (
             set() if self.state == DONE else {stay.host for stay in self.stays[-2 if self.state == MIGRATE else -1 :]}
         )

@@ -23,7 +23,7 @@ LIBVIRT = "virsh --quiet --connect qemu:///system"
 LONGEST_S = 300.0
 # A guest that ignores the power button is destroyed after this time (SHUTDOWN_TIMEOUT in kvmrc).
 SHUTDOWN_S = 180
-# The delay before a retry when the zone could not store a result.
+# The delay before an image copy is retried because its result could not be written to the database.
 PAUSE_S = 1.0
 
 
@@ -138,7 +138,7 @@ class Hypervisor:
             self._do(new, False)
 
     def _carry_out(self, guest: Guest, hard: bool) -> None:
-        """A cold migration has nothing to do, because the disks are on shared storage."""
+        """Run the commands for the VM's state. A cold migration needs none, because the disks are on shared storage."""
         last, exists = guest.stays[-1], f"{LIBVIRT} domstate {guest.domain} >/dev/null 2>&1"
         if guest.state in (*BOOTS, MIGRATE) and (network := vlans.commands(guest.all_of("NIC"))):
             shell("; ".join(["set -e", *network]), last.name)
@@ -152,7 +152,7 @@ class Hypervisor:
         elif guest.state == MIGRATE:
             shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.stays[-2].name)
         elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
-            # Like OpenNebula's driver, this takes a libvirt that is down for proof that the domain is gone.
+            # Like OpenNebula's driver, this treats the domain as gone if libvirt is down.
             stop = f"{LIBVIRT} destroy {guest.domain}; ! {exists}"
             if last.action == lifecycle.POWERED_OFF and not hard:
                 wait = f"timeout {SHUTDOWN_S} sh -c 'while {exists}; do sleep 1; done'"

@@ -34,16 +34,16 @@ TERMINATED, TERMINATED_HARD, MONITORED = 27, 28, 44
 NOBODY = -1
 # Monitoring ignores a VM for this long after it has started or stopped.
 IGNORED_S = 30
-# The state that a failed start leaves.
+# For each boot state, the VM's state after a failed start.
 BOOTS = {BOOT: BOOT_FAILURE, BOOT_UNKNOWN: UNKNOWN, BOOT_POWEROFF: POWEROFF}
-# The state that a retry repeats.
+# For each failure state, the state to which a retry returns.
 RETRIES = {BOOT_FAILURE: BOOT, PROLOG_FAILURE: PROLOG, EPILOG_FAILURE: EPILOG}
-# The states that wait for a driver.
+# The VM states in which a driver action is pending.
 BUSY = (PROLOG, PROLOG_MIGRATE_POWEROFF, PROLOG_MIGRATE_UNKNOWN, *BOOTS, MIGRATE, SHUTDOWN, SHUTDOWN_POWEROFF, EPILOG)
 
 
 def _again(guest: Guest, stay: Stay, now: int) -> Guest:
-    """Close the last record, and begin to run on the host of `stay`."""
+    """Close the last history record, and open a running one on the host of `record`."""
     return guest.recorded(ended=now).on(stay.host, stay.name, stay.tm_mad, now).recorded(run_began=now)
 
 
@@ -84,7 +84,7 @@ def migrated(guest: Guest, host: int, name: str, live: bool, user: int, now: int
 
 
 def succeeded(guest: Guest, now: int) -> Guest:
-    """Apply a driver's success, which one.vm.recover can also claim."""
+    """Apply the success of a driver action. one.vm.recover can also declare it."""
     state = RETRIES.get(guest.state, guest.state)
     if state in (PROLOG, PROLOG_MIGRATE_UNKNOWN):
         return replace(guest, state=BOOT).recorded(run_began=now)

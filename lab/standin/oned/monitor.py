@@ -21,7 +21,7 @@ from .template import merge
 
 DRIVERS = ("kvm", "qemu")
 KEPT = 360
-# Every third report is a full one (SYNC_STATE_VM in monitord.conf).
+# Every third probe synchronizes the state of all VMs (SYNC_STATE_VM in monitord.conf).
 FULL_EVERY = 3
 IDLE_S = 3600.0
 

@@ -1,4 +1,4 @@
-"""How oned rewrites a virtual network's template. Address ranges stay in the template here, and are rendered apart."""
+"""How oned rewrites a virtual network's template. Address ranges are stored in it, but rendered as AR_POOL."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The probe script that runs on a node over SSH, and the parser of its output. Only ask() uses the network."""
+"""The probe script that runs on a node over SSH, and the parser of its output. Only probe_node() uses the network."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from .conf import Value
 from .template import body, element, merge
 
 CONNECT_S = 5
-# The limit of OpenNebula's probes (-w 90 in monitord.conf of 7.4.0). libvirt's first query inspects every qemu binary.
+# The timeout of OpenNebula's probes (-w 90 in monitord.conf of 7.4.0). libvirt's first query is slow.
 ANSWER_S = 90.0
 # These options override oneadmin's SSH configuration: no prompts, no unknown host keys, and no shared connection that
 # would outlive the call.
 COMMAND = (
     "ssh",
     *("-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", f"ConnectTimeout={CONNECT_S}"),
-    *("-o", f"ServerAliveInterval={CONNECT_S}"),  # a node that dies during a command is noticed before the limit
+    *("-o", f"ServerAliveInterval={CONNECT_S}"),  # detect a node that dies during a command before the timeout
     *("-o", "ControlMaster=no", "-o", "ControlPath=none", "-l", "oneadmin", "--"),
 )
 SCRIPT = """\
@@ -85,7 +85,7 @@ class NumaNode:
         return f"<NODE>{''.join([*cores, *pages])}{memory}{element('NODE_ID', str(self.number))}</NODE>"
 
     def measured(self) -> str:
-        """Render the usage."""
+        """Render the NUMA node's monitoring data."""
         pages = [
             element("HUGEPAGE", {"FREE": str(free), "SIZE": str(size)})
             for size, (_, free) in sorted(self.pages.items())
@@ -96,7 +96,7 @@ class NumaNode:
 
 @dataclass(frozen=True)
 class Report:
-    """Capacity in percent of a CPU and kB, disks as total, free and used MB."""
+    """The result of a probe. CPU is in percent of a core, memory in kB, and `disks` is total, free and used MB."""
 
     template: dict[str, Value]
     cpu: int

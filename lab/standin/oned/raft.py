@@ -16,12 +16,12 @@ from typing import Protocol
 
 # A no-op. A leader commits the records of older terms by committing this record of its own term after them.
 FILLER = "DO 0"
-# The only error that sending an older record can fix. Only its text identifies it in the response.
+# The only replication error that sending an older record can fix. The response identifies it by its text alone.
 LACKS_PREVIOUS = "Error loading previous log record"
 RETRY_S = 1.0
 LOST_RECORD_RETRY_S = 3.0
 TERMS = 2**32
-# The share of deposed leaders that sent a record under the newer term: 1 of 31 that resumed after a freeze.
+# The fraction of deposed leaders that sent a record under the newer term: 1 of 31 that resumed after a freeze.
 BORROWERS = 1 / 31
 
 
@@ -189,8 +189,8 @@ class Raft:
         self.leader: int | None = None
         self.commit = disk.applied
         self.heard = False
-        # A leader accepts writes once it has applied this record: earlier records may be committed, and writes depend
-        # on them.
+        # A new leader accepts writes only after it has applied the record at this index, because writes read the state
+        # that earlier records produce.
         self.ready_index = 0
         self.actions: list[Action] = []
         self._wait(now + timers.warmup)
@@ -499,7 +499,7 @@ class Raft:
             self._note("D", f"Record {send.message.index} did not reach server {send.peer}: {error}")
 
     def _advance(self) -> None:
-        """Commit what a quorum holds. A record of an older term is committed only with a later one of this term."""
+        """Commit the records that a quorum has. Records of older terms are committed only with one of this term."""
         held = [self.disk.last()[0], *(self._match[peer] for peer in self.peers)]
         index = sorted(held, reverse=True)[self.quorum - 1]
         if index > self.commit and self._may_commit(index):

@@ -35,7 +35,7 @@ from .wire import Scalar
 
 READY, LOCKED, ERROR = 1, 4, 5
 _IMAGE_TYPES = ("OS", "CDROM", "DATABLOCK", "KERNEL", "RAMDISK", "CONTEXT", "BACKUP", "FILESYSTEM")
-# What oned takes out of a new image's template. PATH is kept for the copy, and rendered outside the template.
+# The attributes that oned removes from a new image's template. PATH is kept for the copy, but rendered outside it.
 _IMAGE_PROPERTIES = ("SOURCE", "TYPE", "PERSISTENT", "SIZE", "FORMAT", "FS", "DRIVER")
 # The test double only encodes a password. What matters to clients is that the stored value differs.
 _ENCRYPTED = "encrypted:"
@@ -171,7 +171,7 @@ class Kind:
         return self._change(request, lambda old: replace(old, template=change(old.template, given[0])))
 
     def chmod(self, request: Request) -> Scalar:
-        """-1 leaves a permission unchanged."""
+        """Set the permission bits. -1 leaves a bit unchanged."""
         asked = dict(zip(RIGHTS, request.args[1:], strict=True))
 
         def granted(old: Resource) -> tuple[str, ...]:

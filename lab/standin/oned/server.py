@@ -417,9 +417,7 @@ class Server:
             raise Refused(api.INTERNAL, refused)
 
     def _wait(self, done: Callable[[], bool]) -> None:
-        """Wait, under the lock, until `done` holds in this write's term. As recorded, the error for lost leadership has
-        no text.
-        """
+        """Wait under the lock until `done` holds. If leadership is lost, fail with an empty message, as recorded."""
         while True:
             if self._stopping or self._core.state is not State.LEADER or self._disk.term != self._write_term:
                 raise Refused(api.INTERNAL, "")

@@ -222,7 +222,7 @@ class LogDisk:
 
     def apply(self, record: Record) -> str:
         """Apply a committed record exactly once, even across a crash. Return the database's error message, if any."""
-        # Match the term too: a leader's record that has replaced this one is never applied, and the log must show that.
+        # Match the term too: if the leader has replaced this record meanwhile, the replacement must stay unapplied.
         done = f"UPDATE logdb SET applied = 1 WHERE log_index = {record.index} AND term = {record.term}"
         refused = ""
         # After a database failure, the record may have been applied even though no response arrived.

@@ -21,7 +21,7 @@ from .wire import Scalar
 FIRST_VNC_PORT = 5900
 # Operations of one.vm.recover.
 SUCCESS, RETRY = 1, 2
-# The attributes that oned moves from the user template to the VM's own.
+# The attributes that oned moves from a VM's USER_TEMPLATE to its TEMPLATE.
 _OWN = ("CPU", "CPU_MODEL", "VCPU", "MEMORY", "OS", "NIC", "DISK", "GRAPHICS", "CONTEXT", "VMGROUP")
 
 
@@ -188,7 +188,7 @@ def vm_action(request: Request) -> Scalar:
 
 
 def vm_recover(request: Request) -> Scalar:
-    """Declare the pending driver action a success, or repeat it. The repetition of a poweroff is always hard."""
+    """Declare the pending driver action a success, or repeat it. A repeated poweroff is always hard."""
     guest, operation = _guest(request), request.number(1)
     if guest.state[0] != ACTIVE or operation not in (SUCCESS, RETRY):
         raise _wrong_state("Recover", guest)

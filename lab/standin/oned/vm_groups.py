@@ -156,7 +156,7 @@ def update(request: Request) -> Scalar:
 
 
 def chmod(request: Request) -> Scalar:
-    """-1 leaves a permission unchanged."""
+    """Set the permission bits. -1 leaves a bit unchanged."""
     group = _group(request)
     bits = zip(RIGHTS, request.args[1:], strict=True)
     rights = tuple(name for name, bit in bits if bit == 1 or (bit == -1 and name in group.rights))

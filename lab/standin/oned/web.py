@@ -30,7 +30,7 @@ class Web(socketserver.ThreadingMixIn, socketserver.TCPServer):
         super().__init__(address, _Handler)
 
     def get_request(self) -> tuple[socket.socket, str]:
-        """Accept a connection once a slot is free. All clients wait for that, including the leader's Raft requests.
+        """Accept a connection once a slot is free. All clients queue for a slot, including the leader's Raft requests.
 
         The real server's library calls getpeername() on each accepted connection, and exits the process if the client
         is gone.

@@ -36,7 +36,7 @@ class Memory:
             return wanted, dict(self._all[wanted])
         return fresh(), {}
 
-    def write(self, name: str, data: Data, seconds: int) -> bool:  # noqa: ARG002 (here a session has no end)
+    def write(self, name: str, data: Data, seconds: int) -> bool:  # noqa: ARG002 (sessions do not expire)
         self._all[name] = data
         return True
 

@@ -105,12 +105,12 @@ class Sunstone:
             self._log.write("E", str(error))
             return Answer(500)
         try:
-            self._oned.call(user, "system.version")  # needs a leader, like the real one's read of the configuration
+            self._oned.call(user, "system.version")  # needs a leader, like the real Sunstone's configuration read
         except (Refused, Unreachable) as error:
             return Answer(500, str(error))
         number = str(document["ID"]) if isinstance(document, dict) else ""
         try:
-            # The real one also checks whether two-factor login is required.
+            # The real Sunstone also checks whether two-factor login is required.
             self._oned.call(self._account, "user.info", int(number))
         except (Refused, Unreachable) as error:
             self._log.write("E", f"user.info error: {error}")
@@ -130,7 +130,7 @@ class Sunstone:
     def _page(self, session: Session) -> Answer:
         user = base64.b64decode(session.get("auth") or "").decode()
         try:
-            self._oned.call(user, "user.info", SELF)  # the real one queries the user's views
+            self._oned.call(user, "user.info", SELF)  # the real Sunstone queries the user's views
             if not self._configured:  # the first page after a start reads oned's configuration, which needs a leader
                 self._oned.call(user, "system.version")
         except (Refused, Unreachable) as error:

@@ -25,7 +25,7 @@ _SETTING = re.compile(r":(\w+):(?:\s+(.*?))?\s*(?:\s#.*)?")
 
 
 class StartError(Exception):
-    """A service cannot start; the message says why, the status is the recorded one."""
+    """A service cannot start. `status` is the exit status of the real service for the same error."""
 
     def __init__(self, text: str, status: int) -> None:
         super().__init__(text)

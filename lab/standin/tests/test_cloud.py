@@ -103,7 +103,7 @@ def test_datastores_and_hosts_are_replicated(trio: list[Oned]) -> None:
     wait_for("equal pools", lambda: all(pools(server) == wanted for server in trio))
 
 
-def test_image_with_missing_file_ends_in_error(solo: Oned) -> None:
+def test_image_with_missing_file_enters_error_state(solo: Oned) -> None:
     """The call succeeds, because the leader copies the file afterwards."""
     made = solo.call("one.image.allocate", 'NAME = "a"\nPATH = "/var/tmp/nowhere/a b"', 1, False)
     assert made[0] is True

@@ -16,14 +16,14 @@ FOLDER = "/var/lib/one/datastores/0/7"
 
 
 def test_image_in_ceph_datastore_gets_rbd_source(solo: Oned) -> None:
-    """The source has the format of a real 7.4.0, and new datastores get IDs from 100."""
+    """The image's SOURCE has the same format as on a real 7.4.0, and new datastores get IDs from 100."""
     assert solo.call("one.datastore.allocate", CEPH, -1) == [True, 100, 0]
     assert solo.call("one.datastore.allocate", CEPH, -1)[0] is False
     number = solo.call("one.image.allocate", 'NAME = "b"\nPATH = "/a"', 100, False)[1]
     assert f"<SOURCE><![CDATA[one/one-{number}]]></SOURCE>" in solo.call("one.image.info", number, False)[1]
 
 
-def test_a_cd_rom_image_is_read_in_place(solo: Oned) -> None:
+def test_cd_rom_image_is_not_cloned_for_a_vm(solo: Oned) -> None:
     number = solo.call("one.image.allocate", 'NAME = "iso"\nPATH = "/a"\nTYPE = "CDROM"', 1, False)[1]
     assert "<TYPE>1</TYPE>" in solo.call("one.image.info", number, False)[1]
     disk = {"DISK_ID": "1", "SOURCE": "one/one-3", "TM_MAD": "ceph", **disks.access("CDROM")}
@@ -53,7 +53,7 @@ def test_safe_dirs_override_restricted_dirs(path: str, refused: bool) -> None:
     assert disks.restricted(Datastore(1, "", "", "fs", "shared", IMAGE_DS, [*limits]), path) is refused
 
 
-def test_an_image_from_a_restricted_directory_fails(solo: Oned) -> None:
+def test_image_import_from_a_restricted_directory_fails(solo: Oned) -> None:
     """The call succeeds and the copy fails, in a default datastore and in a new one."""
     for store in (1, solo.call("one.datastore.allocate", CEPH, -1)[1]):
         made = solo.call("one.image.allocate", f'NAME = "in-{store}"\nPATH = "/usr/lib/os-release"', store, False)

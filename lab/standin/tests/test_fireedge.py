@@ -66,7 +66,7 @@ def fireedge(oned: Oned) -> Iterator[Callable[..., FireEdge]]:
     assert {one.stop() for one in started} == {0}
 
 
-def test_responses_match_recording(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_responses_match_recording(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
     oned.call("one.host.allocate", "node-a", "kvm", "kvm", 0)
     wait_for("an error", lambda: "<STATE>3<" in oned.call("one.host.info", 0, False)[1])
     oned.call("one.host.status", 0, 1)
@@ -151,7 +151,7 @@ def test_uploads_are_saved_as_files(fireedge: Callable[..., FireEdge]) -> None:
     assert sorted(one.uploads.iterdir()) == sorted(paths)
 
 
-def test_zone_endpoint_is_used_after_login(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_calls_the_zones_endpoint_after_the_first_login(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
     nobody = f"http://127.0.0.1:{free_port()}/RPC2"
     oned.call("one.zone.update", 0, f'ENDPOINT="{nobody}"', 1)
     try:
@@ -163,7 +163,7 @@ def test_zone_endpoint_is_used_after_login(oned: Oned, fireedge: Callable[..., F
         oned.call("one.zone.update", 0, f'ENDPOINT="{oned.endpoint}"', 1)
 
 
-def test_page_hangs_without_probes_directory(fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_page_hangs_without_the_probes_directory(fireedge: Callable[..., FireEdge]) -> None:
     """The directory comes with oned's package. Without it, the real FireEdge also hangs but serves other requests."""
     one = fireedge()
     assert "NOT OpenNebula" in one.ask("GET", "/fireedge/sunstone").text

@@ -11,7 +11,7 @@ from lab.standin.tests.zone import NUMBERS, Database, Oned
 from tests.support.ports import free_port
 
 
-def test_grpc_has_its_own_listen_address(maria: Database, tmp_path: Path) -> None:
+def test_grpc_port_is_bound_to_grpc_listen_address(maria: Database, tmp_path: Path) -> None:
     server, port = Oned(tmp_path, f"grpc{next(NUMBERS)}", maria, version="7.4.0"), free_port()
     with (server.root / "etc/oned.conf").open("a") as conf:
         conf.write(f'GRPC_PORT = {port}\nGRPC_LISTEN_ADDRESS = "127.0.0.2"\n')

@@ -69,7 +69,7 @@ def test_only_oneadmin_sees_hooks(solo: Oned) -> None:
     assert solo.call("one.hook.allocate", hook("hers"), session="eve:pw")[2] == 512
 
 
-def test_hook_call_info_masks_session() -> None:
+def test_credentials_are_masked_in_the_call_info_passed_to_hooks() -> None:
     found = ElementTree.fromstring(base64.b64decode(call_info(("<a>", 4200), (True, 247, 0))))
     values = [[leaf.text for leaf in parameter] for parameter in found.iterfind("PARAMETERS/PARAMETER")]
     assert values == [
@@ -78,13 +78,13 @@ def test_hook_call_info_masks_session() -> None:
     ]
 
 
-def test_event_address_is_read_from_hm_mad() -> None:
+def test_hook_event_address_is_read_from_oned_conf() -> None:
     driver = 'HM_MAD = [ EXECUTABLE = "one_hm", ARGUMENTS = "-p 2101 -l 2102 -b 127.0.0.1" ]'
     assert address(parse(driver)) == ("127.0.0.1", 2101)
     assert address(parse("PORT = 1")) is None
 
 
-def test_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
+def test_hook_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
     assert solo.call("one.hook.allocate", hook("old"))[0] is True
     document(solo)
     with manager(solo):
@@ -108,7 +108,7 @@ def test_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
         assert set(solo.hooks()[3:]) == {"old"}
 
 
-def test_hook_created_under_other_leader_needs_manager_restart(trio: list[Oned]) -> None:
+def test_hook_created_under_another_leader_runs_only_after_a_hook_manager_restart(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     others = [server for server in trio if server is not leader]

@@ -34,7 +34,7 @@ def shape(document: str) -> list[tuple[str, str]]:
     return [(token.kind, token.text if token.kind in {"start", "end"} else "") for token in tokens(document)]
 
 
-def test_monitored_host_has_recorded_structure() -> None:
+def test_monitored_host_xml_has_the_recorded_structure() -> None:
     report = probe.read(ANSWER)
     document = report.into(HOST).render().replace("<MONITORING/>", report.measured(4, 1795277283))
     recorded = load()["ha3-kvm1.host.info.02-monitored"].answer
@@ -62,7 +62,7 @@ def test_truncated_probe_output_is_an_error(cut: str) -> None:
 
 
 @pytest.mark.parametrize("missing", ["lspci", "virsh"])
-def test_a_node_without_its_tools_is_an_error(tmp_path: Path, missing: str) -> None:
+def test_probe_fails_on_a_node_without_lspci_or_virsh(tmp_path: Path, missing: str) -> None:
     for tool in {"lspci", "virsh"} - {missing}:
         (tmp_path / tool).write_text("#!/bin/sh\n")
         (tmp_path / tool).chmod(0o755)
@@ -84,7 +84,7 @@ def test_ssh_rejects_unknown_host_keys_and_never_prompts(tmp_path: Path, monkeyp
         probe.ask("kvm1")
 
 
-def test_a_probe_has_the_timeout_of_opennebulas_driver():
+def test_probe_timeout_equals_that_of_opennebulas_driver():
     """A shorter timeout would fail a slow node that OpenNebula can monitor."""
     config = Path(__file__).parents[1] / "packages/payload/opennebula/etc/one/monitord.conf"
     assert {float(seconds) for seconds in re.findall(r"-w (\d+)", config.read_text())} == {probe.ANSWER_S}
@@ -154,7 +154,7 @@ def test_monitoring_intervals_match_the_real_oned() -> None:
     assert Times.of(LOOK) == Times(LOOK, LOST, RETRY, RENEW)
 
 
-def test_node_is_monitored_immediately_with_few_log_records(cloud: Cloud) -> None:
+def test_new_node_is_monitored_at_once_and_probes_rarely_write_raft_records(cloud: Cloud) -> None:
     cloud.run(3600)
     assert cloud.state() == MONITORED
     assert len(cloud.asked) == 3600 / LOOK
@@ -162,7 +162,7 @@ def test_node_is_monitored_immediately_with_few_log_records(cloud: Cloud) -> Non
     assert len(cloud.monitor.measured(4)) == len(cloud.asked)
 
 
-def test_unresponsive_new_node_gets_error_and_is_retried(cloud: Cloud) -> None:
+def test_unresponsive_new_node_enters_error_state_and_is_retried(cloud: Cloud) -> None:
     cloud.answers = {}
     cloud.run(2.5 * RETRY)
     assert [when - 1000 for when, _ in cloud.asked] == [0, RETRY, 2 * RETRY]
@@ -174,7 +174,7 @@ def test_unresponsive_new_node_gets_error_and_is_retried(cloud: Cloud) -> None:
     assert "<ERROR>" not in cloud.known[4].render()
 
 
-def test_lost_node_gets_error_after_timeout(cloud: Cloud) -> None:
+def test_unresponsive_node_enters_error_state_after_timeout(cloud: Cloud) -> None:
     cloud.run(1)
     cloud.answers = {}
     cloud.run(LOST - 2)
@@ -219,7 +219,7 @@ def test_vm_states_follow_probe_results(tmp_path: Path) -> None:
     assert [guest.state for guest in cloud.guests()] == [RUNNING, POWEROFF]
 
 
-def test_no_probes_for_unknown_driver_or_on_follower(cloud: Cloud) -> None:
+def test_host_is_not_probed_with_an_unknown_driver_or_by_a_follower(cloud: Cloud) -> None:
     cloud.known[5] = Host(5, "kvm9", INIT, "nosuch", "nosuch", [])
     cloud.run(1)
     assert {name for _, name in cloud.asked} == {"kvm1"}

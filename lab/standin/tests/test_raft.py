@@ -83,7 +83,7 @@ def test_votes_are_requested_sequentially_until_quorum() -> None:
     assert not sent(raft, AskVote)
 
 
-def test_a_lost_election_is_retried_at_random_and_shows_no_vote() -> None:
+def test_losing_candidate_reports_no_vote_and_retries_after_a_random_delay() -> None:
     raft = server()
     raft.tick(120.0)
     for _ in range(2):
@@ -148,7 +148,7 @@ def test_older_records_commit_only_with_record_of_current_term() -> None:
     assert raft.commit == 3
 
 
-def test_leader_steps_back_one_record_per_request() -> None:
+def test_leader_backtracks_one_record_per_request_for_a_lagging_follower() -> None:
     raft = server(records=[1, 1, 1], applied=3)
     elect(raft)
     raft.take()
@@ -193,7 +193,7 @@ def test_lost_record_is_resent_when_follower_responds() -> None:
     assert [s.message.index for s in sent(raft, Send) if isinstance(s, Send)] == [1]
 
 
-def test_reset_restarts_replication_after_last_record() -> None:
+def test_server_reset_restarts_replication_after_the_last_record() -> None:
     raft = server(records=[1, 1], applied=2)
     elect(raft)
     raft.propose(121.0, "a")
@@ -215,7 +215,7 @@ def test_follower_replaces_stale_tail_but_not_committed_records() -> None:
     assert raft.disk.term_at(3) == 2
 
 
-def test_heartbeat_commits_only_matching_log() -> None:
+def test_heartbeat_advances_the_commit_index_only_if_the_logs_match() -> None:
     raft = server(records=[1, 1], applied=0)
     assert raft.replicate(101.0, heartbeat(2, 2, 2)).ok
     assert raft.commit == 0
@@ -226,7 +226,7 @@ def test_heartbeat_commits_only_matching_log() -> None:
     assert raft.commit == 1
 
 
-def test_a_restarted_server_shows_commit_0_until_it_hears_a_leader() -> None:
+def test_restarted_server_reports_commit_0_until_the_first_heartbeat() -> None:
     raft = server(records=[1, 1], applied=2)
     assert raft.status()["COMMIT"] == 0
     raft.replicate(101.0, heartbeat(1, 2, 1))
@@ -273,7 +273,7 @@ def test_quorum_follows_membership_changes() -> None:
     assert raft.commit == 1
 
 
-def test_voter_still_starts_election_and_wins_next_term() -> None:
+def test_follower_that_granted_a_vote_still_times_out_and_wins_the_next_term() -> None:
     """Voting does not reset the timer, so equal timeouts elect two leaders in consecutive terms."""
     first, second = server(1), server(2)
     first.tick(120.0)
@@ -292,7 +292,7 @@ def test_voter_still_starts_election_and_wins_next_term() -> None:
     assert (second.state, second.disk.term, first.state) == (State.LEADER, 2, State.FOLLOWER)
 
 
-def test_follower_checks_timeout_at_intervals() -> None:
+def test_follower_checks_its_election_timeout_at_fixed_intervals() -> None:
     disk = MemoryDisk(Counter())
     raft = Raft(0, (0, 1, 2), Timers(5.0, 0.5, 15.0, 0.05), disk, 100.0, lambda: 0.5, SAFE_TAIL)
     assert raft.wakeup() == pytest.approx(120.025)
@@ -302,9 +302,9 @@ def test_follower_checks_timeout_at_intervals() -> None:
     assert raft.state is State.CANDIDATE
 
 
-# The recorded return of a partitioned leader with a pending write (facts/ex-leader-tail-overwritten). Servers 0 to 2
-# are fe1 to fe3. Records 1 to 3 of term 16 are 751 to 753, record 4 is the pending one, and records 4 to 11 of term 17
-# are the new leader's. A row is (index, term, applied).
+# The recording of a partitioned leader that rejoins with a pending write (facts/ex-leader-tail-overwritten).
+# Servers 0 to 2 are fe1 to fe3. Records 1 to 3 of term 16 are 751 to 753, record 4 is the pending one, and records 4 to
+# 11 of term 17 are the new leader's. A row is (index, term, applied).
 OLD = [(1, 16, 1), (2, 16, 1), (3, 16, 1)]
 NEW = [(index, 17) for index in range(4, 12)]
 
@@ -348,11 +348,11 @@ def returned(traps: Traps, heartbeat_first: bool) -> list[tuple[int, int, int]]:
     return row.rows()
 
 
-def test_former_leader_recovers_if_record_arrives_first() -> None:
+def test_former_leader_applies_all_records_if_a_record_arrives_before_a_heartbeat() -> None:
     assert returned(RECORDED, heartbeat_first=False) == [*OLD, *((index, 17, 1) for index, _ in NEW)]
 
 
-def test_former_leader_skips_record_if_heartbeat_arrives_first() -> None:
+def test_former_leader_skips_a_record_if_a_heartbeat_arrives_first() -> None:
     """6 of 6 isolated real leaders skipped a record. Only the log's `applied` column shows the gap."""
     assert returned(RECORDED, heartbeat_first=True) == [*OLD, (4, 17, 0), *((index, 17, 1) for index, _ in NEW[1:])]
     whole = [*OLD, *((index, 17, 1) for index, _ in NEW)]
@@ -377,7 +377,7 @@ def test_resumed_leader_sends_record_under_newer_term() -> None:
     assert other.disk.last() == (3, 2)
 
 
-def test_recorded_heartbeat_has_zero_prev_fields() -> None:
+def test_heartbeat_has_zero_prev_index_and_term_like_the_real_oned() -> None:
     for traps, prev in ((RECORDED, (0, 0)), (SAFE_TAIL, (2, 1))):
         raft = server(records=[1, 1], applied=2)
         raft.traps = traps

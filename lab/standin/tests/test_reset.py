@@ -33,7 +33,7 @@ def test_oned_exits_on_a_connection_reset_before_accept(solo: Oned) -> None:
             reset(connect(solo))
         except ConnectionError:
             break
-    # Neither 0 nor a signal that systemd treats as a clean stop, so Restart=on-failure restarts it.
+    # systemd treats exit status 1 as a failure, so Restart=on-failure restarts oned.
     assert wait_for("oned to exit", lambda: ended(solo)) == 1
     solo.start()
 
@@ -47,7 +47,7 @@ def test_oned_survives_a_client_that_connects_and_closes(solo: Oned) -> None:
     assert ended(solo) is None
 
 
-def test_reset_in_backlog_terminates_oned_once_accepted(solo: Oned) -> None:
+def test_oned_exits_when_it_accepts_a_connection_that_was_reset_in_the_backlog(solo: Oned) -> None:
     """While all connection slots are in use, oned accepts nothing. It exits when it later accepts the reset one."""
     with contextlib.ExitStack() as ends:
         held = [ends.enter_context(connect(solo)) for _ in range(15)]

@@ -22,7 +22,7 @@ RAFT=[BROADCAST_TIMEOUT_MS=200]
 """
 
 
-def test_conf_reads_comments_vectors_and_repetitions() -> None:
+def test_oned_conf_parser_handles_comments_vectors_and_repeated_keys() -> None:
     found = conf.parse(CONF)
     assert found.vector("DB") == {"BACKEND": "mysql", "PASSWD": "a # b, c] d", "PORT": "0"}
     assert (found.single("PORT", ""), found.single("EMPTY", "x"), found.single("LONG", "")) == ("2633", "", "one,\ntwo")
@@ -30,7 +30,7 @@ def test_conf_reads_comments_vectors_and_repetitions() -> None:
     assert found.single("ABSENT", "default") == "default"
 
 
-def test_conf_uses_built_in_defaults_for_omitted_timers() -> None:
+def test_oned_conf_uses_built_in_defaults_for_omitted_timers() -> None:
     assert conf.Timers.of(conf.parse(CONF)) == conf.Timers(election=1.5, broadcast=0.2, rpc=0.1)
 
 
@@ -42,12 +42,12 @@ def test_conf_uses_built_in_defaults_for_omitted_timers() -> None:
         ("A = 1\n\n= 2\n", "line 3"),
     ],
 )
-def test_conf_names_the_line_of_an_error(text: str, message: str) -> None:
+def test_oned_conf_syntax_error_names_the_line(text: str, message: str) -> None:
     with pytest.raises(conf.ConfError, match=message):
         conf.parse(text)
 
 
-def test_conf_rejects_non_numeric_value() -> None:
+def test_oned_conf_rejects_a_non_numeric_timeout() -> None:
     with pytest.raises(conf.ConfError, match="ELECTION_TIMEOUT_MS is 'soon'"):
         conf.Timers.of(conf.parse("RAFT = [ ELECTION_TIMEOUT_MS = soon ]"))
 
@@ -92,7 +92,7 @@ def test_template_is_rendered_in_order_and_merged_by_name() -> None:
     assert template.body(merged) == text
 
 
-def test_response_matches_recorded_bytes() -> None:
+def test_xml_rpc_response_matches_recorded_bytes() -> None:
     assert wire.render_answer([False, "a <b> & 'c'", 256, -1, wire.I8(-1)]).decode() == (
         '<?xml version="1.0" encoding="UTF-8"?>\r\n<methodResponse>\r\n<params>\r\n<param><value><array><data>\r\n'
         "<value><boolean>0</boolean></value>\r\n<value><string>a &lt;b&gt; &amp; 'c'</string></value>\r\n"
@@ -101,7 +101,7 @@ def test_response_matches_recorded_bytes() -> None:
     )
 
 
-def test_call_and_response_round_trip() -> None:
+def test_xml_rpc_call_and_response_round_trip() -> None:
     params = ("s:p", 1, wire.I8(2**40), True, "ü <sql> 'x'")
     call = wire.parse_call(wire.render_call("one.x", params))
     assert (call.method, call.params) == ("one.x", params)
@@ -125,13 +125,15 @@ def test_call_and_response_round_trip() -> None:
         ((1, 2, 3), "iiI?b", "64-bit integer"),
     ],
 )
-def test_parameters_of_a_wrong_type_are_a_fault(params: tuple[wire.Scalar, ...], wanted: str, message: str) -> None:
+def test_parameter_of_the_wrong_type_gives_an_xml_rpc_fault(
+    params: tuple[wire.Scalar, ...], wanted: str, message: str
+) -> None:
     with pytest.raises(wire.Fault) as fault:
         wire.check(params, wanted)
     assert message in fault.value.text
     assert fault.value.code == -501
 
 
-def test_extra_parameters_are_ignored() -> None:
+def test_extra_xml_rpc_parameters_are_ignored() -> None:
     assert wire.check((1, True, "x"), "i?b") == (1, True)
     assert wire.check((1,), "i?b") == (1,)

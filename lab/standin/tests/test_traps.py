@@ -46,7 +46,7 @@ def test_leader_without_quorum_stays_leader(traps: Traps, state: State) -> None:
 
 
 @pytest.mark.parametrize(("traps", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
-def test_deleted_server_keeps_raising_term(traps: Traps, least: int, most: int) -> None:
+def test_server_deleted_from_the_zone_keeps_raising_the_term(traps: Traps, least: int, most: int) -> None:
     """On the real oned, the term rose from 53 to 66 in 27 s."""
     network, leader = led(partial(Raft, traps=traps), TIMERS)
     deleted = next(me for me in network.members if me != leader)
@@ -70,7 +70,7 @@ def test_duplicate_server_id_elects_leader_without_quorum() -> None:
     assert found.count("leader completeness") > 5
 
 
-def test_wrong_server_id_prevents_startup_without_quirk(trio: list[Oned]) -> None:
+def test_wrong_server_id_prevents_startup_if_the_quirk_is_disabled(trio: list[Oned]) -> None:
     victim = next(server for server in trio if server is not leader_of(trio))
     victim.kill()
     victim.configure((trio.index(victim) + 1) % 3)
@@ -88,7 +88,7 @@ def groups(maria: Database, server: Oned) -> list[str]:
     return [name for (name,) in maria.query("SELECT name FROM group_pool WHERE oid > 99", server.name)]
 
 
-def test_solo_member_diverges_but_looks_healthy(trio: list[Oned], maria: Database) -> None:
+def test_member_started_in_solo_mode_diverges_but_looks_healthy(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     solo = next(server for server in trio if server is not leader)
@@ -158,7 +158,7 @@ def log(server: Oned) -> str:
     return (server.root / "var/oned.log").read_text()
 
 
-def test_rejected_credentials_are_read_as_highest_term(trio: list[Oned]) -> None:
+def test_peer_that_rejects_the_password_raises_the_term_to_the_maximum(trio: list[Oned]) -> None:
     """Observed on the real oned, after oneadmin's password changed and one_auth was not updated."""
 
     def forgets_its_password(trap: str) -> Oned:
@@ -178,7 +178,7 @@ def test_rejected_credentials_are_read_as_highest_term(trio: list[Oned]) -> None
     wait_for("the highest term", lambda: old.raft()["TERM"] == 2**32 - 1)
 
 
-def test_unknown_trap_name_is_rejected(maria: Database, tmp_path: Path) -> None:
+def test_unknown_quirk_name_prevents_startup(maria: Database, tmp_path: Path) -> None:
     server = Oned(tmp_path, f"none{next(NUMBERS)}", maria)
     server.without = "nonsense"
     server.spawn()

@@ -16,7 +16,7 @@ from lab.standin.oned.guests import BOOT_FAILURE, BOOT_POWEROFF, POWEROFF, RUNNI
 from lab.standin.tests.zone import NUMBERS, SESSION, Oned, wait_for
 
 PROBE = Path(__file__).parent / "recorded/probe.txt"
-# The file `unreachable` fails every command, and `slow` holds it until it is deleted. `domain` is the running VM.
+# Files control the fakes: `unreachable` fails every command, `slow` blocks it until deleted, `domain` is a running VM.
 SSH = """#!/bin/sh
 cd "${0%/*}"
 for script; do :; done
@@ -84,7 +84,7 @@ def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
     assert oned.call("one.image.info", image)[0] is False
 
 
-def test_history_records_caller_for_stop_but_owner_for_resume(oned, tmp_path):
+def test_vm_history_records_the_caller_for_poweroff_but_the_owner_for_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
     oned.call("one.vm.action", "poweroff", 0, session=session)
@@ -106,7 +106,7 @@ def test_history_records_caller_for_stop_but_owner_for_resume(oned, tmp_path):
     assert read(oned).wishes == [("A", "1"), ("B", "2")]
 
 
-def test_a_powered_off_vm_holds_capacity(oned):
+def test_powered_off_vm_still_reserves_host_capacity(oned):
     start(oned)
     oned.call("one.vm.action", "poweroff-hard", 0)
     history(oned, POWEROFF)
@@ -133,7 +133,7 @@ def test_interrupted_driver_action_stays_pending_until_a_retry(oned, tmp_path):
     assert history(oned, RUNNING) == [(0, 20, 0), (0, 0, -1)]
 
 
-def test_a_user_has_at_most_ten_tokens(solo):
+def test_user_has_at_most_ten_login_tokens(solo):
     name = SESSION.partition(":")[0]
     assert [solo.call("one.user.login", name, "", 60, -1)[0] for _ in range(11)] == [True] * 10 + [False]
 
@@ -149,7 +149,7 @@ def test_monitoring_ignores_a_vm_that_has_just_started():
     assert (found.state, len(found.stays)) == (RUNNING, 2)
 
 
-def test_migration_of_an_unknown_vm_marks_both_records_until_it_boots():
+def test_migrating_a_vm_in_unknown_state_sets_the_action_in_both_history_records():
     moved = lifecycle.migrated(replace(VM, state=UNKNOWN), 1, "kvm2", False, 2, 200)
     stuck = lifecycle.failed(lifecycle.succeeded(moved, 201), 202)
     assert (stuck.state, [(stay.action, stay.user) for stay in stuck.stays]) == (BOOT_FAILURE, [(1, 2), (1, 2)])
@@ -157,7 +157,7 @@ def test_migration_of_an_unknown_vm_marks_both_records_until_it_boots():
     assert (recovered.state, recovered.stays[-1].action) == (RUNNING, 0)
 
 
-def test_live_migration_holds_capacity_on_both_hosts_and_can_fail():
+def test_live_migration_reserves_both_hosts_and_returns_to_the_source_on_failure():
     moving = lifecycle.migrated(VM, 1, "kvm2", True, 0, 200)
     assert (moving.state, moving.hosts) == (guests.MIGRATE, {0, 1})
     back = lifecycle.failed(moving, 201)

@@ -150,7 +150,7 @@ def test_system_config_shows_running_configuration(solo: Oned) -> None:
     assert root.findtext("API_LIST_ORDER") == "DESC"
 
 
-def test_zone_elects_writes_fails_over_and_keeps_equal_logs(trio: list[Oned], maria: Database) -> None:
+def test_zone_keeps_equal_logs_and_all_writes_across_a_leader_failover(trio: list[Oned], maria: Database) -> None:
     written: list[str] = []
 
     def write(server: Oned, name: str) -> bool:
@@ -364,7 +364,7 @@ def test_deleted_server_can_be_added_again(trio: list[Oned]) -> None:
     wait_for("the new member's log", lambda: victim.raft()["COMMIT"] == leader.raft()["COMMIT"])
 
 
-def test_follower_cannot_catch_up_past_deleted_records(trio: list[Oned], maria: Database) -> None:
+def test_follower_cannot_catch_up_if_the_leader_purged_records_it_lacks(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     stale = next(server for server in trio if server is not leader)
@@ -414,7 +414,7 @@ def test_invalid_raft_calls_are_rejected(trio: list[Oned]) -> None:
     assert ask("one.zone.fedreplicate", SESSION, wire.I8(0), wire.I8(0), "")[2] == 65536
 
 
-def test_http_is_post_only(solo: Oned) -> None:
+def test_api_rejects_http_get_with_405(solo: Oned) -> None:
     answer = subprocess.run(
         ["curl", "--silent", "--include", f"http://127.0.0.1:{solo.port}/"], check=True, capture_output=True, text=True
     ).stdout
@@ -422,7 +422,7 @@ def test_http_is_post_only(solo: Oned) -> None:
     assert re.findall(r"(?m)^([A-Za-z-]+): ", answer) == ["Content-type", "Connection", "Date", "Server"]
 
 
-def test_listens_only_on_listen_address(solo: Oned) -> None:
+def test_oned_listens_only_on_listen_address(solo: Oned) -> None:
     socket.create_connection(("127.0.0.1", solo.port), 5).close()
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.2", solo.port), 5)
@@ -443,7 +443,7 @@ def test_connections_are_limited_by_max_conn(solo: Oned) -> None:
         assert solo.call("one.zone.info", 0, False)[0]
 
 
-def test_version_output_says_test_double() -> None:
+def test_version_output_identifies_the_test_double() -> None:
     command = [sys.executable, "-m", "lab.standin.oned", "-v"]
     done = subprocess.run(command, check=True, capture_output=True, text=True, cwd=Path(__file__).parents[3])
     assert "test double" in done.stdout

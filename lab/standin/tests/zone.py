@@ -137,9 +137,7 @@ class Oned:
         self.configure(-1)
 
     def sign_as(self, session: str) -> None:
-        """Replace one_auth atomically: a request with half a password would be rejected, which breaks the zone's
-        elections.
-        """
+        """Replace one_auth atomically: peers would reject a partly written password, which breaks elections."""
         new = self.root / "var/.one/one_auth.new"
         new.write_text(session + "\n")
         new.replace(new.with_suffix(""))

@@ -11,7 +11,7 @@ TIMEOUT = 10
 
 
 class CommandError(Exception):
-    """One line for stderr; the exit status is 255, as recorded for nearly every error."""
+    """A one-line error. The command exits with 255, as the real CLI does for nearly every error."""
 
 
 class Transport(xmlrpc.client.Transport):
@@ -80,7 +80,7 @@ def pair(name: str, value: str, width: int = 18) -> str:
 
 
 def template_lines(template: ET.Element | None) -> list[str]:
-    """NAME="value" lines; a vector holds its attributes in brackets."""
+    """Render a template as NAME="value" lines. A vector has its attributes in brackets."""
     lines = []
     for child in template if template is not None else ():
         if len(child):

@@ -16,7 +16,7 @@ from lab.standin.packages.cli import onezone, pools
 RECORDED = Path(__file__).parent / "recorded/ha3.onezone-show.leader.txt"
 HOSTS = RECORDED.with_name("ha3.onehost-list.txt").read_text()
 HOST_TABLE, HOST_XML = HOSTS[: HOSTS.index("<HOST_POOL>")], HOSTS[HOSTS.index("<HOST_POOL>") :]
-# As oned sends it: without line breaks or self-closing tags.
+# The host pool as oned sends it: without line breaks or self-closing tags.
 HOST_POOL = re.sub(r"<((?!MONITORING)\w+)/>", r"<\1></\1>", "".join(line.strip() for line in HOST_XML.splitlines()))
 
 

@@ -151,7 +151,7 @@ def test_default_oned_conf_matches_recording(series: str) -> None:
 @pytest.mark.parametrize(
     "path", sorted(RECORDED.glob("*/*-server.conf.defaults.json")), ids=lambda path: str(path)[-60:]
 )
-def test_the_web_services_have_the_recorded_defaults(path: Path, tmp_path: Path) -> None:
+def test_default_web_service_configuration_matches_recording(path: Path, tmp_path: Path) -> None:
     def plain(value: object) -> object:
         """Strip the colon from Ruby symbols, which YAML parses as strings."""
         if isinstance(value, dict):
@@ -172,7 +172,7 @@ def test_builds_are_reproducible(built: list[Path], tmp_path: Path) -> None:
     assert digests(build_all(tmp_path)) == digests(built)
 
 
-def test_every_package_says_that_it_is_not_opennebula(built: list[Path]) -> None:
+def test_every_package_is_labeled_as_a_test_double(built: list[Path]) -> None:
     old, new = ({name_of(deb) for deb in of(series, built)} for series in SERIES)
     assert (old - new, new - old) == ({"opennebula-sunstone"}, {"opennebula-fireedge", "opennebula-guacd"})
     for deb in built:
@@ -191,7 +191,7 @@ def test_every_file_under_etc_is_a_conffile(built: list[Path]) -> None:
             assert set(shown.split()) == files
 
 
-def test_other_release_of_series_has_its_own_version(tmp_path: Path) -> None:
+def test_packages_can_be_built_for_another_release_of_a_series(tmp_path: Path) -> None:
     """Upgrade tests install such a release on a running cloud."""
     built = build_all(tmp_path, ["7.4.9"])
     assert {deb.name.split("_")[1] for deb in built} == {"7.4.9-1+standin1"}

@@ -23,7 +23,7 @@ def write(location: Path, text: str) -> None:
     (location / "etc/sunstone-server.conf").write_text(text)
 
 
-def test_the_shipped_configuration_is_read(location: Path) -> None:
+def test_packaged_sunstone_configuration_is_parsed(location: Path) -> None:
     write(location, SHIPPED.read_text())
     found = settings("sunstone-server.conf")
     assert (found["port"], found["sessions"], found["env"]) == ("9869", "memory", "prod")
@@ -40,7 +40,7 @@ def test_configuration_values_may_have_quotes_and_comments(location: Path) -> No
 
 
 @pytest.mark.parametrize("text", ["sessions: memcache\n", ":sessions memcache\n", "{}\n"])
-def test_invalid_line_prevents_startup(location: Path, text: str) -> None:
+def test_invalid_configuration_line_prevents_startup(location: Path, text: str) -> None:
     write(location, ":host: 127.0.0.1\n" + text)
     with pytest.raises(StartError, match="line 2") as caught:
         settings("sunstone-server.conf")

@@ -31,19 +31,19 @@ def in_memcached(oned: Oned, cache: Cache) -> dict[str, str]:
 
 @pytest.fixture
 def web(oned: Oned, log: Log) -> Iterator[Browser]:
-    """Sessions in memory."""
+    """A client of a Sunstone that stores sessions in memory."""
     with listening(sunstone(conf(oned), log), log) as browser:
         yield browser
 
 
 @pytest.fixture
 def cached(oned: Oned, cache: Cache, log: Log) -> Iterator[Browser]:
-    """Sessions in memcached."""
+    """A client of a Sunstone that stores sessions in memcached."""
     with listening(sunstone(in_memcached(oned, cache), log), log) as browser:
         yield browser
 
 
-def test_login_page_before_login_and_main_page_after(web: Browser) -> None:
+def test_login_page_is_shown_before_login_and_main_page_after(web: Browser) -> None:
     for path in ("/", "/login"):
         assert 'id="login_form"' in web.ask("GET", path).body
     cookie = web.login()
@@ -78,7 +78,9 @@ def test_login_needs_a_raft_leader_but_an_existing_session_does_not(web: Browser
     assert web.token(cookie) == token
 
 
-def test_the_first_page_after_a_start_needs_a_leader(cached: Browser, cache: Cache, oned: Oned, log: Log) -> None:
+def test_first_page_after_sunstone_starts_needs_a_raft_leader(
+    cached: Browser, cache: Cache, oned: Oned, log: Log
+) -> None:
     cookie = cached.login()
     oned.leader = False
     with listening(sunstone(in_memcached(oned, cache), log), log) as other:
@@ -88,7 +90,7 @@ def test_the_first_page_after_a_start_needs_a_leader(cached: Browser, cache: Cac
         assert other.ask("GET", "/", cookie).status == 200
 
 
-def test_pool_requires_csrf_token_and_pool_filter(web: Browser) -> None:
+def test_pool_request_requires_csrf_token_and_pool_filter(web: Browser) -> None:
     cookie = web.login()
     token = web.token(cookie)
     for path in ("/host", "/host?pool_filter=-2", f"/host?pool_filter=-2&csrftoken={'0' * 64}", "/nothing"):
@@ -156,7 +158,7 @@ def test_memory_session_is_not_shared_between_servers(web: Browser, oned: Oned, 
         assert reply.cookie.partition(";")[0] != cookie
 
 
-def test_api_call_sets_session_expiry_and_page_clears_it(cached: Browser, cache: Cache) -> None:
+def test_api_call_sets_session_expiry_and_page_load_clears_it(cached: Browser, cache: Cache) -> None:
     cookie = cached.login()
     token, key = cached.token(cookie), f"{NAMESPACE}:{cookie.partition('=')[2]}"
     call = cached.ask("GET", f"/host?pool_filter=-2&csrftoken={token}", cookie)
@@ -176,7 +178,7 @@ def test_remembered_session_expires_after_30_days(cached: Browser, cache: Cache,
     assert MONTH - 10 < next(iter(cache.keys().values())) - time.time() < MONTH + 5
 
 
-def test_malformed_cookie_is_not_used_as_key(cached: Browser, cache: Cache) -> None:
+def test_malformed_cookie_is_not_used_as_memcached_key(cached: Browser, cache: Cache) -> None:
     strange = "x".center(300, "y") + "%0d%0aflush_all"
     reply = cached.ask("GET", "/", f"rack.session={strange}")
     assert (reply.status, reply.token) == (200, "")
@@ -210,7 +212,7 @@ def test_session_is_bound_to_forwarded_client_address(web: Browser, hops: str, s
     assert reply.status == (200 if same else 401)
 
 
-def test_first_hop_is_client_if_all_hops_are_private(web: Browser) -> None:
+def test_first_forwarded_address_is_the_client_if_all_are_private(web: Browser) -> None:
     headers = {"X-Forwarded-For": "10.213.91.1, 10.213.91.31"}
     cookie = web.login(**headers)
     assert web.token(cookie, **{"X-Forwarded-For": "10.213.91.1"})

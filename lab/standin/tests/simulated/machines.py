@@ -25,7 +25,7 @@ from lab.standin.tests.simulated.network import BROADCAST, CALL_TIMEOUT, ELECTIO
 
 # How often an agent polls its peers and reads its log, and systemd's delay before it restarts oned.
 ASKS, READS, RESTART = 0.04, 0.12, 0.3
-# As in the role: within this time, the peers cannot have elected another leader.
+# The leader's lease, as the role computes it: within this time, the peers cannot have elected another leader.
 OUTLIVED = ELECTION - BROADCAST - CALL_TIMEOUT
 SILENCE = Limits(outlived=OUTLIVED).silence
 
@@ -33,7 +33,7 @@ Judge = Callable[[LogFacts, list[Peer], float], Decision]
 
 
 def facts(disk: MemoryDisk) -> LogFacts:
-    """Return the facts that an agent reads from a log."""
+    """Summarize a Raft log as the health agent does."""
     newest, _ = disk.last()
     terms: list[tuple[int, int]] = []
     for index in range(newest + 1):
@@ -59,7 +59,7 @@ class Machines(Network):
         self._off: set[int] = set()
         self._guards: dict[int, float] = {}
         self._asleep: dict[int, float] = {}
-        # The paused oneds whose whole host is frozen.
+        # The paused servers whose whole host is frozen, including the agent.
         self._frozen: set[int] = set()
         self._logs: dict[int, LogFacts] = {}
         self._rafts: dict[int, RaftStatus] = {}
@@ -218,7 +218,7 @@ class Machines(Network):
     def unapplied(self, me: int) -> list[int]:
         """Return the indexes below the highest applied one that the log's `applied` column shows as not applied.
 
-        A record that replaces another is a new row there.
+        A record that replaces another gets a new row, which is not marked as applied.
         """
         disk = self.disks[me]
         return [index for index in range(1, disk.applied) if self._applied.get((me, index)) != disk.term_at(index)]

@@ -112,7 +112,7 @@ class Network:
         # The timeouts differ, as in a real zone. With five servers, two are equal, so that elections sometimes collide.
         self._times = timers or [Timers(ELECTION + 0.12 * (me % 4), BROADCAST, 0.0) for me in self.members]
         self._call_timeout = call_timeout
-        # The one-way latency. Without faults it is the recorded one: a vote takes 5 ms.
+        # The one-way latency. Without random faults it matches the real zone, where a vote takes 5 ms.
         self._usual = (0.001, 0.004) if timers else (0.002, 0.02)
         self.groups: dict[int, int] = {}
         # Servers whose oned is down. They refuse requests immediately, whereas a partitioned or frozen one times out.

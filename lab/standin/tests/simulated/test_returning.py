@@ -27,7 +27,7 @@ from lab.standin.tests.simulated.network import Result, assert_faults_bite, outc
 # These runs take five times as long as those of Raft alone.
 RUNS = int(os.environ.get("STANDIN_RUNS", "2000")) // 5
 FEW = 200
-# At most one in RARE runs may end with a diverged server. Without either measure, more do.
+# At most one in RARE runs may end with a diverged server. More do without the start guard or without self-fencing.
 RARE = 50
 
 
@@ -48,7 +48,7 @@ def hasty(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
     return decide(own, peers, waited)
 
 
-def test_returning_servers_rarely_diverge() -> None:
+def test_rejoining_servers_rarely_diverge() -> None:
     results = run_many(partial(simulate, options={}), RUNS)
     broken = [result for result in results if result.violation]
     assert {result.violation for result in broken} <= {"state-machine safety"}, (
