@@ -54,15 +54,15 @@ def make(lab: Lab, servers: Sequence[Host]) -> None:
             "see `journalctl --unit glusterd` there",
         )
     join(lab, first, servers[1:])
-    if VOLUME not in asked(lab, first, "volume", "list").split():
+    if VOLUME not in run_gluster(lab, first, "volume", "list").split():
         bricks = [f"{server.address}:{BRICK}" for server in servers]
         copies = ["replica", str(len(bricks))] if len(bricks) > 1 else []
-        asked(lab, first, "volume", "create", VOLUME, *copies, *bricks)
-    info = asked(lab, first, "volume", "info", VOLUME, "--xml")
+        run_gluster(lab, first, "volume", "create", VOLUME, *copies, *bricks)
+    info = run_gluster(lab, first, "volume", "info", VOLUME, "--xml")
     if wanted := missing(info, OPTIONS):
-        asked(lab, first, "volume", "set", VOLUME, *(word for pair in wanted.items() for word in pair))
+        run_gluster(lab, first, "volume", "set", VOLUME, *(word for pair in wanted.items() for word in pair))
     if not started(info):
-        asked(lab, first, "volume", "start", VOLUME)
+        run_gluster(lab, first, "volume", "start", VOLUME)
     wait_for(
         lambda: served(lab, servers),
         SECONDS,
@@ -74,7 +74,7 @@ def make(lab: Lab, servers: Sequence[Host]) -> None:
 def served(lab: Lab, servers: Sequence[Host]) -> bool:
     """Return whether all bricks of the volume are online."""
     try:
-        return not offline(asked(lab, servers[0], "volume", "status", VOLUME, "--xml"), servers)
+        return not offline(run_gluster(lab, servers[0], "volume", "status", VOLUME, "--xml"), servers)
     except LabError:  # glusterd is not up yet, or the volume does not exist
         return False
 
@@ -83,19 +83,19 @@ def gluster(lab: Lab, host: Host, *words: str) -> list[str]:
     return access.ssh(lab, host, "sudo", "gluster", "--mode=script", *words)
 
 
-def asked(lab: Lab, host: Host, *words: str) -> str:
+def run_gluster(lab: Lab, host: Host, *words: str) -> str:
     return run(gluster(lab, host, *words))
 
 
 def join(lab: Lab, first: Host, others: Sequence[Host]) -> None:
     """Join all servers into one pool, and wait until all are connected, as creating a volume requires."""
-    pool = asked(lab, first, "peer", "status", "--xml")
+    pool = run_gluster(lab, first, "peer", "status", "--xml")
     for other in others:
         if str(other.address) not in peers(pool):
-            asked(lab, first, "peer", "probe", str(other.address))
+            run_gluster(lab, first, "peer", "probe", str(other.address))
     for server in (first, *others):
         wait_for(
-            lambda server=server: len(peers(asked(lab, server, "peer", "status", "--xml"))) == len(others),  # type: ignore[misc]
+            lambda server=server: len(peers(run_gluster(lab, server, "peer", "status", "--xml"))) == len(others),  # type: ignore[misc]
             SECONDS,
             f"{server.name} to connect to all other GlusterFS servers",
             "see `gluster peer status` there",
@@ -104,11 +104,11 @@ def join(lab: Lab, first: Host, others: Sequence[Host]) -> None:
 
 def peers(status: str) -> set[str]:
     """Parse the addresses of the connected cluster members from `gluster peer status --xml`."""
-    befriended = "3"
+    in_cluster = "3"
     return {
         peer.findtext("hostname", "")
         for peer in ElementTree.fromstring(status).iter("peer")
-        if peer.findtext("connected") == "1" and peer.findtext("state") == befriended
+        if peer.findtext("connected") == "1" and peer.findtext("state") == in_cluster
     }
 
 

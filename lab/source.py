@@ -35,7 +35,7 @@ class Choice:
     origin: str  # where the lab server gets the packages
     one_source: str  # the value of one_source for the hosts
 
-    def sentence(self) -> str:
+    def describe(self) -> str:
         return {
             "upstream": f"OpenNebula from its own repository, {self.origin}",
             "url": f"OpenNebula from the repository {self.origin}",
@@ -44,7 +44,7 @@ class Choice:
         }[self.kind]
 
 
-def wanted_choice(wanted: str, upstream: str) -> Choice:
+def parse_choice(wanted: str, upstream: str) -> Choice:
     """Parse a value of ONE_SOURCE."""
     if wanted == "upstream":
         return Choice("upstream", upstream, "upstream")
@@ -65,15 +65,15 @@ def wanted_choice(wanted: str, upstream: str) -> Choice:
 def choose(wanted: str, stored: Choice | None, upstream: str, reachable: Callable[[], bool]) -> Choice:
     """Select the package source: the stored one, else `wanted`, else upstream if reachable, else the test double."""
     if stored is not None:
-        if wanted and (asked := wanted_choice(wanted, upstream)) != stored:
+        if wanted and (asked := parse_choice(wanted, upstream)) != stored:
             raise LabError(
-                f"This lab uses {stored.sentence()}, but ONE_SOURCE now selects {asked.sentence()}: "
+                f"This lab uses {stored.describe()}, but ONE_SOURCE now selects {asked.describe()}: "
                 "unset ONE_SOURCE, or destroy the lab first."
             )
         return stored
     if wanted:
-        return wanted_choice(wanted, upstream)
-    return wanted_choice("upstream" if reachable() else "standin", upstream)
+        return parse_choice(wanted, upstream)
+    return parse_choice("upstream" if reachable() else "standin", upstream)
 
 
 def upstream_addresses() -> tuple[str, str]:
@@ -82,17 +82,17 @@ def upstream_addresses() -> tuple[str, str]:
     return str(defaults["repository_upstream_url"]), str(defaults["repository_upstream_key"])
 
 
-def answers(url: str, seconds: float = PROBE_SECONDS) -> bool:
+def is_reachable(url: str, seconds: float = PROBE_SECONDS) -> bool:
     """Return whether `url` can be fetched within `seconds`, including name resolution."""
     found: list[bool] = []
 
-    def ask() -> None:
+    def probe() -> None:
         with contextlib.suppress(urllib.error.URLError, OSError, ValueError):
             request = urllib.request.Request(url, method="HEAD")  # noqa: S310 - the scheme is checked where it is chosen
-            with urllib.request.urlopen(request, timeout=seconds) as answer:  # noqa: S310
-                found.append(answer.status == 200)
+            with urllib.request.urlopen(request, timeout=seconds) as response:  # noqa: S310
+                found.append(response.status == 200)
 
-    thread = threading.Thread(target=ask, daemon=True)  # DNS lookups have no timeout, so the thread is abandoned
+    thread = threading.Thread(target=probe, daemon=True)  # DNS lookups have no timeout, so the thread is abandoned
     thread.start()
     thread.join(seconds)
     return bool(found and found[0])
@@ -105,10 +105,10 @@ def stored(lab: Lab) -> Choice | None:
     return Choice(**json.loads(path.read_text()))
 
 
-def settle(lab: Lab, wanted: str) -> Choice:
+def choose_and_save(lab: Lab, wanted: str) -> Choice:
     """Choose the source and save the choice. The lab's directory must exist."""
     upstream, key = upstream_addresses()
-    choice = choose(wanted, stored(lab), upstream, lambda: answers(key))
+    choice = choose(wanted, stored(lab), upstream, lambda: is_reachable(key))
     write(lab.folder / "source", asdict(choice))
     return choice
 

@@ -16,7 +16,7 @@ from lab import ceph, share, source
 from lab.hosts import checks, machines, snapshots, state
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import CEPH, SHARE, Host, Lab, LabError
-from lab.hosts.run import busyness
+from lab.hosts.run import load_factor
 
 NAME_WIDTH = 44  # matches plugins/callback/phases.py, whose output follows
 MINUTES = 5  # duration of a first run on 2 idle cores, as stated in the README
@@ -111,7 +111,7 @@ def kinds(lab: Lab) -> dict[str, list[Host]]:
     return found
 
 
-def first_screen(lab: Lab, choice: source.Choice) -> str:
+def render_banner(lab: Lab, choice: source.Choice) -> str:
     rows = [(kind, ", ".join(f"{host.name} {host.address}" for host in hosts)) for kind, hosts in kinds(lab).items()]
     if lab.floating is not None:
         rows.append(("virtual IP", str(lab.floating)))
@@ -119,7 +119,7 @@ def first_screen(lab: Lab, choice: source.Choice) -> str:
     return (
         f"The lab {lab.name} in {lab.subnet}\n"
         + "".join(f"  {kind.ljust(width)}  {text}\n" for kind, text in rows)
-        + f"Package source: {choice.sentence()}\n"
+        + f"Package source: {choice.describe()}\n"
         f"A first run takes about {MINUTES} minutes on 2 cores, longer on a slow connection{_delay()}.\n"
         "Later runs skip what is already done.\n"
     )
@@ -127,13 +127,13 @@ def first_screen(lab: Lab, choice: source.Choice) -> str:
 
 def _delay() -> str:
     """Estimate the run time under the current load. Half of a run is waiting, which load does not slow down."""
-    factor = (1 + busyness()) / 2
+    factor = (1 + load_factor()) / 2
     return f", and about {MINUTES * factor:.0f} at the current load" if factor > 1.2 else ""
 
 
-def last_screen(lab: Lab, choice: source.Choice, seconds: float) -> str:
+def render_summary(lab: Lab, choice: source.Choice, seconds: float) -> str:
     return (
-        f"\nPackage source: {choice.sentence()}\n"
+        f"\nPackage source: {choice.describe()}\n"
         f"This took {int(seconds // 60)} min {int(seconds % 60)} s. The login is shown above. Next commands:\n"
         "  make lab-status\n"
         "      show the status of the hosts\n"
@@ -157,29 +157,29 @@ def main(arguments: list[str]) -> None:
     lab = read_lab(inventory)
     state.belongs_here(lab.name)
     checks.check_machine(lab)
-    machines.lay(lab, inventory)
-    choice = source.settle(lab, lab.source)
+    machines.prepare_lab(lab, inventory)
+    choice = source.choose_and_save(lab, lab.source)
     # Existing hosts mount the shared storage at boot. New ones mount it late in the deployment.
-    stood = any(state.record(host) for host in lab.hosts)
-    print(first_screen(lab, choice), flush=True)
+    hosts_exist = any(state.record(host) for host in lab.hosts)
+    print(render_banner(lab, choice), flush=True)
     perform(
         [
             Phase("Packages", lambda: packages(lab, choice)),
             Phase("Secrets", lambda: secrets(inventory)),
-            *([Phase("Storage", lambda: share.provide(lab, inventory), awaited=stood)] if lab.of(SHARE) else []),
+            *([Phase("Storage", lambda: share.provide(lab, inventory), awaited=hosts_exist)] if lab.of(SHARE) else []),
             *([Phase("Ceph", lambda: ceph.provide(lab, inventory))] if lab.of(CEPH) else []),
-            Phase("Hosts", lambda: hosts(lab, inventory), waits=stood),
+            Phase("Hosts", lambda: hosts(lab, inventory), waits=hosts_exist),
             Phase("Cloud", lambda: cloud(inventory), waits=True),
         ]
     )
-    print(last_screen(lab, choice, time.monotonic() - begun), end="", flush=True)
+    print(render_summary(lab, choice, time.monotonic() - begun), end="", flush=True)
 
 
 if __name__ == "__main__":
     try:
         main(sys.argv[1:])
-    except LabError as wrong:
-        print(wrong, file=sys.stderr)
+    except LabError as error:
+        print(error, file=sys.stderr)
         sys.exit(1)
     except KeyboardInterrupt:
         sys.exit("Interrupted: run make lab to continue, or make lab-destroy to remove the lab.")

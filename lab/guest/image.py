@@ -55,7 +55,7 @@ def build(scratch: Path, folder: Path) -> None:
     (modules,) = kernel.glob("lib/modules/*")
     files = {name: (HERE / name).read_bytes() for name in PROGRAMS}
     files["bin/busybox"] = next(unpack(BUSYBOX, scratch).glob("**/bin/busybox")).read_bytes()
-    order = loaded(modules)
+    order = order_modules(modules)
     files["modules/order"] = "".join(f"{path.stem}\n" for path in order).encode()
     files |= {f"modules/{path.name}": path.read_bytes() for path in order}
     (folder / "initrd").write_bytes(gzip.compress(archive(files), 6))
@@ -63,7 +63,7 @@ def build(scratch: Path, folder: Path) -> None:
         disk.truncate(DISK_MIB << 20)
 
 
-def loaded(modules: Path) -> list[Path]:
+def order_modules(modules: Path) -> list[Path]:
     """Return the files of the wanted kernel modules, each after its dependencies."""
     found = {path.stem.replace("-", "_"): path for path in modules.glob("kernel/**/*.ko")}
     order: list[str] = []

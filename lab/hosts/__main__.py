@@ -50,12 +50,12 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         one = verbs.add_parser(verb, parents=[common], help=text)
         one.add_argument("host", metavar="HOST")
     end = arguments.index("--") if "--" in arguments else len(arguments)
-    chosen = parser.parse_args(arguments[:end])
-    chosen.command = arguments[end + 1 :]
-    return chosen
+    options = parser.parse_args(arguments[:end])
+    options.command = arguments[end + 1 :]
+    return options
 
 
-def made(lab: Lab, name: str) -> Host:
+def get_created_host(lab: Lab, name: str) -> Host:
     """Return a host, which must exist: traffic to an address outside the lab would leave the lab server."""
     host = lab.host(name)
     if state.record(host) is None:
@@ -63,26 +63,26 @@ def made(lab: Lab, name: str) -> Host:
     return host
 
 
-def fault(lab: Lab, verb: str, host: Host) -> None:
-    ways = groups()
+def run_host_command(lab: Lab, verb: str, host: Host) -> None:
+    runner = groups()
     if verb == "kill":
         machines.power_cut(host)
     elif verb == "start":
         machines.power_on(lab, host)
-    elif not ways.running(host):
+    elif not runner.running(host):
         raise LabError(f"{host.name} is not running: start it first.")
     elif verb == "stop":
-        ways.halt(host)
-        ways.clear(host)
+        runner.halt(host)
+        runner.clear(host)
     elif verb in ("freeze", "thaw"):
-        ways.freeze(host, thaw=verb == "thaw")
+        runner.freeze(host, thaw=verb == "thaw")
     else:
         network.switch(host, "down" if verb == "cut" else "up")
 
 
 def status(lab: Lab) -> None:
-    ways = groups()
-    rows = [("HOST", "ADDRESS", "STATE", "LINK"), *(machines.describe(host, ways) for host in lab.hosts)]
+    runner = groups()
+    rows = [("HOST", "ADDRESS", "STATE", "LINK"), *(machines.describe(host, runner) for host in lab.hosts)]
     widths = [max(len(row[column]) for row in rows) for column in range(4)]
     for row in rows:
         print("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip())
@@ -98,46 +98,46 @@ def bring_up(lab: Lab, inventory: Path) -> None:
 
 
 def main(arguments: list[str]) -> None:
-    chosen = parse(arguments)
+    options = parse(arguments)
     checks.check_root()
-    lab = read_lab(chosen.inventory)
-    if not (chosen.verb == "destroy" and chosen.abandoned and not machines.any_runs(lab.name)):
+    lab = read_lab(options.inventory)
+    if not (options.verb == "destroy" and options.abandoned and not machines.is_any_running(lab.name)):
         state.belongs_here(lab.name)
-    if chosen.verb == "create":
+    if options.verb == "create":
         checks.check_machine(lab)
-        if chosen.from_snapshot:
-            snapshots.restore(lab, chosen.inventory, chosen.from_snapshot)
-        machines.lay(lab, chosen.inventory)
-        choice = source.settle(lab, lab.source)
-        if not chosen.from_snapshot:  # a snapshot includes its hosts' package repository and signing key
+        if options.from_snapshot:
+            snapshots.restore(lab, options.inventory, options.from_snapshot)
+        machines.prepare_lab(lab, options.inventory)
+        choice = source.choose_and_save(lab, lab.source)
+        if not options.from_snapshot:  # a snapshot includes its hosts' package repository and signing key
             source.publish(lab, choice)
-        bring_up(lab, chosen.inventory)
-    elif chosen.verb == "destroy":
+        bring_up(lab, options.inventory)
+    elif options.verb == "destroy":
         machines.destroy(lab.name)
-    elif chosen.verb == "snapshot":
-        snapshots.take(lab, chosen.inventory, chosen.name)
-        if not chosen.stay_down:
-            bring_up(lab, chosen.inventory)
-    elif chosen.verb == "forget":
-        snapshots.forget(lab, chosen.name)
-    elif chosen.verb == "snapshots":
-        for name in snapshots.fitting(lab, chosen.inventory):
-            if not chosen.current or snapshots.is_current(lab, name):
+    elif options.verb == "snapshot":
+        snapshots.take(lab, options.inventory, options.name)
+        if not options.stay_down:
+            bring_up(lab, options.inventory)
+    elif options.verb == "forget":
+        snapshots.forget(lab, options.name)
+    elif options.verb == "snapshots":
+        for name in snapshots.list_matching(lab, options.inventory):
+            if not options.current or snapshots.is_current(lab, name):
                 print(name)
-    elif chosen.verb == "status":
+    elif options.verb == "status":
         status(lab)
-    elif chosen.verb == "shell":
-        command = access.ssh(lab, made(lab, chosen.host), *chosen.command)
+    elif options.verb == "shell":
+        command = access.ssh(lab, get_created_host(lab, options.host), *options.command)
         os.execvp(command[0], command)
     else:
-        fault(lab, chosen.verb, made(lab, chosen.host))
+        run_host_command(lab, options.verb, get_created_host(lab, options.host))
 
 
 if __name__ == "__main__":
     try:
         main(sys.argv[1:])
-    except LabError as wrong:
-        print(wrong, file=sys.stderr)
+    except LabError as error:
+        print(error, file=sys.stderr)
         sys.exit(1)
     except KeyboardInterrupt:
         sys.exit("Interrupted: repeat the command to continue, or run destroy to remove the lab.")

@@ -22,7 +22,7 @@ def make_key(lab: Lab, kept: Path | None = None) -> None:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"{USER}@{lab.name}", "-f", lab.key])
 
 
-def admit(lab: Lab, host: Host) -> None:
+def install_keys(lab: Lab, host: Host) -> None:
     """Authorize the lab's SSH key on a host, and generate its host key."""
     folder = host.root / "home" / USER / ".ssh"
     owner = folder.stat()
@@ -35,19 +35,21 @@ def admit(lab: Lab, host: Host) -> None:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"root@{host.name}", "-f", key])
 
 
-def known_line(host: Host, public: str) -> str:
+def format_known_hosts_line(host: Host, public: str) -> str:
     kind, key = public.split()[:2]
     return f"{host.address},{host.name} {kind} {key}\n"
 
 
 def write_known_hosts(lab: Lab, hosts: Iterable[Host]) -> None:
-    text = "".join(known_line(host, (host.folder / "ssh_host_ed25519_key.pub").read_text()) for host in hosts)
+    text = "".join(
+        format_known_hosts_line(host, (host.folder / "ssh_host_ed25519_key.pub").read_text()) for host in hosts
+    )
     part = lab.known_hosts.with_suffix(".part")
     part.write_text(text)
     part.rename(lab.known_hosts)
 
 
-def keep_public(host: Host) -> None:
+def save_host_key(host: Host) -> None:
     shutil.copyfile(host.root / "etc/ssh/ssh_host_ed25519_key.pub", host.folder / "ssh_host_ed25519_key.pub")
 
 
@@ -87,13 +89,13 @@ def put(lab: Lab, host: Host, path: str, content: bytes) -> None:
         (host.root / path).write_bytes(content)
 
 
-def answers(lab: Lab, host: Host) -> bool:
+def accepts_ssh(lab: Lab, host: Host) -> bool:
     return succeeds(ssh(lab, host, "true"))
 
 
 def wait_until_answering(lab: Lab, host: Host, seconds: float = 60) -> None:
     wait_for(
-        lambda: answers(lab, host),
+        lambda: accepts_ssh(lab, host),
         seconds * host.slowness,
         f"{host.name} to accept SSH connections at {host.address}",
         f"read {host.folder}/console.log",

@@ -18,8 +18,8 @@ ETHERNET = struct.Struct("!6s6sH")
 ARP = struct.Struct("!HHBBH6s4s6s4s")
 ETH_P_ARP, ETH_P_IP = 0x0806, 0x0800
 REQUEST, REPLY = 1, 2
-EVERYBODY, NOBODY = b"\xff" * 6, b"\0" * 6
-ASK_EVERY = 0.2
+BROADCAST_MAC, UNKNOWN_MAC = b"\xff" * 6, b"\0" * 6
+INTERVAL_S = 0.2
 
 
 def holders(lab: Lab, address: ipaddress.IPv4Address, seconds: float) -> dict[str, str]:
@@ -28,15 +28,15 @@ def holders(lab: Lab, address: ipaddress.IPv4Address, seconds: float) -> dict[st
     end = time.monotonic() + seconds
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ARP)) as wire:
         wire.bind((lab.bridge, ETH_P_ARP))
-        wire.settimeout(ASK_EVERY)
-        question = request(wire.getsockname()[4], lab.gateway, address)
-        ask_at = 0.0
+        wire.settimeout(INTERVAL_S)
+        packet = build_request(wire.getsockname()[4], lab.gateway, address)
+        send_at = 0.0
         while (now := time.monotonic()) < end:
-            if now >= ask_at:
-                wire.send(question)
-                ask_at = now + ASK_EVERY
+            if now >= send_at:
+                wire.send(packet)
+                send_at = now + INTERVAL_S
             try:
-                holder = answer(wire.recv(2048), address)
+                holder = parse_reply(wire.recv(2048), address)
             except TimeoutError:
                 continue
             if holder is not None:
@@ -44,19 +44,19 @@ def holders(lab: Lab, address: ipaddress.IPv4Address, seconds: float) -> dict[st
     ports = {
         entry["mac"]: entry["ifname"] for entry in json.loads(run(["bridge", "-j", "fdb", "show", "br", lab.bridge]))
     }
-    return {holder: name_at(lab.hosts, ports.get(holder, "no port")) for holder in sorted(found)}
+    return {holder: find_host_name(lab.hosts, ports.get(holder, "no port")) for holder in sorted(found)}
 
 
-def name_at(hosts: tuple[Host, ...], port: str) -> str:
+def find_host_name(hosts: tuple[Host, ...], port: str) -> str:
     return next((host.name for host in hosts if host.link == port), f"unknown host on {port}")
 
 
-def request(asker: bytes, sender: ipaddress.IPv4Address, wanted: ipaddress.IPv4Address) -> bytes:
-    body = ARP.pack(1, ETH_P_IP, 6, 4, REQUEST, asker, sender.packed, NOBODY, wanted.packed)
-    return ETHERNET.pack(EVERYBODY, asker, ETH_P_ARP) + body
+def build_request(sender_mac: bytes, sender: ipaddress.IPv4Address, wanted: ipaddress.IPv4Address) -> bytes:
+    body = ARP.pack(1, ETH_P_IP, 6, 4, REQUEST, sender_mac, sender.packed, UNKNOWN_MAC, wanted.packed)
+    return ETHERNET.pack(BROADCAST_MAC, sender_mac, ETH_P_ARP) + body
 
 
-def answer(frame: bytes, wanted: ipaddress.IPv4Address) -> str | None:
+def parse_reply(frame: bytes, wanted: ipaddress.IPv4Address) -> str | None:
     """Return the sender's MAC address if the frame is an ARP reply for `wanted`."""
     if len(frame) < ETHERNET.size + ARP.size or ETHERNET.unpack_from(frame)[2] != ETH_P_ARP:
         return None

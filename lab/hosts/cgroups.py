@@ -23,7 +23,7 @@ CPU_SHARES = 8192
 DEVICES = {"/dev/fuse": "fuse", "/dev/net/tun": "tun"}  # device -> kernel module
 
 
-def mounted(mountinfo: str) -> dict[str, Path]:
+def parse_hierarchies(mountinfo: str) -> dict[str, Path]:
     """Parse the cgroup hierarchies from /proc/self/mountinfo, by name. cgroup v2 has the empty name."""
     found: dict[str, Path] = {}
     for line in mountinfo.splitlines():
@@ -55,10 +55,10 @@ def remove(folder: Path) -> None:
         return
     for path, _, _ in os.walk(folder, topdown=False):
         group = Path(path)
-        wait_for(lambda group=group: _gone(group), 30, f"the last process of the control group {group} to exit")  # type: ignore[misc]
+        wait_for(lambda group=group: _try_remove(group), 30, f"the last process of the control group {group} to exit")  # type: ignore[misc]
 
 
-def _made(group: Path) -> bool:
+def _try_create(group: Path) -> bool:
     """Create a cgroup. Return False if another host's clear() removed an empty parent meanwhile."""
     try:
         group.mkdir(parents=True, exist_ok=True)
@@ -67,7 +67,7 @@ def _made(group: Path) -> bool:
     return True
 
 
-def _gone(group: Path) -> bool:
+def _try_remove(group: Path) -> bool:
     try:
         group.rmdir()
     except FileNotFoundError:
@@ -182,11 +182,11 @@ class Groups(ABC):
         return any(_state(task / "stat") == "R" for pid in self.pids(host) for task in _threads(pid))
 
 
-class OwnGroups(Groups):
+class DirectCgroups(Groups):
     """For lab servers without systemd: create the cgroups directly, in every mounted hierarchy."""
 
     def __init__(self) -> None:
-        self.hierarchies = mounted(Path("/proc/self/mountinfo").read_text())
+        self.hierarchies = parse_hierarchies(Path("/proc/self/mountinfo").read_text())
         if not self.hierarchies:
             raise LabError(
                 "The lab server has no control groups mounted under /sys/fs/cgroup: the lab's hosts need them."
@@ -203,7 +203,7 @@ class OwnGroups(Groups):
     def launch(self, host: Host, command: list[str]) -> None:
         groups = self._all(host)
         for group in groups:
-            wait_for(lambda group=group: _made(group), 5, f"the control group {group} to be created", every=0)  # type: ignore[misc]
+            wait_for(lambda group=group: _try_create(group), 5, f"the control group {group} to be created", every=0)  # type: ignore[misc]
         if "cpu" in self.hierarchies:
             (self.hierarchies["cpu"] / "nebula-lab" / "cpu.shares").write_text(f"{CPU_SHARES}\n")
         # The shell joins every cgroup before it runs nspawn, so no process of the host is ever outside them.
@@ -229,10 +229,10 @@ class OwnGroups(Groups):
             remove(folder)
             for parent in (folder.parent, folder.parent.parent):
                 if parent.exists():
-                    _gone(parent)  # fails while another host or lab has cgroups there
+                    _try_remove(parent)  # fails while another host or lab has cgroups there
 
 
-class Units(Groups):
+class SystemdUnits(Groups):
     """For lab servers with systemd: one transient unit per host, with its cgroup delegated to the host's systemd."""
 
     def _unit(self, host: Host) -> str:
@@ -242,7 +242,7 @@ class Units(Groups):
         group = run(["systemctl", "show", "--property=ControlGroup", "--value", self._unit(host)]).strip()
         if not group:
             return []
-        hierarchies = mounted(Path("/proc/self/mountinfo").read_text())
+        hierarchies = parse_hierarchies(Path("/proc/self/mountinfo").read_text())
         order = sorted(hierarchies, key=lambda name: (name != "freezer", name != ""))
         return [found for name in order if (found := hierarchies[name] / group.lstrip("/")).exists()]
 
@@ -270,7 +270,7 @@ class Units(Groups):
 
 
 def groups() -> Groups:
-    return Units() if Path("/run/systemd/system").exists() else OwnGroups()
+    return SystemdUnits() if Path("/run/systemd/system").exists() else DirectCgroups()
 
 
 def _threads(pid: int) -> list[Path]:

@@ -28,21 +28,21 @@ OWN_KERNEL_GIB = 4.0
 
 
 @dataclass(frozen=True)
-class Need:
+class Requirements:
     """A host's peak memory and disk usage, measured with the real OpenNebula, plus a margin."""
 
     mib: int
     gib: float
 
 
-NEEDS = {
-    "frontends": Need(600, 1.2),
-    "sunstones": Need(150, 0.7),
-    "nodes": Need(200, 0.7),
-    SHARE: Need(80, 0.3),
-    CEPH: Need(600, 1.0),
+REQUIREMENTS = {
+    "frontends": Requirements(600, 1.2),
+    "sunstones": Requirements(150, 0.7),
+    "nodes": Requirements(200, 0.7),
+    SHARE: Requirements(80, 0.3),
+    CEPH: Requirements(600, 1.0),
 }
-OTHER = Need(50, 0.3)
+OTHER = Requirements(50, 0.3)
 
 
 def check_root() -> None:
@@ -50,11 +50,13 @@ def check_root() -> None:
         raise LabError("The lab creates containers, network links and mounts: run it as root.")
 
 
-def need(host: Host) -> Need:
+def get_requirements(host: Host) -> Requirements:
     """Return the requirements of the host's most demanding group."""
     if host.own_kernel:
-        return Need(qemu.memory_mib(host), OWN_KERNEL_GIB)
-    return max((NEEDS[group] for group in host.groups & NEEDS.keys()), key=lambda need: need.mib, default=OTHER)
+        return Requirements(qemu.memory_mib(host), OWN_KERNEL_GIB)
+    return max(
+        (REQUIREMENTS[group] for group in host.groups & REQUIREMENTS.keys()), key=lambda need: need.mib, default=OTHER
+    )
 
 
 def memory_available(meminfo: str) -> int:
@@ -94,7 +96,7 @@ def check_machine(lab: Lab) -> None:
             )
     missing = [host for host in lab.hosts if state.record(host) is None]
     if missing:
-        needs = [need(host) for host in missing]
+        needs = [get_requirements(host) for host in missing]
         suites = {SUITES[host.debian] for host in missing}
         bases = sum(BASE_GIB for suite in suites if not list(CACHE.glob(f"base-{suite}-*/root")))
         needed = sum(one.gib for one in needs) + bases
@@ -108,13 +110,13 @@ def check_machine(lab: Lab) -> None:
         needed_mib = sum(one.mib for one in needs)
         if free_mib < needed_mib:
             raise LabError(f"The lab needs {needed_mib} MiB of memory and {free_mib} MiB are free: free some memory.")
-    standing = state.made(lab.name)
-    if standing is not None and standing.subnet != lab.subnet:
+    current = state.load_lab(lab.name)
+    if current is not None and current.subnet != lab.subnet:
         raise LabError(
-            f"The lab {lab.name} uses {standing.subnet}, but the inventory sets {lab.subnet}: destroy it first."
+            f"The lab {lab.name} uses {current.subnet}, but the inventory sets {lab.subnet}: destroy it first."
         )
     network.check_kernel(lab)
-    network.check_subnet(lab, state.others(lab.name))
+    network.check_subnet(lab, state.list_other_subnets(lab.name))
 
 
 def _loadable(module: str) -> bool:

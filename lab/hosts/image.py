@@ -69,7 +69,9 @@ GENERATORS = (
     "veritysetup",
 )
 # The apt options that hosts inherit: how to reach repositories and how to validate them.
-CARRIED = re.compile(r"Acquire::((http|https)::.*|ForceIPv[46]|Retries|Check-Valid-Until|Check-Date|Languages.*)$")
+INHERITED_OPTIONS = re.compile(
+    r"Acquire::((http|https)::.*|ForceIPv[46]|Retries|Check-Valid-Until|Check-Date|Languages.*)$"
+)
 
 
 @dataclass(frozen=True)
@@ -108,7 +110,7 @@ def parse_options(text: str) -> tuple[str, ...]:
     kept = []
     for line in text.splitlines():
         name, _, value = line.partition(" ")
-        if CARRIED.fullmatch(name) and value not in ('"";', ""):
+        if INHERITED_OPTIONS.fullmatch(name) and value not in ('"";', ""):
             kept.append(line)
     return tuple(kept)
 
@@ -151,7 +153,7 @@ def base(apt: Apt) -> Path:
     with locked(CACHE / ".base.lock"):
         if not folder.exists():
             for old in CACHE.glob(f"base-{apt.suite}-*"):
-                if not state.stacks_on(old):
+                if not state.list_layer_users(old):
                     shutil.rmtree(old)
             build(apt, folder)
     return folder / "root"
@@ -171,7 +173,7 @@ def extend(
     with locked(CACHE / f".{kind}.lock"):
         if not folder.exists():
             for old in CACHE.glob(f"{kind}-*"):
-                if not state.stacks_on(old):
+                if not state.list_layer_users(old):
                     layers.unstack(old)  # left mounted by an interrupted build
                     shutil.rmtree(old)
             part = folder.with_suffix(".part")

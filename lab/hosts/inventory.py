@@ -34,8 +34,8 @@ def read_lab(inventory: Path, *additions: Path) -> Lab:
         loader.set_vault_secrets([("default", VaultSecret(password.read_bytes().strip()))])
     try:
         return _read(loader, inventory, additions)
-    except AnsibleError as wrong:
-        raise LabError(f"The inventory {inventory} cannot be read: {wrong}") from wrong
+    except AnsibleError as error:
+        raise LabError(f"The inventory {inventory} cannot be read: {error}") from error
 
 
 def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> Lab:

@@ -15,17 +15,17 @@ SETTINGS = {
 }
 
 
-def _before(setting: Path) -> Path:
+def _saved_path(setting: Path) -> Path:
     return STATE / f"{setting.name}.before"
 
 
-def ready() -> None:
+def raise_settings() -> None:
     """Raise the settings that are too low, and save their original values."""
     with locked(LOCKS / "kernel"):
         for setting, needed in SETTINGS.items():
             found = setting.read_text()
             if int(found) < needed:
-                _before(setting).write_text(found)
+                _saved_path(setting).write_text(found)
                 setting.write_text(f"{needed}\n")
 
 
@@ -33,6 +33,6 @@ def restore(labs_left: bool) -> None:
     """Restore the original settings, unless other labs remain."""
     with locked(LOCKS / "kernel"):
         for setting in SETTINGS:
-            if not labs_left and _before(setting).exists():
-                setting.write_text(_before(setting).read_text())
-                _before(setting).unlink()
+            if not labs_left and _saved_path(setting).exists():
+                setting.write_text(_saved_path(setting).read_text())
+                _saved_path(setting).unlink()

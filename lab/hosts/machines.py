@@ -15,15 +15,15 @@ from lab.hosts.plan import BRIDGE, NFS, NODE, STATE, STORAGE, SUITES, Host, Lab,
 from lab.hosts.run import locked, run
 
 
-def each(verb: Callable[[Host], object], hosts: Iterable[Host]) -> None:
-    """Run `verb` on all hosts in parallel, and raise the first failure once all have finished."""
+def each(action: Callable[[Host], object], hosts: Iterable[Host]) -> None:
+    """Run `action` on all hosts in parallel, and raise the first failure once all have finished."""
     chosen = list(hosts)
     with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:
-        for future in [pool.submit(verb, host) for host in chosen]:
+        for future in [pool.submit(action, host) for host in chosen]:
             future.result()
 
 
-def hosts_text(host: Host, mirrors: dict[str, str]) -> str:
+def render_hosts_file(host: Host, mirrors: dict[str, str]) -> str:
     names = f"{host.name}.{installer.DOMAIN} {host.name}" if host.own_kernel else host.name
     lines = ["127.0.0.1 localhost", f"127.0.1.1 {names}", "::1 localhost ip6-localhost ip6-loopback"]
     if mirrors:
@@ -33,7 +33,7 @@ def hosts_text(host: Host, mirrors: dict[str, str]) -> str:
     )
 
 
-def network_files(lab: Lab, host: Host) -> dict[str, str]:
+def render_networkd_files(lab: Lab, host: Host) -> dict[str, str]:
     """Render the systemd-networkd files. As at a real site, a node has its address on a bridge that its VMs join."""
     quiet = "LinkLocalAddressing=no\nIPv6AcceptRA=no\nLLMNR=no\nMulticastDNS=no\n"
     address = (
@@ -41,17 +41,17 @@ def network_files(lab: Lab, host: Host) -> dict[str, str]:
         # Keep the address when the carrier is lost, as ifupdown does on a server.
         f"ConfigureWithoutCarrier=yes\nIgnoreCarrierLoss=yes\n{quiet}"
     )
-    card = "[Match]\nName=host0\n\n"
+    nic = "[Match]\nName=host0\n\n"
     if NODE not in host.groups or host.plain:
-        return {"10-host0.network": card + address}
+        return {"10-host0.network": nic + address}
     return {
-        "10-host0.network": f"{card}[Network]\nBridge={BRIDGE}\n{quiet}",
+        "10-host0.network": f"{nic}[Network]\nBridge={BRIDGE}\n{quiet}",
         "20-bridge.netdev": f"[NetDev]\nName={BRIDGE}\nKind=bridge\n",
         "20-bridge.network": f"[Match]\nName={BRIDGE}\n\n{address}",
     }
 
 
-def resolver_text(lab: Lab) -> str:
+def render_resolv_conf(lab: Lab) -> str:
     """Return resolv.conf: empty to avoid DNS timeouts, or the lab server's if OpenNebula is fetched remotely."""
     if not state.needs_resolver(lab):
         return ""
@@ -64,28 +64,28 @@ def resolver_text(lab: Lab) -> str:
     return ""
 
 
-def furnish(lab: Lab, host: Host, mirrors: dict[str, str]) -> None:
+def customize_root(lab: Lab, host: Host, mirrors: dict[str, str]) -> None:
     """Customize a copy of the base image for this host."""
     etc = host.root / "etc"
     (etc / "hostname").write_text(f"{host.name}\n")
-    (etc / "hosts").write_text(hosts_text(host, mirrors))
+    (etc / "hosts").write_text(render_hosts_file(host, mirrors))
     (etc / "resolv.conf").unlink(missing_ok=True)
-    (etc / "resolv.conf").write_text(resolver_text(lab))
+    (etc / "resolv.conf").write_text(render_resolv_conf(lab))
     (etc / "machine-id").write_text(f"{uuid.uuid4().hex}\n")
     if not host.own_kernel:
-        for name, text in network_files(lab, host).items():
+        for name, text in render_networkd_files(lab, host).items():
             (etc / "systemd/network" / name).write_text(text)
     (host.root / "srv/one-repo").mkdir(exist_ok=True)
-    access.admit(lab, host)
+    access.install_keys(lab, host)
 
 
-def start(lab: Lab, host: Host, ways: Groups) -> None:
+def start(lab: Lab, host: Host, runner: Groups) -> None:
     known = state.record(host)
     if known is None:
         raise LabError(f"{host.name} has not been created: run create.")
-    if ways.running(host):
+    if runner.running(host):
         return
-    ways.clear(host)
+    runner.clear(host)
     network.unplug(host)
     if host.own_kernel:
         network.add_taps(lab, host)
@@ -93,39 +93,39 @@ def start(lab: Lab, host: Host, ways: Groups) -> None:
     else:
         layers.mount(host, known.layers)
         command = [*nspawn(host, lab.repository), f"--network-bridge={lab.bridge}", *disks.nspawn_options(host)]
-    ways.launch(host, command)
+    runner.launch(host, command)
 
 
 def create(lab: Lab, inventory: Path, hosts: Sequence[Host] | None = None) -> None:
     """Create and start the given hosts, by default all, and wait for SSH. Existing hosts are kept."""
     wanted = lab.hosts if hosts is None else hosts
-    ways = groups()
+    runner = groups()
     with locked(lab.lock):
-        lay(lab, inventory)
+        prepare_lab(lab, inventory)
         missing = [host for host in wanted if state.record(host) is None]
         if missing:
-            make(lab, missing)
+            build_hosts(lab, missing)
         access.write_known_hosts(lab, [host for host in lab.hosts if state.record(host) is not None])
-        each(lambda host: start(lab, host, ways), wanted)
-        each(lambda host: access.wait_until_answering(lab, host), [host for host in wanted if not ways.frozen(host)])
+        each(lambda host: start(lab, host, runner), wanted)
+        each(lambda host: access.wait_until_answering(lab, host), [host for host in wanted if not runner.frozen(host)])
 
 
-def lay(lab: Lab, inventory: Path, key: Path | None = None) -> None:
+def prepare_lab(lab: Lab, inventory: Path, key: Path | None = None) -> None:
     """Set up the lab's directory, SSH key, kernel settings and network."""
     lab.folder.mkdir(parents=True, exist_ok=True)
     lab.folder.chmod(0o755)
     lab.repository.mkdir(exist_ok=True)
     state.save_lab(lab, inventory)
     access.make_key(lab, key)
-    kernel.ready()
+    kernel.raise_settings()
     network.up(lab)
 
 
-def make(lab: Lab, missing: list[Host]) -> None:
+def build_hosts(lab: Lab, missing: list[Host]) -> None:
     apts = {debian: image.machine_apt(SUITES[debian]) for debian in sorted({host.debian for host in missing})}
     mirrors = image.resolve(tuple(sorted({name for apt in apts.values() for name in apt.names})))
 
-    def one(host: Host) -> None:
+    def build_host(host: Host) -> None:
         host.folder.mkdir(parents=True, exist_ok=True)
         apt = apts[host.debian]
         stack = installer.stack(host.groups, apt, mirrors) if host.own_kernel else (image.base(apt),)
@@ -134,31 +134,31 @@ def make(lab: Lab, missing: list[Host]) -> None:
             host.disk.mkdir(exist_ok=True)
         disks.create(host)
         layers.mount(host, stack)
-        furnish(lab, host, mirrors)
-        access.keep_public(host)
+        customize_root(lab, host, mirrors)
+        access.save_host_key(host)
         if host.own_kernel:
             installer.install(lab, host)
             layers.unmount(host)
         state.save_host(host, stack)  # last, because this record marks the host as created
 
-    each(one, missing)
+    each(build_host, missing)
 
 
-def any_runs(name: str) -> bool:
-    lab, ways = state.made(name), groups()
-    return lab is not None and any(ways.running(host) for host in lab.hosts)
+def is_any_running(name: str) -> bool:
+    lab, runner = state.load_lab(name), groups()
+    return lab is not None and any(runner.running(host) for host in lab.hosts)
 
 
 def destroy(name: str) -> None:
-    lab = state.made(name)
+    lab = state.load_lab(name)
     if lab is None:
         return
-    ways = groups()
+    runner = groups()
     with locked(lab.lock):
         access.close_masters(lab.masters)
         half = [path.name for path in (lab.folder / "hosts").glob("*") if not (path / "host.json").exists()]
         unfinished = [Host(name=left, address=lab.gateway, lab=name) for left in half]
-        each(lambda host: raze(host, ways), [*lab.hosts, *unfinished])
+        each(lambda host: raze(host, runner), [*lab.hosts, *unfinished])
         network.down(lab)
         shutil.rmtree(lab.folder)
         kernel.restore(bool(list(STATE.glob("*/lab.json"))))
@@ -166,31 +166,31 @@ def destroy(name: str) -> None:
             STATE.rmdir()  # fails while another lab exists
 
 
-def raze(host: Host, ways: Groups) -> None:
-    if ways.running(host):
-        ways.kill(host)
-    ways.clear(host)
+def raze(host: Host, runner: Groups) -> None:
+    if runner.running(host):
+        runner.kill(host)
+    runner.clear(host)
     network.unplug(host)
     layers.unmount(host)
     disks.detach(host)
     run(["rm", "-rf", "--one-file-system", host.folder])
 
 
-def shut_down(lab: Lab, ways: Groups) -> None:
+def shut_down(lab: Lab, runner: Groups) -> None:
     """Shut down gracefully: other hosts first, then the front-ends one by one in reverse order, then storage."""
     zone, storage = lab.of("frontends"), [host for host in lab.hosts if host.groups & {*STORAGE, NFS}]
-    each(ways.halt, [host for host in lab.hosts if host not in (*zone, *storage)])
+    each(runner.halt, [host for host in lab.hosts if host not in (*zone, *storage)])
     for host in reversed(zone):
-        ways.halt(host)
-    each(ways.halt, storage)
+        runner.halt(host)
+    each(runner.halt, storage)
 
 
 def power_cut(host: Host) -> None:
-    ways = groups()
-    if not ways.running(host):
+    runner = groups()
+    if not runner.running(host):
         raise LabError(f"{host.name} is not running: there is nothing to kill.")
-    ways.kill(host)
-    ways.clear(host)
+    runner.kill(host)
+    runner.clear(host)
     network.unplug(host)
 
 
@@ -199,10 +199,10 @@ def power_on(lab: Lab, host: Host) -> None:
     access.wait_until_answering(lab, host)
 
 
-def describe(host: Host, ways: Groups) -> tuple[str, str, str, str]:
+def describe(host: Host, runner: Groups) -> tuple[str, str, str, str]:
     if state.record(host) is None:
         return host.name, str(host.address), "missing", "-"
-    if not ways.running(host):
+    if not runner.running(host):
         return host.name, str(host.address), "stopped", "-"
-    condition = "frozen" if ways.frozen(host) else "running"
+    condition = "frozen" if runner.frozen(host) else "running"
     return host.name, str(host.address), condition, "up" if network.carrier(host) else "cut"

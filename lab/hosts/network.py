@@ -12,16 +12,16 @@ from typing import Any
 from lab.hosts.plan import Host, Lab, LabError
 from lab.hosts.run import run, succeeds
 
-LAST = "4294967295"  # the highest metric, so the bridge's own route wins while the bridge exists
+MAX_METRIC = "4294967295"  # the highest metric, so the bridge's own route wins while the bridge exists
 
 
 @dataclass(frozen=True)
-class Taken:
+class UsedNetwork:
     network: ipaddress.IPv4Network
     why: str
 
 
-def taken_by_machine(routes: list[dict[str, Any]], addresses: list[dict[str, Any]], lab: Lab) -> list[Taken]:
+def list_local_networks(routes: list[dict[str, Any]], addresses: list[dict[str, Any]], lab: Lab) -> list[UsedNetwork]:
     """Return the networks in use on the lab server, except the lab's own, from `ip -j route` and `ip -j addr`."""
     found = []
     for route in routes:
@@ -30,29 +30,31 @@ def taken_by_machine(routes: list[dict[str, Any]], addresses: list[dict[str, Any
         network = ipaddress.IPv4Network(str(route["dst"]))
         if route.get("type") == "unreachable" and network == lab.subnet:
             continue
-        found.append(Taken(network, f"a local route via {route.get('dev', route.get('type', 'an unknown device'))}"))
+        found.append(
+            UsedNetwork(network, f"a local route via {route.get('dev', route.get('type', 'an unknown device'))}")
+        )
     for link in addresses:
         if link["ifname"] == lab.bridge:
             continue
         for entry in link["addr_info"]:
             network = ipaddress.IPv4Network(f"{entry['local']}/{entry['prefixlen']}", strict=False)
-            found.append(Taken(network, f"the address {entry['local']} on {link['ifname']}"))
+            found.append(UsedNetwork(network, f"the address {entry['local']} on {link['ifname']}"))
     return found
 
 
-def subnet_conflict(subnet: ipaddress.IPv4Network, taken: Iterable[Taken]) -> str | None:
+def subnet_conflict(subnet: ipaddress.IPv4Network, taken: Iterable[UsedNetwork]) -> str | None:
     for other in taken:
         if subnet.overlaps(other.network):
             return f"The lab's subnet {subnet} overlaps {other.network} ({other.why}): choose another with LAB_SUBNET."
     return None
 
 
-def check_subnet(lab: Lab, others: Iterable[Taken]) -> None:
+def check_subnet(lab: Lab, others: Iterable[UsedNetwork]) -> None:
     routes = json.loads(run(["ip", "-j", "-4", "route", "show", "table", "all"]) or "[]")
     addresses = json.loads(run(["ip", "-j", "-4", "addr", "show"]) or "[]")
-    wrong = subnet_conflict(lab.subnet, [*others, *taken_by_machine(routes, addresses, lab)])
-    if wrong:
-        raise LabError(wrong)
+    error = subnet_conflict(lab.subnet, [*others, *list_local_networks(routes, addresses, lab)])
+    if error:
+        raise LabError(error)
 
 
 def rules(lab: Lab) -> str:
@@ -71,14 +73,14 @@ def rules(lab: Lab) -> str:
 def check_kernel(lab: Lab) -> None:
     try:
         run(["nft", "--check", "-f", "-"], stdin=rules(lab))
-    except LabError as wrong:
-        raise LabError(f"The kernel rejects the NAT rule that the hosts need to reach packages: {wrong}") from wrong
+    except LabError as error:
+        raise LabError(f"The kernel rejects the NAT rule that the hosts need to reach packages: {error}") from error
 
 
 def up(lab: Lab) -> None:
     """Create the missing parts of the lab's network."""
     # Add the route before the bridge, so that no packet can ever leave the lab server.
-    if not succeeds(["ip", "route", "replace", "unreachable", str(lab.subnet), "metric", LAST]):
+    if not succeeds(["ip", "route", "replace", "unreachable", str(lab.subnet), "metric", MAX_METRIC]):
         raise LabError(
             f"Cannot add an unreachable route for {lab.subnet}, which keeps the lab's packets on the lab server."
         )
@@ -99,7 +101,7 @@ def down(lab: Lab) -> None:
         run(["ip", "link", "delete", lab.bridge])
     if succeeds(["nft", "list", "table", "ip", lab.table]):
         run(["nft", "delete", "table", "ip", lab.table])
-    while succeeds(["ip", "route", "delete", "unreachable", str(lab.subnet), "metric", LAST]):
+    while succeeds(["ip", "route", "delete", "unreachable", str(lab.subnet), "metric", MAX_METRIC]):
         continue
 
 

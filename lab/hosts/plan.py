@@ -166,10 +166,10 @@ def make_lab(
         raise LabError(f"lab_name is {name!r}: use lowercase letters, digits and hyphens.")
     try:
         network = ipaddress.IPv4Network(subnet)
-    except ValueError as wrong:
+    except ValueError as error:
         raise LabError(
-            f"lab_subnet is {subnet!r}, which is not an IPv4 network ({wrong}): write it like 10.213.77.0/24."
-        ) from wrong
+            f"lab_subnet is {subnet!r}, which is not an IPv4 network ({error}): write it like 10.213.77.0/24."
+        ) from error
     if not network.is_private or network.prefixlen < 16 or network.prefixlen > 28:
         raise LabError(f"lab_subnet is {network}: choose a private network between /16 and /28.")
     hosts: list[Host] = []
@@ -237,8 +237,8 @@ def _is_plain(host: str, value: str) -> bool:
 def _address(text: str, what: str, network: ipaddress.IPv4Network) -> ipaddress.IPv4Address:
     try:
         address = ipaddress.IPv4Address(text)
-    except ValueError as wrong:
-        raise LabError(f"{what} is {text!r}, which is not an IPv4 address: set it to one in {network}.") from wrong
+    except ValueError as error:
+        raise LabError(f"{what} is {text!r}, which is not an IPv4 address: set it to one in {network}.") from error
     if address not in network:
         raise LabError(f"{what} is {address}, outside lab_subnet {network}: set it to an address in that subnet.")
     return address

@@ -14,7 +14,7 @@ from pathlib import Path
 from lab.hosts.plan import LabError
 
 # Seconds after which a wait prints what it is waiting for.
-SILENT_S = 10
+NOTICE_AFTER_S = 10
 
 
 def run(
@@ -29,9 +29,9 @@ def run(
     # Never inherit stdin: ssh would make the terminal non-blocking, which Ansible rejects.
     done = subprocess.run(words, input=stdin or "", capture_output=True, text=True, check=False, env=env, cwd=cwd)
     if done.returncode != 0:
-        said = [line.strip() for line in (done.stderr or done.stdout).splitlines() if line.strip()]
+        lines = [line.strip() for line in (done.stderr or done.stdout).splitlines() if line.strip()]
         raise LabError(
-            f"`{' '.join(words[:6])}` failed with exit status {done.returncode}: {said[-1] if said else 'no output'}"
+            f"`{' '.join(words[:6])}` failed with exit status {done.returncode}: {lines[-1] if lines else 'no output'}"
         )
     return done.stdout
 
@@ -41,7 +41,7 @@ def succeeds(command: Sequence[str | Path], env: dict[str, str] | None = None) -
     return subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, check=False, env=env).returncode == 0
 
 
-def busyness() -> float:
+def load_factor() -> float:
     """Return the load per CPU, at least 1: the factor by which work is slower than on an idle server."""
     return max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
 
@@ -49,15 +49,15 @@ def busyness() -> float:
 def wait_for(condition: Callable[[], bool], seconds: float, what: str, advice: str = "", every: float = 0.1) -> None:
     """Wait until `condition` holds. Raise a LabError after `seconds`, extended if the lab server is busy."""
     begun = time.monotonic()
-    patience, told = seconds, False
+    timeout, announced = seconds, False
     while not condition():
         waited = time.monotonic() - begun
-        patience = max(patience, seconds * busyness())
-        if waited > patience:
+        timeout = max(timeout, seconds * load_factor())
+        if waited > timeout:
             raise LabError(f"Timed out after {waited:.0f} s waiting for {what}{advice and f': {advice}'}.")
-        if waited > SILENT_S and not told:
-            print(f"\nWaiting for {what}, up to {patience:.0f} s.", file=sys.stderr, flush=True)
-            told = True
+        if waited > NOTICE_AFTER_S and not announced:
+            print(f"\nWaiting for {what}, up to {timeout:.0f} s.", file=sys.stderr, flush=True)
+            announced = True
         time.sleep(every)
 
 

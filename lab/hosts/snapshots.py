@@ -40,22 +40,22 @@ def folder(lab: Lab, name: str) -> Path:
     return SNAPSHOTS / f"{name}-{key(lab)}"
 
 
-def complete(place: Path) -> bool:
-    return (place / "snapshot.json").exists()
+def complete(directory: Path) -> bool:
+    return (directory / "snapshot.json").exists()
 
 
-def stacks_of(place: Path) -> dict[str, tuple[Path, ...]]:
+def stacks_of(directory: Path) -> dict[str, tuple[Path, ...]]:
     """Return the layers of each host, by name."""
-    known = json.loads((place / "snapshot.json").read_text())["hosts"]
+    known = json.loads((directory / "snapshot.json").read_text())["hosts"]
     return {host: tuple(map(Path, stack)) for host, stack in known.items()}
 
 
 def names(lab: Lab) -> list[str]:
     end = f"-{key(lab)}"
-    return sorted(place.name.removesuffix(end) for place in SNAPSHOTS.glob(f"*{end}") if complete(place))
+    return sorted(directory.name.removesuffix(end) for directory in SNAPSHOTS.glob(f"*{end}") if complete(directory))
 
 
-def fitting(lab: Lab, inventory: Path) -> list[str]:
+def list_matching(lab: Lab, inventory: Path) -> list[str]:
     """List the snapshots that match the inventory's secrets. Another checkout may have left one with its own."""
     return [
         name
@@ -75,12 +75,12 @@ def is_current(lab: Lab, name: str) -> bool:
     return recent and json.loads(record.read_text()).get("product") == hash_product()
 
 
-def stop_hosts(lab: Lab, ways: Groups) -> None:
+def stop_hosts(lab: Lab, runner: Groups) -> None:
     """Stop all hosts. Ceph hosts are powered off together, because the last to shut down could not unmount CephFS."""
-    together = [host for host in lab.of("ceph_hosts") if ways.running(host)]
+    together = [host for host in lab.of("ceph_hosts") if runner.running(host)]
     machines.each(lambda host: network.switch(host, "down"), together)
     machines.each(machines.power_cut, together)
-    machines.shut_down(lab, ways)
+    machines.shut_down(lab, runner)
 
 
 def copy_tree(source: Path, target: Path) -> None:
@@ -89,43 +89,43 @@ def copy_tree(source: Path, target: Path) -> None:
 
 def take(lab: Lab, inventory: Path, name: str) -> None:
     """Shut the hosts down and snapshot their disks."""
-    place = folder(lab, name)
-    ways = groups()
+    directory = folder(lab, name)
+    runner = groups()
     if own := [host.name for host in lab.hosts if host.own_kernel]:
         raise LabError(f"Snapshots support only containers, but these hosts have their own kernel: {', '.join(own)}.")
     with locked(lab.lock):
-        if complete(place):
+        if complete(directory):
             raise LabError(f"The snapshot {name} already exists: remove it with forget, or choose another name.")
         records = {host: state.record(host) for host in lab.hosts}
         for host, known in records.items():
             if known is None:
                 raise LabError(f"{host.name} has not been created: run create before snapshot.")
-            if ways.frozen(host):
+            if runner.frozen(host):
                 raise LabError(f"{host.name} is frozen and cannot shut down: thaw it first.")
-        stop_hosts(lab, ways)
+        stop_hosts(lab, runner)
         for host in lab.hosts:
-            ways.clear(host)
+            runner.clear(host)
             layers.unmount(host)
             disks.detach(host)  # flushes the loop devices into their files
-        if place.exists():  # left by an interrupted attempt; its layers must stay if they are in use
-            if stuck := state.stacks_on(place):
+        if directory.exists():  # left by an interrupted attempt; its layers must stay if they are in use
+            if stuck := state.list_layer_users(directory):
                 raise LabError(f"The snapshot {name} is incomplete and used by {', '.join(stuck)}: remove that first.")
-            shutil.rmtree(place)
+            shutil.rmtree(directory)
         stacks: dict[str, tuple[Path, ...]] = {}
         for host, known in records.items():
             if known is not None:
-                layer = place / "hosts" / host.name
+                layer = directory / "hosts" / host.name
                 layers.freeze_upper(host, layer)
                 stacks[host.name] = (layer, *known.layers)
                 state.save_host(host, stacks[host.name])
-        keep(lab, inventory, place)
+        save_lab_state(lab, inventory, directory)
         hosts = {host: [str(path) for path in stack] for host, stack in stacks.items()}
-        state.write(place / "snapshot.json", {"hosts": hosts, "product": hash_product()})
+        state.write(directory / "snapshot.json", {"hosts": hosts, "product": hash_product()})
 
 
-def keep(lab: Lab, inventory: Path, place: Path) -> None:
+def save_lab_state(lab: Lab, inventory: Path, directory: Path) -> None:
     """Save the state that is stored outside the hosts: SSH key, packages, extra disks and secrets."""
-    outside = place / "lab"
+    outside = directory / "lab"
     outside.mkdir(mode=0o700)
     for name in (lab.key.name, f"{lab.key.name}.pub", "source"):
         if (lab.folder / name).exists():
@@ -133,8 +133,8 @@ def keep(lab: Lab, inventory: Path, place: Path) -> None:
     copy_tree(lab.repository, outside / lab.repository.name)
     for host in lab.hosts:
         if host.disk.is_dir():
-            (place / "disks").mkdir(exist_ok=True)
-            copy_tree(host.disk, place / "disks" / host.name)
+            (directory / "disks").mkdir(exist_ok=True)
+            copy_tree(host.disk, directory / "disks" / host.name)
     for path in SECRETS:
         if (inventory / path).exists():
             shutil.copy2(inventory / path, outside / path.name)
@@ -142,41 +142,41 @@ def keep(lab: Lab, inventory: Path, place: Path) -> None:
 
 def restore(lab: Lab, inventory: Path, name: str) -> None:
     """Create the lab's hosts from a snapshot, without starting them."""
-    place = folder(lab, name)
-    if not complete(place):
+    directory = folder(lab, name)
+    if not complete(directory):
         known = ", ".join(names(lab)) or "none"
         raise LabError(f"There is no snapshot {name} of these hosts (available: {known}): take it, or omit the option.")
     with locked(lab.lock):
-        stacks = stacks_of(place)
-        standing = {host.name: made.layers for host in lab.hosts if (made := state.record(host)) is not None}
-        if standing:
-            if all(stacks[host] == layers_now[-len(stacks[host]) :] for host, layers_now in standing.items()):
+        stacks = stacks_of(directory)
+        current = {host.name: made.layers for host in lab.hosts if (made := state.record(host)) is not None}
+        if current:
+            if all(stacks[host] == layers_now[-len(stacks[host]) :] for host, layers_now in current.items()):
                 return  # the lab is already based on this snapshot
             raise LabError(
                 f"The lab {lab.name} exists, but was not created from the snapshot {name}: destroy it first."
             )
-        outside = place / "lab"
+        outside = directory / "lab"
         for path in SECRETS:
-            same_secret(outside / path.name, inventory / path, name)
-        machines.lay(lab, inventory, key=outside / lab.key.name)
-        same_source(lab, outside, name)
+            check_secret(outside / path.name, inventory / path, name)
+        machines.prepare_lab(lab, inventory, key=outside / lab.key.name)
+        restore_source(lab, outside, name)
         for path in SECRETS:
             if (outside / path.name).exists() and not (inventory / path).exists():
                 (inventory / path).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy2(outside / path.name, inventory / path)
         for host in lab.hosts:
             host.folder.mkdir(parents=True, exist_ok=True)
-            if (place / "disks" / host.name).is_dir():
-                copy_tree(place / "disks" / host.name, host.disk)
+            if (directory / "disks" / host.name).is_dir():
+                copy_tree(directory / "disks" / host.name, host.disk)
             layers.mount(host, stacks[host.name])
-            access.keep_public(host)
+            access.save_host_key(host)
             state.save_host(host, stacks[host.name])
 
 
 def rewind(lab: Lab, host: Host, name: str) -> None:
     """Power off one host of an existing lab, and reset it to the snapshot."""
-    place = folder(lab, name)
-    if not complete(place):
+    directory = folder(lab, name)
+    if not complete(directory):
         raise LabError(f"There is no snapshot {name} of these hosts (available: {', '.join(names(lab)) or 'none'}).")
     with locked(lab.lock):
         if groups().running(host):
@@ -184,19 +184,19 @@ def rewind(lab: Lab, host: Host, name: str) -> None:
         layers.unmount(host)
         for own in ("upper", "work"):
             run(["rm", "-rf", "--one-file-system", host.folder / own])
-        state.save_host(host, stacks_of(place)[host.name])
+        state.save_host(host, stacks_of(directory)[host.name])
 
 
 def same(kept: Path, current: Path) -> bool:
     return not (kept.exists() and current.exists()) or kept.read_bytes() == current.read_bytes()
 
 
-def same_secret(kept: Path, current: Path, name: str) -> None:
+def check_secret(kept: Path, current: Path, name: str) -> None:
     if not same(kept, current):
         raise LabError(f"{current} differs from the secrets of the snapshot {name}: move the file away.")
 
 
-def same_source(lab: Lab, outside: Path, name: str) -> None:
+def restore_source(lab: Lab, outside: Path, name: str) -> None:
     kept, current = outside / "source", lab.folder / "source"
     if kept.exists() and current.exists():
         if json.loads(kept.read_text()) != json.loads(current.read_text()):
@@ -210,8 +210,10 @@ def same_source(lab: Lab, outside: Path, name: str) -> None:
 
 
 def forget(lab: Lab, name: str) -> None:
-    place = folder(lab, name)
-    if state.stacks_on(place):
-        raise LabError(f"{', '.join(state.stacks_on(place))} still uses the snapshot {name}: remove that first.")
-    if place.exists():
-        shutil.rmtree(place)
+    directory = folder(lab, name)
+    if state.list_layer_users(directory):
+        raise LabError(
+            f"{', '.join(state.list_layer_users(directory))} still uses the snapshot {name}: remove that first."
+        )
+    if directory.exists():
+        shutil.rmtree(directory)

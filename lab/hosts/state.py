@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from lab.hosts.network import Taken
+from lab.hosts.network import UsedNetwork
 from lab.hosts.plan import DEBIAN, SNAPSHOTS, STATE, Host, Lab, LabError
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -25,8 +25,8 @@ class Record:
 def _load(path: Path) -> Any:
     try:
         return json.loads(path.read_text())
-    except json.JSONDecodeError as wrong:
-        raise LabError(f"{path} is damaged ({wrong}): remove it and run destroy again.") from wrong
+    except json.JSONDecodeError as error:
+        raise LabError(f"{path} is damaged ({error}): remove it and run destroy again.") from error
 
 
 def write(path: Path, content: object) -> None:
@@ -93,7 +93,7 @@ def record(host: Host) -> Record | None:
     return Record(host=host, layers=tuple(Path(layer) for layer in known["layers"]))
 
 
-def made(name: str) -> Lab | None:
+def load_lab(name: str) -> Lab | None:
     """Return the lab as it exists, regardless of the current inventory, or None."""
     folder = STATE / name
     if not (folder / "lab.json").exists():
@@ -106,10 +106,10 @@ def made(name: str) -> Lab | None:
     return Lab(name=name, subnet=ipaddress.IPv4Network(_load(folder / "lab.json")["subnet"]), hosts=hosts)
 
 
-def others(name: str) -> list[Taken]:
+def list_other_subnets(name: str) -> list[UsedNetwork]:
     """Return the subnets of all other labs on the lab server."""
     return [
-        Taken(ipaddress.IPv4Network(_load(path)["subnet"]), f"the lab {path.parent.name}")
+        UsedNetwork(ipaddress.IPv4Network(_load(path)["subnet"]), f"the lab {path.parent.name}")
         for path in sorted(STATE.glob("*/lab.json"))
         if path.parent.name != name
     ]
@@ -121,7 +121,7 @@ def needs_resolver(lab: Lab) -> bool:
     return path.exists() and str(_load(path)["one_source"]).partition(":")[0] in ("upstream", "http", "https")
 
 
-def stacks_on(place: Path) -> list[str]:
+def list_layer_users(place: Path) -> list[str]:
     """List the labs and snapshots that use the layers in `place`, which must therefore be kept."""
     found = set()
     for path in STATE.glob("*/hosts/*/host.json"):

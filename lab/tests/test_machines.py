@@ -22,16 +22,16 @@ from lab.tests.verbs import (
     NAME,
     PREFIX,
     Footprint,
-    answers,
     clear,
-    done,
     footprint,
-    inside,
+    has_ssh_banner,
+    host_processes,
     lab,
-    left,
+    leftovers,
     on,
     output,
-    refused,
+    run_failing,
+    run_ok,
     wait,
     write_inventory,
 )
@@ -51,7 +51,7 @@ def hosts(inventory: Path, packages: Path, before: Footprint) -> Iterator[Path]:
     """Start two hosts, and destroy them even if a test fails."""
     assert not (FOLDER / "lab.json").exists()
     try:
-        done("create", inventory, source=packages)
+        run_ok("create", inventory, source=packages)
         yield inventory
     finally:
         clear(inventory)
@@ -101,7 +101,7 @@ def test_base_image_apt_lists_look_outdated(hosts: Path) -> None:
 
 def test_repeated_lab_create_does_not_restart_hosts(hosts: Path) -> None:
     boots = [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
-    done("create", hosts)
+    run_ok("create", hosts)
     assert boots == [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
 
 
@@ -113,64 +113,64 @@ def test_changing_the_package_source_requires_destroy(hosts: Path) -> None:
     assert "destroy the lab first" in result.stderr
 
 
-@pytest.mark.parametrize(("fault", "mend", "state"), [("freeze", "thaw", "frozen"), ("cut", "heal", "cut")])
-def test_freeze_or_link_cut_affects_one_host_and_can_be_undone(hosts: Path, fault: str, mend: str, state: str) -> None:
-    assert answers(ONE)
-    done(fault, hosts, "one1")
-    assert not answers(ONE)
-    assert answers(TWO)
-    assert state in done("status", hosts).splitlines()[1]
-    done(mend, hosts, "one1")
-    assert wait(lambda: answers(ONE))
+@pytest.mark.parametrize(("fault", "undo", "state"), [("freeze", "thaw", "frozen"), ("cut", "heal", "cut")])
+def test_freeze_or_link_cut_affects_one_host_and_can_be_undone(hosts: Path, fault: str, undo: str, state: str) -> None:
+    assert has_ssh_banner(ONE)
+    run_ok(fault, hosts, "one1")
+    assert not has_ssh_banner(ONE)
+    assert has_ssh_banner(TWO)
+    assert state in run_ok("status", hosts).splitlines()[1]
+    run_ok(undo, hosts, "one1")
+    assert wait(lambda: has_ssh_banner(ONE))
 
 
 def test_killed_host_stops_at_once_and_restarts_with_its_disk(hosts: Path) -> None:
     on(hosts, "one1", "echo kept | sudo tee /var/tmp/mark; sudo systemd-run --quiet --unit=busy sleep infinity")
-    assert inside("one1")
-    done("kill", hosts, "one1")
-    assert not inside("one1")
-    assert not answers(ONE)
-    assert answers(TWO)
-    assert "is not running" in refused("freeze", hosts, "one1")
-    done("start", hosts, "one1")
+    assert host_processes("one1")
+    run_ok("kill", hosts, "one1")
+    assert not host_processes("one1")
+    assert not has_ssh_banner(ONE)
+    assert has_ssh_banner(TWO)
+    assert "is not running" in run_failing("freeze", hosts, "one1")
+    run_ok("start", hosts, "one1")
     assert on(hosts, "one1", "cat /var/tmp/mark; systemctl is-active busy || exit 0").split() == ["kept", "inactive"]
 
 
 def test_frozen_host_can_be_killed(hosts: Path) -> None:
-    done("freeze", hosts, "one2")
-    done("kill", hosts, "one2")
-    assert not inside("one2")
-    done("start", hosts, "one2")
-    assert answers(TWO)
+    run_ok("freeze", hosts, "one2")
+    run_ok("kill", hosts, "one2")
+    assert not host_processes("one2")
+    run_ok("start", hosts, "one2")
+    assert has_ssh_banner(TWO)
 
 
 def test_lab_subnet_is_unreachable_without_the_bridge(hosts: Path) -> None:
-    def way(address: str) -> str:
+    def get_route(address: str) -> str:
         result = subprocess.run(["ip", "route", "get", address], capture_output=True, text=True, check=False)
         return result.stdout + result.stderr
 
-    assert f"dev br-{NAME}" in way(f"{PREFIX}.200")
+    assert f"dev br-{NAME}" in get_route(f"{PREFIX}.200")
     output("ip", "link", "delete", f"br-{NAME}")
-    assert "No route to host" in way(f"{PREFIX}.200")
-    assert "No route to host" in way(ONE)
-    done("create", hosts)
-    assert answers(ONE)
-    assert answers(TWO)
+    assert "No route to host" in get_route(f"{PREFIX}.200")
+    assert "No route to host" in get_route(ONE)
+    run_ok("create", hosts)
+    assert has_ssh_banner(ONE)
+    assert has_ssh_banner(TWO)
 
 
 def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
     (hosts / ".vault-password").write_text("a throwaway\n")
     on(hosts, "one1", "echo converged | sudo tee /etc/mark; sudo rm /etc/apt/sources.list.d/probe.list")
     identity = on(hosts, "one1", "cat /etc/machine-id")
-    done("snapshot", hosts, "first")
+    run_ok("snapshot", hosts, "first")
     assert on(hosts, "one1", "cat /etc/mark") == "converged"
-    assert "first" in done("snapshots", hosts).split()
-    assert "still uses the snapshot first" in refused("forget", hosts, "first")
+    assert "first" in run_ok("snapshots", hosts).split()
+    assert "still uses the snapshot first" in run_failing("forget", hosts, "first")
     on(hosts, "one1", "echo spoilt | sudo tee /etc/mark")
-    done("destroy", hosts)
+    run_ok("destroy", hosts)
     (hosts / ".vault-password").unlink()
 
-    done("create", hosts, "--from-snapshot", "first")
+    run_ok("create", hosts, "--from-snapshot", "first")
     assert on(hosts, "one1", "cat /etc/mark /etc/machine-id; ls /etc/apt/sources.list.d").split() == [
         "converged",
         identity,
@@ -179,12 +179,12 @@ def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
     assert json.loads((FOLDER / "source").read_text())["origin"] == str(packages)
     assert (FOLDER / "one-repo/Packages").exists()
 
-    done("destroy", hosts)
+    run_ok("destroy", hosts)
     (hosts / ".vault-password").write_text("another\n")
-    assert "differs from the secrets" in refused("create", hosts, "--from-snapshot", "first")
+    assert "differs from the secrets" in run_failing("create", hosts, "--from-snapshot", "first")
     (hosts / ".vault-password").unlink()
-    assert "There is no snapshot second" in refused("create", hosts, "--from-snapshot", "second")
-    done("create", hosts, "--from-snapshot", "first")
+    assert "There is no snapshot second" in run_failing("create", hosts, "--from-snapshot", "second")
+    run_ok("create", hosts, "--from-snapshot", "first")
 
 
 def test_rewind_resets_only_one_host_to_the_snapshot(hosts: Path) -> None:
@@ -192,8 +192,8 @@ def test_rewind_resets_only_one_host_to_the_snapshot(hosts: Path) -> None:
         on(hosts, host, "echo since | sudo tee /etc/mark")
     made = read_lab(hosts)
     snapshots.rewind(made, made.host("one1"), "first")
-    assert inside("one1") == set()
-    done("start", hosts, "one1")
+    assert host_processes("one1") == set()
+    run_ok("start", hosts, "one1")
     assert on(hosts, "one1", "cat /etc/mark") == "converged"
     assert on(hosts, "one2", "cat /etc/mark") == "since"
     with pytest.raises(LabError, match="There is no snapshot second"):
@@ -208,11 +208,11 @@ def test_destroy_removes_all_lab_resources_from_the_server(hosts: Path, before: 
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
     )
-    done("freeze", hosts, "one1")
-    done("cut", hosts, "one2")  # with the link down, the host cannot close the SSH master connection
-    here = left(before, footprint())
+    run_ok("freeze", hosts, "one1")
+    run_ok("cut", hosts, "one2")  # with the link down, the host cannot close the SSH master connection
+    here = leftovers(before, footprint())
     assert here.keys() == before.keys(), f"the comparison does not detect {before.keys() - here.keys()}"
-    done("destroy", hosts)
-    assert left(before, footprint()) == {}
-    done("destroy", hosts)  # destroying a missing lab is not an error
+    run_ok("destroy", hosts)
+    assert leftovers(before, footprint()) == {}
+    run_ok("destroy", hosts)  # destroying a missing lab is not an error
     assert SNAPSHOTS.exists()

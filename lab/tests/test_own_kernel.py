@@ -31,7 +31,7 @@ def test_invalid_lab_kernel_is_refused(kernel, group, message):
 
 
 def test_hosts_file_maps_the_fqdn_like_debians_installer():
-    assert "127.0.1.1 node1.lab.invalid node1\n" in machines.hosts_text(plan().host("node1"), {})
+    assert "127.0.1.1 node1.lab.invalid node1\n" in machines.render_hosts_file(plan().host("node1"), {})
 
 
 @pytest.mark.parametrize(("works", "accelerator"), [(True, "kvm"), (False, "tcg")])

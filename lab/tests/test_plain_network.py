@@ -4,7 +4,7 @@ import pytest
 
 from lab.hosts.installer import interfaces
 from lab.hosts.inventory import read_lab
-from lab.hosts.machines import network_files
+from lab.hosts.machines import render_networkd_files
 from lab.hosts.plan import LabError
 
 INVENTORY = """
@@ -21,7 +21,7 @@ def read(directory, value):
     return read_lab(directory)
 
 
-@pytest.mark.parametrize("render", [interfaces, network_files])
+@pytest.mark.parametrize("render", [interfaces, render_networkd_files])
 def test_node_with_lab_network_plain_has_no_bridge(tmp_path, render):
     lab = read(tmp_path, "plain")
     assert "br0" in str(render(lab, lab.host("usual")))

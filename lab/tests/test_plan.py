@@ -29,7 +29,7 @@ def test_lab_has_ordered_hosts_and_derived_link_names(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "subnet", "addresses", "said"),
+    ("name", "subnet", "addresses", "message"),
     [
         ("Lab", "10.213.92.0/24", TWO, "lab_name is 'Lab'"),
         ("lab", "10.213.92.1/24", TWO, "lab_subnet is '10.213.92.1/24', which is not an IPv4 network"),
@@ -43,10 +43,12 @@ def test_lab_has_ordered_hosts_and_derived_link_names(lab: Lab) -> None:
         ("lab", "10.213.92.0/24", {}, "names no host"),
     ],
 )
-def test_invalid_inventory_gives_a_one_line_error(name: str, subnet: str, addresses: dict[str, str], said: str) -> None:
+def test_invalid_inventory_gives_a_one_line_error(
+    name: str, subnet: str, addresses: dict[str, str], message: str
+) -> None:
     with pytest.raises(LabError) as caught:
         make_lab(name, subnet, addresses)
-    assert said in str(caught.value)
+    assert message in str(caught.value)
     assert "\n" not in str(caught.value)
 
 
@@ -57,7 +59,7 @@ def test_hosts_are_found_by_their_group() -> None:
 
 
 @pytest.mark.parametrize(
-    ("floating", "said"),
+    ("floating", "message"),
     [
         ("10.213.92.11", "ansible_host of one1 is 10.213.92.11, already taken by one_floating_address"),
         ("10.213.92.1", "one_floating_address is 10.213.92.1, already taken by the bridge"),
@@ -65,22 +67,22 @@ def test_hosts_are_found_by_their_group() -> None:
         ("cloud", "one_floating_address is 'cloud', which is not an IPv4 address"),
     ],
 )
-def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, said: str) -> None:
+def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, message: str) -> None:
     with pytest.raises(LabError) as caught:
         make_lab("lab", "10.213.92.0/24", TWO, floating=floating)
-    assert said in str(caught.value)
+    assert message in str(caught.value)
 
 
 def test_arp_reply_yields_the_holders_mac_address() -> None:
     """Our own request, a reply for another address and a truncated frame are ignored."""
     wanted, other = ipaddress.IPv4Address("10.213.92.10"), ipaddress.IPv4Address("10.213.92.11")
-    question = arp.request(bytes(6), other, wanted)
+    packet = arp.build_request(bytes(6), other, wanted)
     body = arp.ARP.pack(1, arp.ETH_P_IP, 6, 4, arp.REPLY, bytes(range(6)), wanted.packed, bytes(6), other.packed)
     reply = arp.ETHERNET.pack(bytes(6), bytes(6), arp.ETH_P_ARP) + body
-    assert arp.answer(reply, wanted) == "00:01:02:03:04:05"
-    assert arp.answer(question, wanted) is None
-    assert arp.answer(reply, other) is None
-    assert arp.answer(reply[:20], wanted) is None
+    assert arp.parse_reply(reply, wanted) == "00:01:02:03:04:05"
+    assert arp.parse_reply(packet, wanted) is None
+    assert arp.parse_reply(reply, other) is None
+    assert arp.parse_reply(reply[:20], wanted) is None
 
 
 def test_sysctls_are_restored_when_the_last_lab_is_destroyed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -90,8 +92,8 @@ def test_sysctls_are_restored_when_the_last_lab_is_destroyed(tmp_path: Path, mon
     monkeypatch.setattr(kernel, "SETTINGS", {low: 500, high: 500})
     monkeypatch.setattr(kernel, "STATE", tmp_path)
     monkeypatch.setattr(kernel, "LOCKS", tmp_path)
-    kernel.ready()
-    kernel.ready()  # a second lab must not save the raised values as the originals
+    kernel.raise_settings()
+    kernel.raise_settings()  # a second lab must not save the raised values as the originals
     assert (low.read_text(), high.read_text()) == ("500\n", "9000\n")
     kernel.restore(labs_left=True)
     assert low.read_text() == "500\n"
@@ -108,12 +110,12 @@ def test_only_storage_servers_get_preinstalled_packages_and_a_disk(
     monkeypatch.setattr(image, "base", lambda apt: Path(f"/{apt.suite}"))
     monkeypatch.setattr(image, "extend", lambda lower, kind, *_recipe: (Path(f"/{kind}"), *lower))
     monkeypatch.setattr(layers, "mount", lambda host, stack: None)
-    monkeypatch.setattr(machines, "furnish", lambda lab, host, mirrors: None)
-    monkeypatch.setattr(access, "keep_public", lambda host: None)
+    monkeypatch.setattr(machines, "customize_root", lambda lab, host, mirrors: None)
+    monkeypatch.setattr(access, "save_host_key", lambda host: None)
     addresses = {**TWO, "new1": "10.213.92.13", "ceph1": "10.213.92.14"}
     groups = {"one1": ["nodes"], "one2": [SHARE], "new1": ["nodes"], "ceph1": [CEPH]}
     lab = make_lab("labdev", "10.213.92.0/24", addresses, groups=groups, debian={"new1": "13"})
-    machines.make(lab, list(lab.hosts))
+    machines.build_hosts(lab, list(lab.hosts))
     stacks = {host.name: made.layers for host in lab.hosts if (made := state.record(host)) is not None}
     assert stacks == {
         "one1": (Path("/bookworm"),),
@@ -131,7 +133,7 @@ def test_shutdown_order_is_nodes_then_frontends_reversed_then_storage(monkeypatc
     groups = {"s1": [SHARE], "n1": ["nodes"], **{name: ["frontends"] for name in ("f1", "f2", "f3")}}
     halted: list[str] = []
 
-    class Halted(cgroups.OwnGroups):
+    class Halted(cgroups.DirectCgroups):
         def halt(self, host: Host, seconds: float = 90) -> None:
             halted.append(host.name)
 
@@ -143,8 +145,8 @@ def test_shutdown_order_is_nodes_then_frontends_reversed_then_storage(monkeypatc
 def test_cgroup_creation_can_be_retried_after_another_host_removed_the_parent(tmp_path, error):
     group = tmp_path / "lab/host"
     with mock.patch("os.mkdir", side_effect=[FileNotFoundError, error, None, error]):
-        assert not cgroups._made(group)
-    assert cgroups._made(group)
+        assert not cgroups._try_create(group)
+    assert cgroups._try_create(group)
     assert group.is_dir()
 
 
@@ -191,45 +193,45 @@ ADDRESSES = [
 
 
 def test_unused_subnet_has_no_conflict(lab: Lab) -> None:
-    assert network.subnet_conflict(lab.subnet, network.taken_by_machine(ROUTES, ADDRESSES, lab)) is None
+    assert network.subnet_conflict(lab.subnet, network.list_local_networks(ROUTES, ADDRESSES, lab)) is None
 
 
 @pytest.mark.parametrize(
-    ("route", "said"),
+    ("route", "message"),
     [
         ({"dst": "10.213.0.0/16", "dev": "wg0"}, "overlaps 10.213.0.0/16 (a local route via wg0)"),
         ({"dst": "10.213.92.77", "dev": "tun0"}, "overlaps 10.213.92.77/32"),
         ({"dst": "10.213.92.0/25", "type": "blackhole"}, "via blackhole"),
     ],
 )
-def test_subnet_overlapping_a_local_route_is_refused(lab: Lab, route: dict[str, str], said: str) -> None:
-    wrong = network.subnet_conflict(lab.subnet, network.taken_by_machine([*ROUTES, route], ADDRESSES, lab))
-    assert wrong is not None
-    assert said in wrong
-    assert "LAB_SUBNET" in wrong
+def test_subnet_overlapping_a_local_route_is_refused(lab: Lab, route: dict[str, str], message: str) -> None:
+    error = network.subnet_conflict(lab.subnet, network.list_local_networks([*ROUTES, route], ADDRESSES, lab))
+    assert error is not None
+    assert message in error
+    assert "LAB_SUBNET" in error
 
 
 def test_subnet_overlapping_a_local_address_is_refused(lab: Lab) -> None:
     address = {"ifname": "docker0", "addr_info": [{"local": "10.213.92.1", "prefixlen": 16}]}
-    wrong = network.subnet_conflict(lab.subnet, network.taken_by_machine(ROUTES, [*ADDRESSES, address], lab))
-    assert wrong is not None
-    assert "the address 10.213.92.1 on docker0" in wrong
+    error = network.subnet_conflict(lab.subnet, network.list_local_networks(ROUTES, [*ADDRESSES, address], lab))
+    assert error is not None
+    assert "the address 10.213.92.1 on docker0" in error
 
 
 def test_labs_own_routes_and_bridge_are_not_a_subnet_conflict(lab: Lab) -> None:
     own = [{"dst": "10.213.92.0/24", "dev": "br-labdev"}, {"dst": "10.213.92.0/24", "type": "unreachable"}]
     bridge = {"ifname": "br-labdev", "addr_info": [{"local": "10.213.92.1", "prefixlen": 24}]}
     assert (
-        network.subnet_conflict(lab.subnet, network.taken_by_machine([*ROUTES, *own], [*ADDRESSES, bridge], lab))
+        network.subnet_conflict(lab.subnet, network.list_local_networks([*ROUTES, *own], [*ADDRESSES, bridge], lab))
         is None
     )
 
 
 def test_subnet_overlapping_another_lab_is_refused(lab: Lab) -> None:
-    other = network.Taken(ipaddress.IPv4Network("10.213.92.128/25"), "the lab other")
-    wrong = network.subnet_conflict(lab.subnet, [other])
-    assert wrong is not None
-    assert "the lab other" in wrong
+    other = network.UsedNetwork(ipaddress.IPv4Network("10.213.92.128/25"), "the lab other")
+    error = network.subnet_conflict(lab.subnet, [other])
+    assert error is not None
+    assert "the lab other" in error
 
 
 def test_only_traffic_leaving_the_lab_is_masqueraded(lab: Lab) -> None:
@@ -248,7 +250,7 @@ UNIFIED = "30 1 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,ns
 
 
 def test_hybrid_cgroup_hierarchies_are_found() -> None:
-    assert cgroups.mounted(HYBRID) == {
+    assert cgroups.parse_hierarchies(HYBRID) == {
         "freezer": Path("/sys/fs/cgroup/freezer"),
         "name=systemd": Path("/sys/fs/cgroup/systemd"),
         "cpu": Path("/sys/fs/cgroup/cpu,cpuacct"),
@@ -258,7 +260,7 @@ def test_hybrid_cgroup_hierarchies_are_found() -> None:
 
 
 def test_unified_cgroup_hierarchy_is_found() -> None:
-    assert cgroups.mounted(UNIFIED) == {"": Path("/sys/fs/cgroup")}
+    assert cgroups.parse_hierarchies(UNIFIED) == {"": Path("/sys/fs/cgroup")}
 
 
 def test_only_debian_apt_sources_are_inherited() -> None:
@@ -319,11 +321,14 @@ def test_base_image_key_depends_on_the_package_list(monkeypatch: pytest.MonkeyPa
 
 
 def test_known_hosts_line_has_address_and_name(lab: Lab) -> None:
-    assert access.known_line(lab.hosts[0], "ssh-ed25519 AAAA root@one1\n") == "10.213.92.11,one1 ssh-ed25519 AAAA\n"
+    assert (
+        access.format_known_hosts_line(lab.hosts[0], "ssh-ed25519 AAAA root@one1\n")
+        == "10.213.92.11,one1 ssh-ed25519 AAAA\n"
+    )
 
 
 def test_hosts_file_lists_own_name_and_mirror(lab: Lab) -> None:
-    text = machines.hosts_text(lab.hosts[0], {"mirror.example": "192.0.2.80"})
+    text = machines.render_hosts_file(lab.hosts[0], {"mirror.example": "192.0.2.80"})
     assert "127.0.1.1 one1\n" in text
     assert text.endswith("192.0.2.80 mirror.example\n")
 
@@ -372,7 +377,7 @@ def test_snapshot_is_not_listed_if_its_secrets_differ_from_the_inventory(
     (place / "snapshot.json").write_text("{}")
     (place / "lab/vault.yml").write_text("old")
     (inventory / "group_vars/all").mkdir(parents=True)
-    assert snapshots.fitting(lab, inventory) == ["zone"]
+    assert snapshots.list_matching(lab, inventory) == ["zone"]
     (inventory / "group_vars/all/vault.yml").write_text("new")
     assert snapshots.names(lab) == ["zone"]
-    assert snapshots.fitting(lab, inventory) == []
+    assert snapshots.list_matching(lab, inventory) == []

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from lab.hosts import checks, image, machines, network, state
-from lab.hosts.__main__ import made, main
+from lab.hosts.__main__ import get_created_host, main
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab, LabError, make_lab
 
@@ -122,7 +122,7 @@ def test_lab_of_another_checkout_can_be_destroyed_only_if_no_host_runs(
     inventory = write_inventory(tmp_path / "inventory", "lab_name: lab\nlab_subnet: 10.213.92.0/24\n", HOSTS)
     monkeypatch.setattr(state, "STATE", tmp_path / "state")
     monkeypatch.setattr(checks, "check_root", lambda: None)
-    monkeypatch.setattr(machines, "any_runs", lambda name: runs)
+    monkeypatch.setattr(machines, "is_any_running", lambda name: runs)
     destroyed: list[str] = []
     monkeypatch.setattr(machines, "destroy", destroyed.append)
     folder = tmp_path / "state/lab"
@@ -201,10 +201,10 @@ def test_existing_host_keeps_its_debian_release(lab: Lab, tmp_path: Path, monkey
     new = replace(lab.host("one1"), debian="13")
     new.folder.mkdir(parents=True)
     state.save_host(new, ())
-    assert made(read_lab(inventory), "one1") == new
+    assert get_created_host(read_lab(inventory), "one1") == new
     monkeypatch.setenv("LAB_DEBIAN", "12")
     with pytest.raises(LabError, match="one1 was created with Debian 13, not 12: destroy the lab first"):
-        made(read_lab(inventory), "one1")
+        get_created_host(read_lab(inventory), "one1")
 
 
 def test_missing_inventory_variable_is_reported_by_name(tmp_path: Path) -> None:
@@ -241,10 +241,10 @@ def test_host_is_not_contacted_if_missing_or_created_with_another_address(lab: L
     """Packets for a host that does not exist, or was created at another address, would leave the lab server."""
     host = lab.host("one1")
     with pytest.raises(LabError, match="one1 has not been created: run create"):
-        made(lab, "one1")
+        get_created_host(lab, "one1")
     host.folder.mkdir(parents=True)
     state.write(host.folder / "host.json", {"address": str(host.address), "layers": []})
-    assert made(lab, "one1") == host
+    assert get_created_host(lab, "one1") == host
     state.write(host.folder / "host.json", {"address": "10.213.93.11", "layers": []})
     with pytest.raises(LabError, match=r"created at 10\.213\.93\.11"):
-        made(lab, "one1")
+        get_created_host(lab, "one1")

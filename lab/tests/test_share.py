@@ -17,12 +17,12 @@ from lab.tests.verbs import (
     PREFIX,
     Footprint,
     clear,
-    done,
     footprint,
-    inside,
+    host_processes,
     lab,
-    left,
+    leftovers,
     on,
+    run_ok,
     wait,
     write_inventory,
 )
@@ -52,16 +52,16 @@ def test_glusterfs_server_is_offline_unless_its_brick_is_online() -> None:
 
 
 def test_glusterfs_peer_counts_only_if_connected_and_in_the_cluster() -> None:
-    told = "".join(
+    xml = "".join(
         f"<peer><hostname>{name}</hostname><connected>{connected}</connected><state>{state}</state></peer>"
         for name, connected, state in (("a", 1, 3), ("b", 0, 3), ("c", 1, 4))
     )
-    assert share.peers(f"<cliOutput><peerStatus>{told}</peerStatus></cliOutput>") == {"a"}
+    assert share.peers(f"<cliOutput><peerStatus>{xml}</peerStatus></cliOutput>") == {"a"}
 
 
 def test_only_volume_options_that_differ_are_set() -> None:
-    told = "<option><name>a</name><value>1</value></option><option><name>b</name><value>2</value></option>"
-    info = f"<cliOutput><volume><statusStr>Created</statusStr><options>{told}</options></volume></cliOutput>"
+    xml = "<option><name>a</name><value>1</value></option><option><name>b</name><value>2</value></option>"
+    info = f"<cliOutput><volume><statusStr>Created</statusStr><options>{xml}</options></volume></cliOutput>"
     assert share.missing(info, {"a": "1", "b": "3", "c": "4"}) == {"b": "3", "c": "4"}
     assert not share.started(info)
     assert share.started(info.replace("Created", "Started"))
@@ -87,7 +87,7 @@ def inventory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def hosts(inventory: Path, packages: Path, before: Footprint) -> Iterator[Path]:
     """Start the shared storage and a front-end that mounts it, and destroy them even if a test fails."""
     try:
-        done("create", inventory, source=packages)
+        run_ok("create", inventory, source=packages)
         on(inventory, "one1", "sudo apt-get -qq update && sudo apt-get -qq install -y glusterfs-client")
         on(inventory, "one1", MOUNT)
         yield inventory
@@ -101,8 +101,8 @@ def write(hosts: Path, text: str) -> None:
 
 def copies(hosts: Path) -> list[str]:
     """Return the file's content on each brick, with its number of hard links. GlusterFS keeps two."""
-    look = f"sudo sh -c 'cd {share.BRICK}; cat mark; find . -samefile mark | wc -l'"
-    return [" ".join(on(hosts, server, look).split()) for server in SERVERS]
+    command = f"sudo sh -c 'cd {share.BRICK}; cat mark; find . -samefile mark | wc -l'"
+    return [" ".join(on(hosts, server, command).split()) for server in SERVERS]
 
 
 class TestMachines:
@@ -118,21 +118,21 @@ class TestMachines:
             return on(hosts, "share1", "sudo gluster volume info one; pgrep gluster")
 
         first = found()
-        done("create", hosts)
+        run_ok("create", hosts)
         assert found() == first
 
     def test_only_storage_servers_have_the_glusterfs_server(self, hosts: Path) -> None:
-        done("create", hosts)
+        run_ok("create", hosts)
         listed = on(hosts, "one1", "ls /var/lib/dpkg/info")
         assert "glusterfs-client.list" in listed
         assert "glusterfs-server.list" not in listed
 
     def test_volume_survives_the_loss_of_a_server(self, hosts: Path) -> None:
-        done("kill", hosts, "share1")
-        assert not inside("share1")
+        run_ok("kill", hosts, "share1")
+        assert not host_processes("share1")
         write(hosts, "without")
-        done("start", hosts, "share1")
-        done("create", hosts)  # waits for the volume
+        run_ok("start", hosts, "share1")
+        run_ok("create", hosts)  # waits for the volume
         assert wait(lambda: copies(hosts) == ["without 2"] * 3, 60)
 
     def test_host_writing_to_the_volume_can_be_frozen_and_killed(self, hosts: Path) -> None:
@@ -140,13 +140,13 @@ class TestMachines:
         loop = f"while dd if=/dev/zero of={MOUNTED}/load bs=4k count=50 status=none; do :; done"
         on(hosts, "one1", f'sudo systemd-run --quiet --unit=load --property=RuntimeMaxSec=60 sh -c "{loop}"')
         for _ in range(3):
-            done("freeze", hosts, "one1")
-            assert "frozen" in done("status", hosts).splitlines()[1]
-            done("thaw", hosts, "one1")
-        done("freeze", hosts, "one1")
-        done("kill", hosts, "one1")
-        assert not inside("one1")
-        done("start", hosts, "one1")
+            run_ok("freeze", hosts, "one1")
+            assert "frozen" in run_ok("status", hosts).splitlines()[1]
+            run_ok("thaw", hosts, "one1")
+        run_ok("freeze", hosts, "one1")
+        run_ok("kill", hosts, "one1")
+        assert not host_processes("one1")
+        run_ok("start", hosts, "one1")
         on(hosts, "one1", MOUNT)
 
     def test_arp_finds_every_holder_of_an_address(self, hosts: Path) -> None:
@@ -156,16 +156,16 @@ class TestMachines:
         for host in ("one1", "share2"):
             on(hosts, host, f"sudo ip address add {shared}/32 dev host0")
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
-        done("freeze", hosts, "share2")  # a frozen container's kernel still replies to ARP
+        run_ok("freeze", hosts, "share2")  # a frozen container's kernel still replies to ARP
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
-        done("thaw", hosts, "share2")
+        run_ok("thaw", hosts, "share2")
 
     def test_snapshot_includes_the_volume(self, hosts: Path) -> None:
         """The hard links must survive, or GlusterFS would write to one copy of a file and read the other."""
         write(hosts, "kept")
-        done("snapshot", hosts, "shared", "--stay-down")
-        done("destroy", hosts)
-        done("create", hosts, "--from-snapshot", "shared")
+        run_ok("snapshot", hosts, "shared", "--stay-down")
+        run_ok("destroy", hosts)
+        run_ok("create", hosts, "--from-snapshot", "shared")
         on(hosts, "one1", MOUNT)
         assert on(hosts, "one1", f"cat {MOUNTED}/mark") == "kept"
         assert copies(hosts) == ["kept 2"] * 3
@@ -173,7 +173,7 @@ class TestMachines:
         assert copies(hosts) == ["renewed 2"] * 3
 
     def test_destroy_removes_all_resources_while_the_volume_is_mounted(self, hosts: Path, before: Footprint) -> None:
-        done("freeze", hosts, "share3")
+        run_ok("freeze", hosts, "share3")
         assert "frozen" in lab("status", hosts).stdout
-        done("destroy", hosts)
-        assert left(before, footprint()) == {}
+        run_ok("destroy", hosts)
+        assert leftovers(before, footprint()) == {}

@@ -11,7 +11,7 @@ import pytest
 
 from lab import source
 from lab.hosts.plan import LabError
-from lab.source import Choice, choose, wanted_choice
+from lab.source import Choice, choose, parse_choice
 
 UPSTREAM = "https://repository.example/repo"
 STANDIN = Choice("standin", "lab/standin", "/srv/one-repo")
@@ -49,22 +49,22 @@ def test_upstream_is_not_probed_if_the_package_source_is_set() -> None:
 
 
 def test_repository_url_is_passed_to_the_hosts() -> None:
-    assert wanted_choice("http://packages.example/one", UPSTREAM).one_source == "http://packages.example/one"
+    assert parse_choice("http://packages.example/one", UPSTREAM).one_source == "http://packages.example/one"
 
 
 def test_package_directory_is_mounted_in_the_hosts(folder: Path) -> None:
-    assert wanted_choice(str(folder), UPSTREAM) == Choice("folder", str(folder), "/srv/one-repo")
+    assert parse_choice(str(folder), UPSTREAM) == Choice("folder", str(folder), "/srv/one-repo")
 
 
 def test_directory_without_packages_is_refused(tmp_path: Path) -> None:
     with pytest.raises(LabError, match=r"has no \.deb file"):
-        wanted_choice(str(tmp_path), UPSTREAM)
+        parse_choice(str(tmp_path), UPSTREAM)
 
 
 @pytest.mark.parametrize("wanted", ["stand-in", "debs", "ftp://packages.example"])
 def test_unknown_package_source_is_refused(wanted: str) -> None:
     with pytest.raises(LabError, match="use upstream, standin, the URL"):
-        wanted_choice(wanted, UPSTREAM)
+        parse_choice(wanted, UPSTREAM)
 
 
 def test_existing_lab_keeps_its_package_source() -> None:
@@ -80,7 +80,7 @@ def test_changing_the_package_source_requires_destroy(folder: Path) -> None:
 
 
 def test_test_double_is_labeled_as_not_opennebula() -> None:
-    assert "NOT OpenNebula" in STANDIN.sentence()
+    assert "NOT OpenNebula" in STANDIN.describe()
 
 
 def test_upstream_urls_come_from_the_role_defaults() -> None:
@@ -90,9 +90,9 @@ def test_upstream_urls_come_from_the_role_defaults() -> None:
 
 
 def test_unresponsive_server_counts_as_unreachable() -> None:
-    with socket.create_server(("127.0.0.1", 0)) as silent:
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         begun = time.monotonic()
-        assert not source.answers(f"http://127.0.0.1:{silent.getsockname()[1]}/key", seconds=0.5)
+        assert not source.is_reachable(f"http://127.0.0.1:{unresponsive.getsockname()[1]}/key", seconds=0.5)
     assert time.monotonic() - begun < 30
 
 
@@ -108,7 +108,7 @@ def test_repository_is_reachable_only_if_it_serves_the_signing_key(status: str, 
 
         thread = threading.Thread(target=serve)
         thread.start()
-        assert source.answers(f"http://127.0.0.1:{server.getsockname()[1]}/key") is reachable
+        assert source.is_reachable(f"http://127.0.0.1:{server.getsockname()[1]}/key") is reachable
         thread.join()
 
 

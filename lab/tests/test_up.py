@@ -80,13 +80,13 @@ def test_background_phase_failure_is_raised_at_the_end(capsys: pytest.CaptureFix
 
 
 def test_banner_and_summary_name_the_package_source() -> None:
-    for screen in (up.first_screen(LAB, STANDIN), up.last_screen(LAB, STANDIN, 125)):
+    for screen in (up.render_banner(LAB, STANDIN), up.render_summary(LAB, STANDIN, 125)):
         assert "STAND-IN" in screen
         assert "NOT OpenNebula" in screen
 
 
 def test_banner_lists_the_hosts_by_group() -> None:
-    assert up.first_screen(LAB, STANDIN).splitlines()[:4] == [
+    assert up.render_banner(LAB, STANDIN).splitlines()[:4] == [
         "The lab lab in 10.213.92.0/24",
         "  frontends   one1 10.213.92.11, one2 10.213.92.12",
         "  balancers   lb1 10.213.92.21",
@@ -95,7 +95,7 @@ def test_banner_lists_the_hosts_by_group() -> None:
 
 
 def test_summary_lists_the_next_commands() -> None:
-    screen = up.last_screen(LAB, STANDIN, 125)
+    screen = up.render_summary(LAB, STANDIN, 125)
     assert "2 min 5 s" in screen
     for command in ("make lab-shell HOST=one1", "make lab-status", "make lab-destroy"):
         assert command in screen
@@ -104,10 +104,10 @@ def test_summary_lists_the_next_commands() -> None:
 def test_time_estimate_matches_the_readme_and_grows_with_load(monkeypatch: pytest.MonkeyPatch) -> None:
     readme = (Path(__file__).resolve().parents[2] / "README.md").read_text(encoding="utf-8")
     assert f"in about {up.MINUTES} minutes" in " ".join(readme.split())
-    monkeypatch.setattr(up, "busyness", lambda: 1.0)
-    assert f"about {up.MINUTES} minutes on 2 cores, longer on a slow connection.\n" in up.first_screen(LAB, STANDIN)
-    monkeypatch.setattr(up, "busyness", lambda: 5.0)
-    assert f"about {up.MINUTES * 3} at the current load" in up.first_screen(LAB, STANDIN)
+    monkeypatch.setattr(up, "load_factor", lambda: 1.0)
+    assert f"about {up.MINUTES} minutes on 2 cores, longer on a slow connection.\n" in up.render_banner(LAB, STANDIN)
+    monkeypatch.setattr(up, "load_factor", lambda: 5.0)
+    assert f"about {up.MINUTES * 3} at the current load" in up.render_banner(LAB, STANDIN)
 
 
 def test_long_wait_prints_a_notice_and_its_timeout_grows_with_load(

@@ -39,13 +39,13 @@ def lab(verb: str, inventory: Path, *words: str, source: Path | None = None) -> 
     )
 
 
-def done(verb: str, inventory: Path, *words: str, source: Path | None = None) -> str:
+def run_ok(verb: str, inventory: Path, *words: str, source: Path | None = None) -> str:
     result = lab(verb, inventory, *words, source=source)
     assert result.returncode == 0, f"{verb}: {result.stderr}"
     return result.stdout
 
 
-def refused(verb: str, inventory: Path, *words: str, source: Path | None = None) -> str:
+def run_failing(verb: str, inventory: Path, *words: str, source: Path | None = None) -> str:
     result = lab(verb, inventory, *words, source=source)
     assert result.returncode == 1
     assert result.stderr.count("\n") == 1, result.stderr
@@ -53,10 +53,10 @@ def refused(verb: str, inventory: Path, *words: str, source: Path | None = None)
 
 
 def on(inventory: Path, host: str, command: str) -> str:
-    return done("shell", inventory, host, "--", command).strip()
+    return run_ok("shell", inventory, host, "--", command).strip()
 
 
-def answers(address: str) -> bool:
+def has_ssh_banner(address: str) -> bool:
     """Return whether sshd sends its banner within a second.
 
     The socket binds to the lab's gateway, so that no packet takes the default route once the lab is gone.
@@ -94,7 +94,7 @@ def commands(*marks: str) -> set[str]:
     return found
 
 
-def inside(host: str) -> set[str]:
+def host_processes(host: str) -> set[str]:
     """Return a host's processes, with either cgroup implementation."""
     return commands(f"nebula-lab/{NAME}/{host}", f"nebula-lab-{NAME}-{host}.service")
 
@@ -119,16 +119,16 @@ def footprint() -> Footprint:
     }
 
 
-def left(before: Footprint, after: Footprint) -> Footprint:
+def leftovers(before: Footprint, after: Footprint) -> Footprint:
     """Return the items that are in `after` but not in `before`."""
     return {kind: items for kind in after if (items := after[kind] - before[kind])}
 
 
 def clear(inventory: Path) -> None:
     """Destroy the lab and delete its snapshots."""
-    done("destroy", inventory)
-    for name in done("snapshots", inventory).split():
-        done("forget", inventory, name)
+    run_ok("destroy", inventory)
+    for name in run_ok("snapshots", inventory).split():
+        run_ok("forget", inventory, name)
 
 
 def write_inventory(folder: Path, hosts: dict[str, dict[str, int]]) -> Path:

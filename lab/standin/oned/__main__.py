@@ -17,7 +17,7 @@ from pathlib import Path
 
 from . import STANDIN, VERSION, api, cloud, conf
 from .log import Log
-from .raft import RECORDED, Traps
+from .raft import RECORDED, Quirks
 from .release import RELEASE
 from .server import Server
 from .store import RecordError, Store, StoreError
@@ -77,7 +77,7 @@ def write_new(path: Path, text: str) -> str:
     return text
 
 
-def first_contents(store: Store, paths: Paths, configuration: conf.Conf) -> None:
+def bootstrap_database(store: Store, paths: Paths, configuration: conf.Conf) -> None:
     """Bootstrap the database, idempotently: tables and rows are created in one transaction, and existing credentials
     are reused.
     """
@@ -109,12 +109,12 @@ def notify(state: str) -> None:
             channel.sendto(state.encode(), "\0" + address[1:] if address.startswith("@") else address)
 
 
-def traps(left_out: str) -> Traps:
+def quirks(disabled: str) -> Quirks:
     """Return all recorded quirks of oned except the named ones."""
-    known = [field.name for field in fields(Traps)]
-    if unknown := sorted(set(left_out.split()) - set(known)):
+    known = [field.name for field in fields(Quirks)]
+    if unknown := sorted(set(disabled.split()) - set(known)):
         raise StartError(f"STANDIN_WITHOUT names {', '.join(unknown)}: the traps are {', '.join(known)}")
-    return replace(RECORDED, **dict.fromkeys(left_out.split(), False))
+    return replace(RECORDED, **dict.fromkeys(disabled.split(), False))
 
 
 class GrpcPort(socketserver.TCPServer):
@@ -138,14 +138,24 @@ def serve(configuration: conf.Conf, paths: Paths, log: Log) -> None:
     read_auth(paths.auth)
     one_key = write_new(paths.credentials / "one_key", secrets.token_hex(32))
     store = Store(configuration)
-    first_contents(store, paths, configuration)
+    bootstrap_database(store, paths, configuration)
     warmup = int(os.environ.get("STANDIN_WARMUP_MS") or WARMUP_MS) / 1000
-    look = int(os.environ.get("STANDIN_MONITOR_MS") or MONITOR_MS) / 1000
-    there = traps(os.environ.get("STANDIN_WITHOUT", ""))
-    server = Server(configuration, store, log, paths.auth, one_key, paths.var / "remotes/hooks", warmup, look, there)
+    monitor_interval = int(os.environ.get("STANDIN_MONITOR_MS") or MONITOR_MS) / 1000
+    enabled_quirks = quirks(os.environ.get("STANDIN_WITHOUT", ""))
+    server = Server(
+        configuration,
+        store,
+        log,
+        paths.auth,
+        one_key,
+        paths.var / "remotes/hooks",
+        warmup,
+        monitor_interval,
+        enabled_quirks,
+    )
     address = (configuration.single("LISTEN_ADDRESS", ""), int(configuration.single("PORT", "2633")))
-    at_once, waiting = (int(configuration.single(name, "15")) for name in ("MAX_CONN", "MAX_CONN_BACKLOG"))
-    with Web(address, server.answer, at_once, waiting) as web:
+    max_connections, backlog = (int(configuration.single(name, "15")) for name in ("MAX_CONN", "MAX_CONN_BACKLOG"))
+    with Web(address, server.answer, max_connections, backlog) as web:
         open_grpc_port(configuration)
         server.start()
         threading.Thread(target=web.serve_forever, kwargs={"poll_interval": 0.2}, name="web", daemon=True).start()

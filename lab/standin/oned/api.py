@@ -12,7 +12,7 @@ from typing import Protocol
 from xml.etree import ElementTree
 
 from . import VERSION
-from .raft import TERMS, Answer, Replicate, Traps
+from .raft import TERMS, Quirks, Replicate, Response
 from .release import RELEASE
 from .store import Store, quote
 from .template import Template, TemplateError, body, cdata, element, merge, of_element, parse
@@ -68,7 +68,7 @@ class Node(Protocol):
     @property
     def sessions(self) -> Sessions: ...
     @property
-    def traps(self) -> Traps: ...
+    def quirks(self) -> Quirks: ...
     def write(self, sql: str, leaving: int | None = None) -> None:
         """Replicate one log record to all servers except the one that it removes from the zone, or raise Refused."""
 
@@ -84,8 +84,8 @@ class Node(Protocol):
         """Start the driver action that a VM's state waits for."""
 
     def reset_server(self, server: int) -> None: ...
-    def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Answer: ...
-    def replicate(self, message: Replicate) -> Answer: ...
+    def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Response: ...
+    def replicate(self, message: Replicate) -> Response: ...
 
 
 @dataclass(frozen=True)
@@ -172,7 +172,7 @@ class User:
             tuple((leaf.findtext("TOKEN") or "", int(leaf[1].text or 0)) for leaf in root.findall("LOGIN_TOKEN")),
         )
 
-    def let_in(self, token: str) -> bool:
+    def has_token(self, token: str) -> bool:
         """Return whether this is an unexpired login token of the user."""
         return any(known == token and (end == -1 or time.time() < end) for known, end in self.tokens)
 
@@ -236,7 +236,7 @@ class Document:
     def render(self) -> str:
         lock = f"<LOCK><LOCKED>{self.lock}</LOCKED></LOCK>" if self.lock else ""
         return (
-            f"<DOCUMENT>{whose(self.oid, self.owner, self.name)}<TYPE>{self.kind}</TYPE>"
+            f"<DOCUMENT>{owner_xml(self.oid, self.owner, self.name)}<TYPE>{self.kind}</TYPE>"
             f"{permissions('OWNER_U', 'OWNER_M')}{lock}<TEMPLATE>{body(self.template)}</TEMPLATE></DOCUMENT>"
         )
 
@@ -248,7 +248,7 @@ class Document:
         return cls(int(get("ID")), owner_of(get), get("NAME"), int(get("TYPE")), template_of(root), lock)
 
 
-def whose(oid: int, owner: Caller, name: str) -> str:
+def owner_xml(oid: int, owner: Caller, name: str) -> str:
     """Render the ID, owner and name with which the XML of every user-owned object begins."""
     return (
         f"<ID>{oid}</ID><UID>{owner.uid}</UID><GID>{owner.gid}</GID><UNAME>{escape(owner.name)}</UNAME>"
@@ -357,7 +357,7 @@ def authenticate(store: Store, sessions: Sessions, session: str) -> Caller | Non
     user = User.read(found[0])
     if user.driver == "server_cipher":
         return _signed_for(store, user, password)
-    if not (user.let_in(password) or sessions.knows(user.oid, password)):
+    if not (user.has_token(password) or sessions.knows(user.oid, password)):
         if not secrets.compare_digest(user.password, digest(password)):
             return None
         sessions.begin(user.oid, password)
@@ -430,12 +430,12 @@ def zone_add_server(request: Request) -> Scalar:
     if not isinstance(server, dict) or not {"NAME", "ENDPOINT"} <= set(server):
         raise Refused(ACTION, "")
     there = [int(known["ID"]) for known in zone.servers if {**known, **server} == known]
-    if there and not request.node.traps.added_twice:
+    if there and not request.node.quirks.added_twice:
         return there[0]
     # The highest ID is reused after its server is deleted.
     new = max(zone.endpoints(), default=-1) + 1
     oid = _save_zone(request, replace(zone, servers=(*zone.servers, {**server, "ID": str(new)})))
-    return oid if request.node.traps.added_twice else new
+    return oid if request.node.quirks.added_twice else new
 
 
 def zone_del_server(request: Request) -> Scalar:
@@ -473,7 +473,7 @@ def zone_raft_status(request: Request) -> Scalar:
     return f"<RAFT>{''.join(f'<{name}>{value}</{name}>' for name, value in status.items())}</RAFT>"
 
 
-def _raft_answer(answer: Answer) -> Scalar:
+def _raft_answer(answer: Response) -> Scalar:
     if not answer.ok:
         raise Refused(ACTION, answer.error, answer.term)
     return answer.term
@@ -582,7 +582,7 @@ def user_login(request: Request) -> Scalar:
         tokens: Tokens = tuple(known for known in user.tokens if token and known[0] != token)
     else:
         token = token or secrets.token_hex(32)
-        valid = [known for known in user.tokens if user.let_in(known[0])]
+        valid = [known for known in user.tokens if user.has_token(known[0])]
         if len(valid) >= MAX_TOKENS:
             raise Refused(XML_RPC_API, "Max number of tokens limit reached.")
         tokens = (*valid, (token, -1 if seconds < 0 else int(time.time()) + seconds))
@@ -657,10 +657,10 @@ def document_info(request: Request) -> Scalar:
 
 
 def documentpool_info(request: Request) -> Scalar:
-    whose, first, last, kind = (int(arg) for arg in request.args)
+    owner_filter, first, last, kind = (int(arg) for arg in request.args)
     where = [f"type = {kind}"]
-    if whose != -2 or not request.caller.admin:
-        where.append(f"uid = {whose if whose >= 0 else request.caller.uid}")
+    if owner_filter != -2 or not request.caller.admin:
+        where.append(f"uid = {owner_filter if owner_filter >= 0 else request.caller.uid}")
     if first >= 0:
         where.append(f"oid >= {first}")
     if last >= 0:

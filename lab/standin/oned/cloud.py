@@ -88,16 +88,16 @@ class Datastore:
             kind = _TYPES.index(str(wanted)) if wanted in _TYPES else IMAGE_DS
         tm_mad = str(new.get("TM_MAD") or "")
         if tm_mad:
-            says = drivers("TM_MAD", tm_mad)
+            driver_conf = drivers("TM_MAD", tm_mad)
             if kind == SYSTEM_DS:
-                new |= {name: says.get(name, usual) for name, usual in RELEASE.of_system_datastores.items()}
+                new |= {name: driver_conf.get(name, usual) for name, usual in RELEASE.of_system_datastores.items()}
                 unwanted = {"LN_TARGET", "CLONE_TARGET"}
             else:
                 others = {"NAME", *RELEASE.of_system_datastores}
-                new |= {name: text for name, text in says.items() if text and name not in others}
+                new |= {name: text for name, text in driver_conf.items() if text and name not in others}
                 unwanted = {"SHARED"}
             new = {name: value for name, value in new.items() if name not in unwanted}
-            new |= {name: says.get(name, usual) for name, usual in RELEASE.of_datastores.items()}
+            new |= {name: driver_conf.get(name, usual) for name, usual in RELEASE.of_datastores.items()}
         ds_mad = str(new.pop("DS_MAD", "") or self.ds_mad)
         if kind == SYSTEM_DS:
             ds_mad = "-"
@@ -117,7 +117,7 @@ def bootstrap(owner: str, drivers: Drivers) -> list[str]:
     for oid, (name, kind, template) in enumerate(rows):
         datastore = Datastore(oid, owner, name, "fs", RELEASE.tm_mad, kind, []).with_template(template, drivers)
         statements.append(sql_insert("datastore_pool", oid, name, datastore.render()))
-    cluster = sql_insert("cluster_pool", 0, "default", _kept(_RESERVED))
+    cluster = sql_insert("cluster_pool", 0, "default", _render_cluster(_RESERVED))
     return [*statements, sql_last_id("datastore_pool", 99), cluster]
 
 
@@ -305,7 +305,7 @@ def host_delete(request: Request) -> Scalar:
 # The cluster
 
 
-def _kept(template: Template) -> str:
+def _render_cluster(template: Template) -> str:
     """Return the stored XML of the cluster. Its hosts and datastores are listed only in responses."""
     return f"<CLUSTER><TEMPLATE>{body(template)}</TEMPLATE></CLUSTER>"
 
@@ -333,5 +333,5 @@ def cluster_update(request: Request) -> Scalar:
     """With an empty template to merge, this is a harmless write that needs no object to be created."""
     oid = request.number(0)
     old = template_of(ElementTree.fromstring(find(request, "cluster_pool", "cluster", oid)))
-    request.node.write(sql_update("cluster_pool", oid, "default", _kept(updated(request, old))))
+    request.node.write(sql_update("cluster_pool", oid, "default", _render_cluster(updated(request, old))))
     return oid

@@ -27,14 +27,14 @@ def address(conf: Conf) -> tuple[str, int] | None:
 def call_info(arguments: Sequence[Scalar], answer: Sequence[Scalar]) -> str:
     """Encode a call as a hook receives it in $API (base64). The session is masked and the call's object is omitted."""
 
-    def said(values: Sequence[Scalar], kind: str) -> str:
+    def render(values: Sequence[Scalar], kind: str) -> str:
         texts = [str(value).lower() if isinstance(value, bool) else escape(str(value)) for value in values]
         return "".join(
             f"<PARAMETER><POSITION>{position}</POSITION><TYPE>{kind}</TYPE><VALUE>{text}</VALUE></PARAMETER>"
             for position, text in enumerate(texts, 1)
         )
 
-    parameters = said(("****", *arguments), "IN") + said(answer, "OUT")
+    parameters = render(("****", *arguments), "IN") + render(answer, "OUT")
     text = f"<CALL_INFO><RESULT>1</RESULT><PARAMETERS>{parameters}</PARAMETERS></CALL_INFO>"
     return base64.b64encode(text.encode()).decode()
 
@@ -66,9 +66,9 @@ class Events:
                 return
             event = {"call": call, "object": str(answer[1]), "api": call_info(arguments, answer)}
             line = (json.dumps(event) + "\n").encode()
-            self._listeners = [listener for listener in self._listeners if self._told(listener, line)]
+            self._listeners = [listener for listener in self._listeners if self._send(listener, line)]
 
-    def _told(self, listener: socket.socket, line: bytes) -> bool:
+    def _send(self, listener: socket.socket, line: bytes) -> bool:
         try:
             listener.sendall(line)
         except OSError:

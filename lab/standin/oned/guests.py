@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import astuple, dataclass, replace
 from xml.etree import ElementTree
 
-from .api import Caller, getter, owner_of, permissions, sql_update, template_of, whose
+from .api import Caller, getter, owner_of, owner_xml, permissions, sql_update, template_of
 from .disks import context_cd, libvirt
 from .store import Store
 from .template import Template, body, cdata, of_element
@@ -21,12 +21,12 @@ PROLOG, BOOT, RUNNING, MIGRATE, EPILOG, SHUTDOWN, UNKNOWN = ((ACTIVE, lcm) for l
 SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF = ((ACTIVE, lcm) for lcm in (18, 19, 20))
 BOOT_FAILURE, PROLOG_FAILURE, EPILOG_FAILURE = ((ACTIVE, lcm) for lcm in (36, 39, 40))
 PROLOG_MIGRATE_POWEROFF, PROLOG_MIGRATE_UNKNOWN = (ACTIVE, 43), (ACTIVE, 60)
-# The elements of a history record, in the order of the fields of Stay.
+# The elements of a history record, in the order of the fields of HistoryRecord.
 _HISTORY = ("HID", "HOSTNAME", "STIME", "ETIME", "RSTIME", "RETIME", "ACTION", "UID", "TM_MAD", "SEQ")
 
 
 @dataclass(frozen=True)
-class Stay:
+class HistoryRecord:
     """A history record."""
 
     host: int
@@ -45,7 +45,7 @@ class Stay:
         return f"<HISTORY><OID>{oid}</OID>{values}<CID>0</CID><DS_ID>{SYSTEM_DS}</DS_ID></HISTORY>"
 
     @classmethod
-    def read(cls, item: ElementTree.Element) -> Stay:
+    def read(cls, item: ElementTree.Element) -> HistoryRecord:
         """Records that an earlier version of the test double wrote have no ACTION, UID or running times."""
         host, name, began, ended, run_began, run_ended, action, user, tm_mad, seq = map(getter(item), _HISTORY)
         times = int(began), int(ended), int(run_began or 0), int(run_ended or 0)
@@ -59,16 +59,16 @@ class Guest:
     name: str
     state: State
     template: Template
-    wishes: Template
-    stays: tuple[Stay, ...]
+    user_template: Template
+    history: tuple[HistoryRecord, ...]
 
     def render(self) -> str:
-        history = "".join(stay.render(self.oid) for stay in self.stays)
-        head = whose(self.oid, self.owner, self.name) + permissions("OWNER_U", "OWNER_M")
+        history = "".join(record.render(self.oid) for record in self.history)
+        head = owner_xml(self.oid, self.owner, self.name) + permissions("OWNER_U", "OWNER_M")
         return (
             f"<VM>{head}<STATE>{self.state[0]}</STATE>"
             f"<LCM_STATE>{self.state[1]}</LCM_STATE><RESCHED>0</RESCHED><DEPLOY_ID>{cdata(self.domain)}</DEPLOY_ID>"
-            f"<TEMPLATE>{body(self.template)}</TEMPLATE><USER_TEMPLATE>{body(self.wishes)}</USER_TEMPLATE>"
+            f"<TEMPLATE>{body(self.template)}</TEMPLATE><USER_TEMPLATE>{body(self.user_template)}</USER_TEMPLATE>"
             f"<HISTORY_RECORDS>{history}</HISTORY_RECORDS></VM>"
         )
 
@@ -76,11 +76,11 @@ class Guest:
     def read(cls, text: str) -> Guest:
         root = ElementTree.fromstring(text)
         get = getter(root)
-        stays = tuple(map(Stay.read, root.findall("HISTORY_RECORDS/HISTORY")))
-        wishes = root.find("USER_TEMPLATE")
+        history = tuple(map(HistoryRecord.read, root.findall("HISTORY_RECORDS/HISTORY")))
+        user_template = root.find("USER_TEMPLATE")
         state = int(get("STATE")), int(get("LCM_STATE"))
-        own = [] if wishes is None else of_element(wishes)
-        return cls(int(get("ID")), owner_of(get), get("NAME"), state, template_of(root), own, stays)
+        own = [] if user_template is None else of_element(user_template)
+        return cls(int(get("ID")), owner_of(get), get("NAME"), state, template_of(root), own, history)
 
     @property
     def domain(self) -> str:
@@ -98,18 +98,22 @@ class Guest:
     def hosts(self) -> set[int]:
         """The hosts on which the VM reserves capacity, even if powered off. A live migration reserves it on two."""
         return (
-            set() if self.state == DONE else {stay.host for stay in self.stays[-2 if self.state == MIGRATE else -1 :]}
+            set()
+            if self.state == DONE
+            else {record.host for record in self.history[-2 if self.state == MIGRATE else -1 :]}
         )
 
     def recorded(self, position: int = -1, **values: int) -> Guest:
         """Return the VM with new values in one history record."""
-        stays = list(self.stays)
-        stays[position] = replace(stays[position], **values)  # type: ignore[arg-type]
-        return replace(self, stays=tuple(stays))
+        history = list(self.history)
+        history[position] = replace(history[position], **values)  # type: ignore[arg-type]
+        return replace(self, history=tuple(history))
 
     def on(self, host: int, name: str, tm_mad: str, now: int) -> Guest:
         """Return the VM with a new history record."""
-        return replace(self, stays=(*self.stays, Stay(host, name, now, tm_mad=tm_mad, seq=len(self.stays))))
+        return replace(
+            self, history=(*self.history, HistoryRecord(host, name, now, tm_mad=tm_mad, seq=len(self.history)))
+        )
 
     def libvirt(self, emulated: bool, cluster_model: str = "") -> str:
         """Return the libvirt domain XML."""
@@ -121,7 +125,7 @@ class Guest:
         system = "".join(f"<{tag}>{cdata(boot[name])}</{tag}>" for name, tag in names.items() if name in boot)
         disks = "".join(libvirt(disk, self.folder) for disk in self.all_of("DISK"))
         disks += "".join(libvirt(context_cd(context, self.folder), self.folder) for context in self.all_of("CONTEXT"))
-        cards = "".join(
+        nics = "".join(
             f"<interface type='bridge'><source bridge='{nic['BRIDGE']}'/><mac address='{nic['MAC']}'/>"
             "<model type='virtio'/></interface>"
             for nic in self.all_of("NIC")
@@ -134,7 +138,7 @@ class Guest:
             f"<domain type='{'qemu' if emulated else 'kvm'}'><name>{self.domain}</name>"
             f"<memory unit='MiB'>{dict(self.template)['MEMORY']}</memory><vcpu>1</vcpu>{cpu}"
             f"<os><type arch='x86_64' machine='pc'>hvm</type>{system}</os><features><acpi/></features>"
-            f"<devices>{disks}{cards}{screens}</devices></domain>"
+            f"<devices>{disks}{nics}{screens}</devices></domain>"
         )
 
 

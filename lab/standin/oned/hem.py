@@ -22,17 +22,17 @@ from xml.etree import ElementTree
 from . import conf, events
 from .hooks import Hook
 
-AGAIN_S = 0.5
-AT_ONCE = 10
+RETRY_S = 0.5
+MAX_WORKERS = 10
 
 
 class Manager:
     def __init__(self, endpoint: str, session: str, hooks: Path) -> None:
         self._endpoint, self._session, self._hooks = endpoint, session, hooks
         self._known: dict[int, Hook] | None = None
-        self._pool = ThreadPoolExecutor(AT_ONCE)
+        self._pool = ThreadPoolExecutor(MAX_WORKERS)
 
-    def _ask(self, method: str, *arguments: int) -> str:
+    def _call(self, method: str, *arguments: int) -> str:
         """Return the response document. Raise an error if oned rejects the call, as for a hook that was already
         deleted.
         """
@@ -47,10 +47,10 @@ class Manager:
         listening.
         """
         if self._known is None:
-            pool = ElementTree.fromstring(self._ask("one.hookpool.info", -2, -1, -1))
+            pool = ElementTree.fromstring(self._call("one.hookpool.info", -2, -1, -1))
             found = [Hook.read(ElementTree.tostring(hook, "unicode")) for hook in pool]
             self._known = {hook.oid: hook for hook in found}
-            say(f"knows {len(found)} hooks")
+            log(f"knows {len(found)} hooks")
         for line in lines:
             event = json.loads(line)
             self._learn(self._known, event["call"], int(event["object"]))
@@ -62,7 +62,7 @@ class Manager:
         if call == "one.hook.delete":
             known.pop(oid, None)
         elif call.startswith("one.hook."):
-            known[oid] = Hook.read(self._ask("one.hook.info", oid))
+            known[oid] = Hook.read(self._call("one.hook.info", oid))
 
     def _run(self, hook: Hook, api: str) -> None:
         words = shlex.split(hook.get("ARGUMENTS").replace("$API", api))
@@ -73,12 +73,12 @@ class Manager:
                 command, input=" ".join(words) if by_stdin else "", capture_output=True, text=True, check=False
             )
         except OSError as error:
-            say(f"hook {hook.name} ({hook.oid}) cannot be run: {error}")
+            log(f"hook {hook.name} ({hook.oid}) cannot be run: {error}")
         else:
-            say(f"hook {hook.name} ({hook.oid}) ended with {done.returncode} {done.stderr.strip()}".rstrip())
+            log(f"hook {hook.name} ({hook.oid}) ended with {done.returncode} {done.stderr.strip()}".rstrip())
 
 
-def say(text: str) -> None:
+def log(text: str) -> None:
     print(f"stand-in's hook manager: {text}", flush=True)
 
 
@@ -88,7 +88,7 @@ def main() -> int:
     configuration = conf.parse((etc / "oned.conf").read_text())
     where = events.address(configuration)
     if where is None:
-        say("oned.conf has no HM_MAD with a port: there is nobody to listen to")
+        log("oned.conf has no HM_MAD with a port: there is nobody to listen to")
         return 1
     endpoint = os.environ.get("ONE_XMLRPC") or f"http://localhost:{configuration.single('PORT', '2633')}/RPC2"
     auth = Path(os.environ.get("ONE_AUTH") or var / ".one/one_auth")
@@ -98,8 +98,8 @@ def main() -> int:
             with socket.create_connection(where) as bus, bus.makefile() as lines:
                 manager.listen(lines)
         except (OSError, xmlrpc.client.Error, ElementTree.ParseError) as error:
-            say(f"oned does not answer: {error}")
-        time.sleep(AGAIN_S)
+            log(f"oned does not answer: {error}")
+        time.sleep(RETRY_S)
 
 
 if __name__ == "__main__":

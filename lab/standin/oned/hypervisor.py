@@ -20,7 +20,7 @@ from .resources import ERROR, LOCKED, READY, Resource
 from .store import RecordError, StoreError
 
 LIBVIRT = "virsh --quiet --connect qemu:///system"
-LONGEST_S = 300.0
+TIMEOUT_S = 300.0
 # A guest that ignores the power button is destroyed after this time (SHUTDOWN_TIMEOUT in kvmrc).
 SHUTDOWN_S = 180
 # The delay before an image copy is retried because its result could not be written to the database.
@@ -47,7 +47,7 @@ class DriverError(Exception):
 def shell(script: str, host: str = "", given: str = "") -> None:
     """Run a script on a host, or locally if no host is given."""
     command = [*COMMAND, host, script] if host else ["sh", "-c", script]
-    done = subprocess.run(command, input=given, capture_output=True, text=True, timeout=LONGEST_S, check=False)
+    done = subprocess.run(command, input=given, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
     if done.returncode:
         raise DriverError((done.stderr.strip().splitlines() or [f"it ended with {done.returncode}"])[-1])
 
@@ -120,13 +120,13 @@ class Hypervisor:
     def _do(self, guest: Guest, hard: bool) -> None:
         outcome = lifecycle.succeeded
         try:
-            self._carry_out(guest, hard)
+            self._run_commands(guest, hard)
         except (DriverError, subprocess.TimeoutExpired) as error:
             self._log.write("VMM", "E", f"{guest.domain} in state {guest.state}: {error}")
             outcome = lifecycle.failed
 
         def change(known: Guest) -> Guest | None:
-            current = (known.state, len(known.stays)) == (guest.state, len(guest.stays))
+            current = (known.state, len(known.history)) == (guest.state, len(guest.history))
             return outcome(known, int(time.time())) if current else None
 
         try:
@@ -137,9 +137,9 @@ class Hypervisor:
         if new is not None and new.state in BUSY:
             self._do(new, False)
 
-    def _carry_out(self, guest: Guest, hard: bool) -> None:
+    def _run_commands(self, guest: Guest, hard: bool) -> None:
         """Run the commands for the VM's state. A cold migration needs none, because the disks are on shared storage."""
-        last, exists = guest.stays[-1], f"{LIBVIRT} domstate {guest.domain} >/dev/null 2>&1"
+        last, exists = guest.history[-1], f"{LIBVIRT} domstate {guest.domain} >/dev/null 2>&1"
         if guest.state in (*BOOTS, MIGRATE) and (network := vlans.commands(guest.all_of("NIC"))):
             shell("; ".join(["set -e", *network]), last.name)
         if guest.state == PROLOG:
@@ -150,7 +150,7 @@ class Hypervisor:
             start = " && ".join([*contexts, f"{LIBVIRT} create /dev/stdin"])
             shell(start, last.name, guest.libvirt(self._zone.emulates(last.host), self._zone.cpu_model()))
         elif guest.state == MIGRATE:
-            shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.stays[-2].name)
+            shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.history[-2].name)
         elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
             # Like OpenNebula's driver, this treats the domain as gone if libvirt is down.
             stop = f"{LIBVIRT} destroy {guest.domain}; ! {exists}"

@@ -25,7 +25,7 @@ from .guests import (
     SHUTDOWN_POWEROFF,
     UNKNOWN,
     Guest,
-    Stay,
+    HistoryRecord,
 )
 
 # Values of ACTION in a history record.
@@ -42,12 +42,12 @@ RETRIES = {BOOT_FAILURE: BOOT, PROLOG_FAILURE: PROLOG, EPILOG_FAILURE: EPILOG}
 BUSY = (PROLOG, PROLOG_MIGRATE_POWEROFF, PROLOG_MIGRATE_UNKNOWN, *BOOTS, MIGRATE, SHUTDOWN, SHUTDOWN_POWEROFF, EPILOG)
 
 
-def _again(guest: Guest, stay: Stay, now: int) -> Guest:
+def _open_record(guest: Guest, record: HistoryRecord, now: int) -> Guest:
     """Close the last history record, and open a running one on the host of `record`."""
-    return guest.recorded(ended=now).on(stay.host, stay.name, stay.tm_mad, now).recorded(run_began=now)
+    return guest.recorded(ended=now).on(record.host, record.name, record.tm_mad, now).recorded(run_began=now)
 
 
-def commanded(guest: Guest, action: str, user: int, now: int) -> Guest | None:
+def apply_action(guest: Guest, action: str, user: int, now: int) -> Guest | None:
     """Apply one.vm.action. Return None if the VM's state does not allow the action."""
     state, up = guest.state, guest.state in (RUNNING, UNKNOWN)
     if action == "resume" and state == UNKNOWN:
@@ -56,7 +56,12 @@ def commanded(guest: Guest, action: str, user: int, now: int) -> Guest | None:
         return replace(guest, state=DONE)
     if action == "resume" and state == POWEROFF:
         # oned switches to the VM's owner for the quota check, and records that user.
-        guest, state, code, user = _again(guest, guest.stays[-1], now), BOOT_POWEROFF, RESUMED, guest.owner.uid
+        guest, state, code, user = (
+            _open_record(guest, guest.history[-1], now),
+            BOOT_POWEROFF,
+            RESUMED,
+            guest.owner.uid,
+        )
     elif action == "poweroff" and up:
         state, code = SHUTDOWN_POWEROFF, POWERED_OFF
     elif action == "poweroff-hard" and (up or state == SHUTDOWN_POWEROFF):
@@ -70,11 +75,11 @@ def commanded(guest: Guest, action: str, user: int, now: int) -> Guest | None:
     return replace(guest, state=state).recorded(action=code, user=user)
 
 
-def migrated(guest: Guest, host: int, name: str, live: bool, user: int, now: int) -> Guest | None:
+def apply_migration(guest: Guest, host: int, name: str, live: bool, user: int, now: int) -> Guest | None:
     """Apply one.vm.migrate. Return None if the VM's state does not allow it, or if it would have to be saved."""
     if guest.state not in (POWEROFF, UNKNOWN) and not (live and guest.state == RUNNING):
         return None
-    moved = guest.on(host, name, guest.stays[-1].tm_mad, now)
+    moved = guest.on(host, name, guest.history[-1].tm_mad, now)
     if guest.state == RUNNING:
         return replace(moved, state=MIGRATE).recorded(-2, action=LIVE_MIGRATED, user=user)
     moved = moved.recorded(-2, ended=now, run_ended=now).recorded(action=MIGRATED, user=user)
@@ -106,18 +111,20 @@ def failed(guest: Guest, now: int) -> Guest:
     if guest.state in BOOTS:
         return replace(guest, state=BOOTS[guest.state]).recorded(run_ended=now)
     if guest.state == MIGRATE:
-        return replace(_again(guest.recorded(-2, ended=now, run_ended=now), guest.stays[-2], now), state=RUNNING)
+        return replace(
+            _open_record(guest.recorded(-2, ended=now, run_ended=now), guest.history[-2], now), state=RUNNING
+        )
     if guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
         return replace(guest, state=RUNNING).recorded(action=NO_ACTION, user=NOBODY)
     return replace(guest, state=EPILOG_FAILURE if guest.state == EPILOG else PROLOG_FAILURE)
 
 
-def seen(guest: Guest, host: int, domains: Sequence[str] | None, now: int, full: bool = False) -> Guest | None:
+def apply_probe(guest: Guest, host: int, domains: Sequence[str] | None, now: int, full: bool = False) -> Guest | None:
     """Apply the list of a host's domains, which is None if the host is lost. Return None if nothing changes.
 
     A `full` report also powers off a missing VM that has only just started.
     """
-    if not guest.stays or (last := guest.stays[-1]).host != host:
+    if not guest.history or (last := guest.history[-1]).host != host:
         return None
     if domains is None:
         return replace(guest, state=UNKNOWN) if guest.state == RUNNING else None
@@ -125,7 +132,7 @@ def seen(guest: Guest, host: int, domains: Sequence[str] | None, now: int, full:
     if now - max(last.run_began, last.run_ended) < IGNORED_S and (runs or not full):
         return None
     if runs and guest.state == POWEROFF:
-        return replace(_again(guest, last, now), state=RUNNING)
+        return replace(_open_record(guest, last, now), state=RUNNING)
     if runs:
         return succeeded(guest, now) if guest.state in (UNKNOWN, BOOT_FAILURE, *BOOTS) else None
     if guest.state in (RUNNING, UNKNOWN):

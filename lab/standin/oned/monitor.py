@@ -13,14 +13,14 @@ from typing import Protocol
 from .api import Refused
 from .cloud import DISABLED, ERROR, INIT, MONITORED, OFFLINE, Host
 from .guests import Change, Guest
-from .lifecycle import seen
+from .lifecycle import apply_probe
 from .log import Log
 from .probe import ProbeError, Report
 from .store import RecordError, StoreError
 from .template import merge
 
 DRIVERS = ("kvm", "qemu")
-KEPT = 360
+MAX_SAMPLES = 360
 # Every third probe synchronizes the state of all VMs (SYNC_STATE_VM in monitord.conf).
 FULL_EVERY = 3
 IDLE_S = 3600.0
@@ -34,14 +34,14 @@ class Times:
     every `renew`. Between renewals only the monitoring data changes, which creates no log record.
     """
 
-    look: float
+    interval: float
     lost: float
     retry: float
     renew: float
 
     @classmethod
-    def of(cls, look: float) -> Times:
-        return cls(look, 3 * look, 3.25 * look, 10 * look)
+    def of(cls, interval: float) -> Times:
+        return cls(interval, 3 * interval, 3.25 * interval, 10 * interval)
 
 
 class Zone(Protocol):
@@ -66,8 +66,8 @@ class _Watch:
     reports: int = 0
 
 
-def _in_thread(look: Callable[[], None]) -> None:
-    threading.Thread(target=look, name="look", daemon=True).start()
+def _in_thread(interval: Callable[[], None]) -> None:
+    threading.Thread(target=interval, name="look", daemon=True).start()
 
 
 class Monitor:
@@ -77,12 +77,19 @@ class Monitor:
         self,
         zone: Zone,
         log: Log,
-        ask: Callable[[str], Report],
+        probe_node: Callable[[str], Report],
         times: Times,
         now: Callable[[], float] = time.monotonic,
         begin: Callable[[Callable[[], None]], None] = _in_thread,
     ) -> None:
-        self._zone, self._log, self._ask, self._times, self._now, self._begin = zone, log, ask, times, now, begin
+        self._zone, self._log, self._probe_node, self._times, self._now, self._begin = (
+            zone,
+            log,
+            probe_node,
+            times,
+            now,
+            begin,
+        )
         self._term: int | None = None
         self._watches: dict[int, _Watch] = {}
         self._measured: dict[int, deque[str]] = {}
@@ -124,20 +131,20 @@ class Monitor:
         for oid, watch in self._watches.items():
             if watch.due <= now and not watch.busy:
                 watch.busy = True
-                self._begin(partial(self._look, hosts[oid], watch))
+                self._begin(partial(self._monitor_host, hosts[oid], watch))
         return min((watch.due - now for watch in self._watches.values() if not watch.busy), default=IDLE_S)
 
-    def _look(self, host: Host, watch: _Watch) -> None:
+    def _monitor_host(self, host: Host, watch: _Watch) -> None:
         try:
             before = self._zone.guests()
             try:
-                report = self._ask(host.name)
+                report = self._probe_node(host.name)
             except ProbeError as error:
-                if self._silent(host, watch, str(error)):
-                    self._tell(host, before, None)
+                if self._record_failure(host, watch, str(error)):
+                    self._update_vms(host, before, None)
             else:
-                self._heard(host, watch, report)
-                self._tell(host, before, report.domains, watch.reports % FULL_EVERY == 0)
+                self._record_success(host, watch, report)
+                self._update_vms(host, before, report.domains, watch.reports % FULL_EVERY == 0)
                 watch.reports += 1
         except (Refused, StoreError, RecordError) as error:
             self._log.write("InM", "W", f"What was found on host {host.name} ({host.oid}) is not kept: {error}")
@@ -145,10 +152,12 @@ class Monitor:
             watch.busy = False
             self._wake.set()
 
-    def _heard(self, host: Host, watch: _Watch, report: Report) -> None:
+    def _record_success(self, host: Host, watch: _Watch, report: Report) -> None:
         now = self._now()
-        watch.heard, watch.due = now, now + self._times.look
-        self._measured.setdefault(host.oid, deque(maxlen=KEPT)).append(report.measured(host.oid, int(time.time())))
+        watch.heard, watch.due = now, now + self._times.interval
+        self._measured.setdefault(host.oid, deque(maxlen=MAX_SAMPLES)).append(
+            report.measured(host.oid, int(time.time()))
+        )
         stale = now - watch.renewed >= self._times.renew
 
         def change(known: Host) -> Host | None:
@@ -160,18 +169,18 @@ class Monitor:
         if stale:
             watch.renewed = now
 
-    def _tell(self, host: Host, before: list[Guest], domains: tuple[str, ...] | None, full: bool = False) -> None:
+    def _update_vms(self, host: Host, before: list[Guest], domains: tuple[str, ...] | None, full: bool = False) -> None:
         """Apply a probe's result to the VMs that did not change during the probe."""
         for guest in before:
-            new = seen(guest, host.oid, domains, int(time.time()), full)
+            new = apply_probe(guest, host.oid, domains, int(time.time()), full)
             if new is not None:
                 self._zone.change_guest(guest.oid, lambda now, old=guest, new=new: new if now == old else None)  # type: ignore[misc]
 
-    def _silent(self, host: Host, watch: _Watch, why: str) -> bool:
+    def _record_failure(self, host: Host, watch: _Watch, why: str) -> bool:
         """Record a failed probe. Return whether the host is now lost."""
         now = self._now()
         if host.state not in {INIT, ERROR} and now - watch.heard < self._times.lost:
-            watch.due = now + self._times.look
+            watch.due = now + self._times.interval
             return False
         watch.due = now + self._times.retry
         self._log.write("InM", "E", f"Host {host.name} ({host.oid}) cannot be monitored: {why}")

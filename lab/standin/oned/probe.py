@@ -14,7 +14,7 @@ from .template import body, element, merge
 
 CONNECT_S = 5
 # The timeout of OpenNebula's probes (-w 90 in monitord.conf of 7.4.0). libvirt's first query is slow.
-ANSWER_S = 90.0
+TIMEOUT_S = 90.0
 # These options override oneadmin's SSH configuration: no prompts, no unknown host keys, and no shared connection that
 # would outlive the call.
 COMMAND = (
@@ -131,14 +131,14 @@ class Report:
         )
 
 
-def ask(name: str) -> Report:
+def probe_node(name: str) -> Report:
     """Probe a node."""
     try:
         done = subprocess.run(
-            [*COMMAND, name, "sh -s"], input=SCRIPT, capture_output=True, text=True, timeout=ANSWER_S, check=False
+            [*COMMAND, name, "sh -s"], input=SCRIPT, capture_output=True, text=True, timeout=TIMEOUT_S, check=False
         )
     except subprocess.TimeoutExpired as error:
-        raise ProbeError(f"no answer within {ANSWER_S:.0f} s") from error
+        raise ProbeError(f"no answer within {TIMEOUT_S:.0f} s") from error
     except OSError as error:
         raise ProbeError(f"ssh cannot be run: {error}") from error
     if done.returncode:

@@ -3,7 +3,7 @@ actions.
 
 It behaves like the recorded servers: votes are requested sequentially in ID order, each request carries one record, and
 the leader steps back one record per request for a lagging follower. A new leader appends a record only if its log has a
-tail that it does not know to be committed. Raft's safety properties hold, except for the enabled `Traps`.
+tail that it does not know to be committed. Raft's safety properties hold, except for the enabled `Quirks`.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ from dataclasses import dataclass, fields
 from typing import Protocol
 
 # A no-op. A leader commits the records of older terms by committing this record of its own term after them.
-FILLER = "DO 0"
+NO_OP = "DO 0"
 # The only replication error that sending an older record can fix. The response identifies it by its text alone.
 LACKS_PREVIOUS = "Error loading previous log record"
 RETRY_S = 1.0
 LOST_RECORD_RETRY_S = 3.0
 TERMS = 2**32
 # The fraction of deposed leaders that sent a record under the newer term: 1 of 31 that resumed after a freeze.
-BORROWERS = 1 / 31
+BORROWED_TERM_RATE = 1 / 31
 
 
 class State(enum.IntEnum):
@@ -61,18 +61,18 @@ class Disk(Protocol):
 
 @dataclass(frozen=True)
 class Timers:
-    """Timers in seconds. A follower checks its timeout only every `look`, so equal timeouts do not always expire
+    """Timers in seconds. A follower checks its timeout only every `poll`, so equal timeouts do not always expire
     together.
     """
 
     election: float
     broadcast: float
     warmup: float
-    look: float = 0.0
+    poll: float = 0.0
 
 
 @dataclass(frozen=True)
-class Traps:
+class Quirks:
     """Harmful quirks of the recorded servers. Each is off by default; oned enables all of them."""
 
     stale_tail: bool = False
@@ -101,11 +101,11 @@ class Traps:
     """
 
 
-RECORDED = Traps(*[True for _ in fields(Traps)])
+RECORDED = Quirks(*[True for _ in fields(Quirks)])
 
 
 @dataclass(frozen=True)
-class AskVote:
+class VoteRequest:
     peer: int
     term: int
     log_index: int
@@ -153,11 +153,11 @@ class Note:
     text: str
 
 
-Action = AskVote | Send | Role | Note
+Action = VoteRequest | Send | Role | Note
 
 
 @dataclass(frozen=True)
-class Answer:
+class Response:
     """The response to a vote or replicate request. As recorded, the term is the one from before the request."""
 
     ok: bool
@@ -178,10 +178,10 @@ class Raft:
         disk: Disk,
         now: float,
         random: Callable[[], float],
-        traps: Traps = Traps(),
+        quirks: Quirks = Quirks(),
     ) -> None:
-        self.me, self.traps = me, traps
-        self._know(members)
+        self.me, self.quirks = me, quirks
+        self._set_peers(members)
         self.timers = timers
         self.disk = disk
         self.random = random
@@ -194,12 +194,12 @@ class Raft:
         self.ready_index = 0
         self.actions: list[Action] = []
         self._wait(now + timers.warmup)
-        self._first_look = now + timers.look * random() if timers.look else now
+        self._first_poll = now + timers.poll * random() if timers.poll else now
         self._votes: set[int] = set()
         self._to_ask: list[int] = []
         self._retry_at: float | None = None
         self._beat_at = now
-        self._filler_due = False
+        self._no_op_due = False
         self._next: dict[int, int] = {}
         self._match: dict[int, int] = {}
         self._in_flight: dict[int, Replicate] = {}
@@ -210,7 +210,7 @@ class Raft:
 
     # Status
 
-    def _know(self, members: Iterable[int]) -> None:
+    def _set_peers(self, members: Iterable[int]) -> None:
         self.members = frozenset(members)
         self.peers = tuple(sorted(self.members - {self.me}))
         self.quorum = len(self.members) // 2 + 1
@@ -238,8 +238,8 @@ class Raft:
         if self.me < 0:
             return float("inf")
         if self.state is State.FOLLOWER:
-            due, look = self._due, self.timers.look
-            return self._first_look + math.ceil((due - self._first_look) / look) * look if look else due
+            due, poll = self._due, self.timers.poll
+            return self._first_poll + math.ceil((due - self._first_poll) / poll) * poll if poll else due
         if self.state is State.CANDIDATE:
             return self._retry_at if self._retry_at is not None else float("inf")
         return min([self._beat_at, *self._pause.values()])
@@ -251,38 +251,38 @@ class Raft:
             return
         if self.state is State.FOLLOWER:
             self._note("E", "No heartbeat from a leader within the election timeout: an election starts")
-            self._stand(now)
+            self._start_election(now)
         elif self.state is State.CANDIDATE:
-            self._stand(now)
+            self._start_election(now)
         else:
             if now >= self._beat_at:
                 answered = [now, *(self._answered.get(peer, now) for peer in self.peers)]
                 self._heard_at = sorted(answered, reverse=True)[self.quorum - 1]
-                if not (self.traps.hanging_writes or self._hears(now)):
+                if not (self.quirks.hanging_writes or self._has_live_leader(now)):
                     self._note("E", "No majority answers: this server leads no more")
                     self._follow(now, None)
                     return
                 self._beat_at = now + self.timers.broadcast
                 for peer in self.peers:
                     self._send(peer, self._message(None))
-                if self._filler_due:
-                    self.ready_index = self.propose(now, FILLER)
-                    self._filler_due = False
+                if self._no_op_due:
+                    self.ready_index = self.propose(now, NO_OP)
+                    self._no_op_due = False
             for peer in [peer for peer, until in self._pause.items() if now >= until]:
                 del self._pause[peer]
-                self._pump(now, peer)
+                self._send_next(now, peer)
 
     def _wait(self, now: float) -> None:
         """Reset the election timeout, after which a follower starts an election."""
-        spread = 0.0 if self.traps.colliding_elections else self.random()
+        spread = 0.0 if self.quirks.colliding_elections else self.random()
         self._due = now + self.timers.election * (1 + spread)
 
-    def _hears(self, now: float) -> bool:
+    def _has_live_leader(self, now: float) -> bool:
         return self.leader is not None and now < self._heard_at + self.timers.election
 
     # Elections
 
-    def _stand(self, now: float) -> None:
+    def _start_election(self, now: float) -> None:
         self.disk.save_vote((self.disk.term + 1) % TERMS, self.me)
         self.state = State.CANDIDATE
         self.leader = None
@@ -297,7 +297,7 @@ class Raft:
             self._lead(now)
         elif self._to_ask:
             index, term = self.disk.last()
-            self.actions.append(AskVote(self._to_ask[0], self.disk.term, index, term))
+            self.actions.append(VoteRequest(self._to_ask[0], self.disk.term, index, term))
         else:
             self._lose(now)
 
@@ -307,23 +307,23 @@ class Raft:
         self._retry_at = now + wait
         self._note("I", f"No leader found, the next election starts in {int(wait * 1000)} ms")
 
-    def vote(self, now: float, term: int, candidate: int, log_index: int, log_term: int) -> Answer:
+    def vote(self, now: float, term: int, candidate: int, log_index: int, log_term: int) -> Response:
         """Handle a vote request from another server."""
         before = self.disk.term
         if term < before:
-            return Answer(False, before, "Candidate's term is outdated")
-        if self._hears(now) and not self.traps.deleted_servers:
-            return Answer(False, before, "This server hears a leader")
+            return Response(False, before, "Candidate's term is outdated")
+        if self._has_live_leader(now) and not self.quirks.deleted_servers:
+            return Response(False, before, "This server hears a leader")
         if term > before:
             self._adopt(now, term)
         if self._outdated(log_index, log_term):
-            return Answer(False, before, "Candidate's log is outdated")
+            return Response(False, before, "Candidate's log is outdated")
         if self._promised_to_another(candidate):
-            return Answer(False, before, "Already voted for another candidate")
+            return Response(False, before, "Already voted for another candidate")
         self.disk.save_vote(term, candidate)
-        if not self.traps.colliding_elections:
+        if not self.quirks.colliding_elections:
             self._wait(now)
-        return Answer(True, before)
+        return Response(True, before)
 
     def _outdated(self, log_index: int, log_term: int) -> bool:
         index, term = self.disk.last()
@@ -332,36 +332,36 @@ class Raft:
     def _promised_to_another(self, candidate: int) -> bool:
         return self.disk.voted_for not in (-1, candidate)
 
-    def vote_answered(self, now: float, ask: AskVote, answer: Answer) -> None:
-        if not self._asking(ask):
+    def vote_answered(self, now: float, request: VoteRequest, answer: Response) -> None:
+        if not self._awaits_vote(request):
             return
-        self._to_ask.remove(ask.peer)
+        self._to_ask.remove(request.peer)
         if answer.ok:
-            self._votes.add(ask.peer)
-            self._note("I", f"Server {ask.peer} gave its vote, {len(self._votes)} votes")
+            self._votes.add(request.peer)
+            self._note("I", f"Server {request.peer} gave its vote, {len(self._votes)} votes")
         else:
-            self._note("I", f"Server {ask.peer} refused its vote: {answer.error}")
+            self._note("I", f"Server {request.peer} refused its vote: {answer.error}")
             if answer.term > self.disk.term:
                 self._adopt(now, answer.term)
                 return
         self._count(now)
 
-    def vote_failed(self, now: float, ask: AskVote, error: str) -> None:
-        if self._asking(ask):
-            self._to_ask.remove(ask.peer)
-            self._note("I", f"Server {ask.peer} could not be asked for its vote: {error}")
+    def vote_failed(self, now: float, request: VoteRequest, error: str) -> None:
+        if self._awaits_vote(request):
+            self._to_ask.remove(request.peer)
+            self._note("I", f"Server {request.peer} could not be asked for its vote: {error}")
             self._count(now)
 
-    def _asking(self, ask: AskVote) -> bool:
-        return self.state is State.CANDIDATE and ask.term == self.disk.term and ask.peer in self._to_ask
+    def _awaits_vote(self, request: VoteRequest) -> bool:
+        return self.state is State.CANDIDATE and request.term == self.disk.term and request.peer in self._to_ask
 
     def _adopt(self, now: float, term: int) -> None:
         """Adopt a higher term, which ends this server's leadership or candidacy."""
         self.disk.save_vote(term, -1)
         if self.state is State.LEADER:
             self._note("I", f"Term {term} is higher than this leader's")
-            if self.traps.borrowed_term and self.random() < BORROWERS:
-                self._send_what_is_left()
+            if self.quirks.borrowed_term and self.random() < BORROWED_TERM_RATE:
+                self._send_pending_records()
             self._follow(now, None)
         elif self.state is State.CANDIDATE and self._retry_at is None:
             self._lose(now)
@@ -389,7 +389,7 @@ class Raft:
         self._next = dict.fromkeys(self.peers, index + 1)
         self._match = dict.fromkeys(self.peers, -1)
         self._in_flight, self._pause = {}, {}
-        self.ready_index, self._filler_due = index, index > self.commit
+        self.ready_index, self._no_op_due = index, index > self.commit
         self.actions.append(Role(leader=True))
         self.tick(now)
 
@@ -410,11 +410,11 @@ class Raft:
         self.disk.append(Record(index, self.disk.term, sql))
         self._advance()
         for peer in self.peers:
-            self._pump(now, peer)
+            self._send_next(now, peer)
         return index
 
     def set_members(self, members: Iterable[int]) -> None:
-        self._know(members)
+        self._set_peers(members)
         if self.state is State.LEADER:
             for peer in set(self._next) - self.members:
                 self._next.pop(peer)
@@ -433,12 +433,12 @@ class Raft:
         if self.state is State.LEADER and peer in self._next:
             self._next[peer], self._match[peer] = self.disk.last()[0] + 1, -1
             self._in_flight.pop(peer, None)
-            self._pump(now, peer)
+            self._send_next(now, peer)
 
     def _message(self, record: Record | None) -> Replicate:
         term = self.disk.term
         if record is None:
-            prev, prev_term = (0, 0) if self.traps.stale_tail else (self.commit, self.disk.term_at(self.commit))
+            prev, prev_term = (0, 0) if self.quirks.stale_tail else (self.commit, self.disk.term_at(self.commit))
             return Replicate(self.me, self.commit, term, 0, 0, prev, prev_term or 0, "")
         before = self.disk.term_at(record.index - 1)
         return Replicate(
@@ -448,7 +448,7 @@ class Raft:
     def _send(self, peer: int, message: Replicate) -> None:
         self.actions.append(Send(peer, message))
 
-    def _pump(self, now: float, peer: int) -> None:
+    def _send_next(self, now: float, peer: int) -> None:
         """Send the next record, if there is one and none is in flight."""
         if peer in self._in_flight or peer in self._pause or self._next[peer] > self.disk.last()[0]:
             return
@@ -460,13 +460,13 @@ class Raft:
         self._in_flight[peer] = self._message(record)
         self._send(peer, self._in_flight[peer])
 
-    def _send_what_is_left(self) -> None:
+    def _send_pending_records(self) -> None:
         for peer in self.peers:
             record = self.disk.record(self._next[peer])
             if record is not None:
                 self._send(peer, self._message(record))
 
-    def replicate_answered(self, now: float, send: Send, answer: Answer) -> None:
+    def replicate_answered(self, now: float, send: Send, answer: Response) -> None:
         peer, message = send.peer, send.message
         if answer.term > self.disk.term:
             self._adopt(now, answer.term)
@@ -475,7 +475,7 @@ class Raft:
         self._answered[peer] = now
         if message.heartbeat:
             self._pause.pop(peer, None)
-            self._pump(now, peer)
+            self._send_next(now, peer)
             return
         if answer.ok:
             self._match[peer] = max(self._match[peer], message.index)
@@ -490,7 +490,7 @@ class Raft:
         else:
             self._note("E", f"Server {peer} refuses record {message.index}: {answer.error}")
             self._pause[peer] = now + LOST_RECORD_RETRY_S
-        self._pump(now, peer)
+        self._send_next(now, peer)
 
     def replicate_failed(self, now: float, send: Send, error: str) -> None:
         if self._in_flight.get(send.peer) is send.message:
@@ -510,12 +510,12 @@ class Raft:
 
     # The follower's side
 
-    def replicate(self, now: float, message: Replicate) -> Answer:
+    def replicate(self, now: float, message: Replicate) -> Response:
         before = self.disk.term
         if message.term < before:
-            return Answer(False, before, f"Leader term ({message.term}) is outdated ({before})")
-        if self.state is State.SOLO and not self.traps.solo_writes:
-            return Answer(False, before, "This server is solo")
+            return Response(False, before, f"Leader term ({message.term}) is outdated ({before})")
+        if self.state is State.SOLO and not self.quirks.solo_writes:
+            return Response(False, before, "This server is solo")
         if message.term > before:
             self._adopt(now, message.term)
         # A solo server, or a leader of the same term with a duplicate ID, keeps its state but accepts the request.
@@ -523,31 +523,31 @@ class Raft:
             self._follow(now, message.leader)
         self.heard = True
         if message.heartbeat:
-            self._learn(min(message.commit, self._matched(message)))
-            return Answer(True, self.disk.term)
+            self._raise_commit(min(message.commit, self._matched(message)))
+            return Response(True, self.disk.term)
         if not self._fits(message):
-            return Answer(False, self.disk.term, LACKS_PREVIOUS)
+            return Response(False, self.disk.term, LACKS_PREVIOUS)
         record = Record(message.index, message.record_term, message.sql)
         present = self.disk.term_at(message.index)
         if present != message.record_term:
-            if message.index <= self.commit and not self.traps.stale_tail:
-                return Answer(False, self.disk.term, f"Record {message.index} is committed here with another term")
+            if message.index <= self.commit and not self.quirks.stale_tail:
+                return Response(False, self.disk.term, f"Record {message.index} is committed here with another term")
             if present is not None:
                 self.disk.cut(message.index)
             self.disk.append(record)
-        self._learn(min(message.commit, message.index))
-        return Answer(True, self.disk.term)
+        self._raise_commit(min(message.commit, message.index))
+        return Response(True, self.disk.term)
 
     def _fits(self, message: Replicate) -> bool:
         return self.disk.term_at(message.prev_index) == message.prev_term
 
     def _matched(self, heartbeat: Replicate) -> int:
         """Return the index up to which this log is known to match the leader's."""
-        if self.traps.stale_tail:
+        if self.quirks.stale_tail:
             return self.disk.last()[0]
         return heartbeat.prev_index if self.disk.term_at(heartbeat.prev_index) == heartbeat.prev_term else 0
 
-    def _learn(self, commit: int) -> None:
+    def _raise_commit(self, commit: int) -> None:
         self.commit = max(self.commit, commit)
 
     def _note(self, severity: str, text: str) -> None:

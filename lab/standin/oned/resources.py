@@ -18,6 +18,7 @@ from .api import (
     getter,
     new_name,
     owner_of,
+    owner_xml,
     permissions,
     pick,
     sql_insert,
@@ -25,7 +26,6 @@ from .api import (
     sql_update,
     template_of,
     updated,
-    whose,
 )
 from .cloud import Datastore
 from .disks import image_format, new_source
@@ -86,7 +86,7 @@ class Resource:
                 own += body([(name, values.get(name, "")), (f"{name}_AUTOMATIC", str(int(name in self.automatic)))])
             own += f"<AR_POOL>{body(('AR', item) for item in networks.ranges(self.template))}</AR_POOL>"
         return (
-            f"<{tag}>{whose(self.oid, self.owner, self.name)}{permissions(*self.rights)}<STATE>{self.state}</STATE>"
+            f"<{tag}>{owner_xml(self.oid, self.owner, self.name)}{permissions(*self.rights)}<STATE>{self.state}</STATE>"
             f"{own}<TEMPLATE>{body(template)}</TEMPLATE></{tag}>"
         )
 

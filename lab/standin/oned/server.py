@@ -25,13 +25,13 @@ from .guests import Change, Guest
 from .hypervisor import Hypervisor
 from .log import Log
 from .monitor import Monitor, Times
-from .raft import Answer, AskVote, Note, Record, Replicate, Role, Send, State
+from .raft import Note, Record, Replicate, Response, Role, Send, State, VoteRequest
 from .resources import IMAGES, Resource
 from .store import LogDisk, RecordError, Store, StoreError
 
 FORWARD_TIMEOUT_S = 10.0
 HOOK_WAIT_AT_STOP_S = 10.0
-FOLLOWER_LOOKS_S = 0.05
+FOLLOWER_POLL_S = 0.05
 
 
 class CallError(Exception):
@@ -93,14 +93,14 @@ class Server:
         one_key: str,
         hooks: Path,
         warmup: float,
-        look: float,
-        traps: raft.Traps = raft.RECORDED,
+        monitor_interval: float,
+        quirks: raft.Quirks = raft.RECORDED,
     ) -> None:
         self.store, self._conf, self._log, self._auth, self._one_key = store, configuration, log, auth, one_key
-        self._hooks, self.traps = hooks, traps
+        self._hooks, self.quirks = hooks, quirks
         self.sessions = api.Sessions(int(configuration.single("SESSION_EXPIRATION_TIME", "900")))
         self._events = Events(log, address(configuration))
-        self._monitor = Monitor(self, log, probe.ask, Times.of(look))
+        self._monitor = Monitor(self, log, probe.probe_node, Times.of(monitor_interval))
         self._hypervisor = Hypervisor(self, log)
         self.server_id = configuration.number("FEDERATION", "SERVER_ID", -1)
         self.zone_id = configuration.number("FEDERATION", "ZONE_ID", 0)
@@ -112,19 +112,19 @@ class Server:
         self._stopping = False
         self._hook: threading.Thread | None = None
         self._refused: dict[int, str] = {}
-        self._lanes: dict[tuple[int, str], Worker] = {}
+        self._workers: dict[tuple[int, str], Worker] = {}
         self._endpoints = self._read_zone().endpoints()
-        if self.server_id >= 0 and not traps.any_server_id:
+        if self.server_id >= 0 and not quirks.any_server_id:
             self._check_id()
         self._disk = LogDisk(store)
         self._core = raft.Raft(
             self.server_id,
             self._endpoints,
-            raft.Timers(timers.election, timers.broadcast, warmup, FOLLOWER_LOOKS_S),
+            raft.Timers(timers.election, timers.broadcast, warmup, FOLLOWER_POLL_S),
             self._disk,
             time.monotonic(),
             random.random,
-            traps,
+            quirks,
         )
 
     def _check_id(self) -> None:
@@ -143,7 +143,7 @@ class Server:
             among = f"server {self.server_id} of {sorted(self._endpoints)}"
             self._log.write("RCM", "I", f"oned started as a follower, {among}")
             self._start_hook("RAFT_FOLLOWER_HOOK")
-        if self.traps.purged_log:
+        if self.quirks.purged_log:
             threading.Thread(target=self._purge, name="purge", daemon=True).start()
         threading.Thread(target=self._tick, name="timer", daemon=True).start()
         threading.Thread(target=self._apply, name="apply", daemon=True).start()
@@ -157,9 +157,9 @@ class Server:
                 self._core.resign(time.monotonic())
                 self._dispatch()
             self._cv.notify_all()
-            lanes = list(self._lanes.values())
-        for lane in lanes:
-            lane.end()
+            workers = list(self._workers.values())
+        for worker in workers:
+            worker.end()
         if led and self._hook is not None:
             self._hook.join(HOOK_WAIT_AT_STOP_S)
 
@@ -247,7 +247,7 @@ class Server:
             if zone is not None and zone.endpoints() != self._endpoints:
                 self._endpoints = zone.endpoints()
                 self._core.set_members(self._endpoints)
-                if self.server_id not in self._endpoints and not self.traps.deleted_servers:
+                if self.server_id not in self._endpoints and not self.quirks.deleted_servers:
                     self._core.resign(time.monotonic())
                 self._dispatch()
             self._cv.notify_all()
@@ -262,19 +262,19 @@ class Server:
                 self._start_hook("RAFT_LEADER_HOOK" if action.leader else "RAFT_FOLLOWER_HOOK")
                 self._monitor.wake()
                 self._hypervisor.wake()
-            elif isinstance(action, AskVote):
-                self._lane(-1, "votes", 0).put(lambda ask=action: self._ask_vote(ask))  # type: ignore[misc]
+            elif isinstance(action, VoteRequest):
+                self._worker(-1, "votes", 0).put(lambda ask=action: self._request_vote(ask))  # type: ignore[misc]
             elif action.message.heartbeat:
                 # While a heartbeat to a peer is pending, no second one is sent.
-                self._lane(action.peer, "heartbeats", 1).put(lambda send=action: self._send(send))  # type: ignore[misc]
+                self._worker(action.peer, "heartbeats", 1).put(lambda send=action: self._send(send))  # type: ignore[misc]
             else:
-                self._lane(action.peer, "records", 0).put(lambda send=action: self._send(send))  # type: ignore[misc]
+                self._worker(action.peer, "records", 0).put(lambda send=action: self._send(send))  # type: ignore[misc]
         self._cv.notify_all()
 
-    def _lane(self, peer: int, kind: str, size: int) -> Worker:
-        if (peer, kind) not in self._lanes:
-            self._lanes[peer, kind] = Worker(f"{kind} {peer}", size)
-        return self._lanes[peer, kind]
+    def _worker(self, peer: int, kind: str, size: int) -> Worker:
+        if (peer, kind) not in self._workers:
+            self._workers[peer, kind] = Worker(f"{kind} {peer}", size)
+        return self._workers[peer, kind]
 
     def _secret(self) -> str:
         """Return oneadmin's current credentials, which authenticate requests between servers."""
@@ -283,7 +283,7 @@ class Server:
         except OSError as error:
             raise CallError(f"{self._auth} cannot be read: {error.strerror}") from error
 
-    def _ask(self, peer: int, method: str, params: Sequence[wire.Scalar]) -> Answer:
+    def _call_peer(self, peer: int, method: str, params: Sequence[wire.Scalar]) -> Response:
         endpoint = self._endpoints.get(peer)
         if endpoint is None:
             raise CallError(f"server {peer} is not in the zone any more")
@@ -292,18 +292,18 @@ class Server:
                 post(endpoint, wire.render_call(method, (self._secret(), *params)), self._rpc_timeout)
             )
             if values[0] is True:
-                return Answer(True, int(values[1]))
-            if values[2] != api.ACTION and not self.traps.refused_credentials:
+                return Response(True, int(values[1]))
+            if values[2] != api.ACTION and not self.quirks.refused_credentials:
                 raise CallError(str(values[1]))
             # The ID field holds the term, or -1 if the response has none.
-            return Answer(False, int(values[3]) % raft.TERMS, str(values[1]))
+            return Response(False, int(values[3]) % raft.TERMS, str(values[1]))
         except (ValueError, IndexError, wire.Fault) as error:
             raise CallError(f"server {peer} gave an answer that cannot be read: {error}") from error
 
-    def _ask_vote(self, ask: AskVote) -> None:
+    def _request_vote(self, ask: VoteRequest) -> None:
         core = self._core
         try:
-            answer = self._ask(
+            answer = self._call_peer(
                 ask.peer, "one.zone.voterequest", (ask.term, self.server_id, wire.I8(ask.log_index), ask.log_term)
             )
         except CallError as failed:
@@ -315,7 +315,7 @@ class Server:
     def _send(self, send: Send) -> None:
         core, message = self._core, send.message
         try:
-            answer = self._ask(
+            answer = self._call_peer(
                 send.peer,
                 "one.zone.replicate",
                 (
@@ -346,7 +346,7 @@ class Server:
                 self._log.write("RCM", "E", f"The log cannot be kept: {error}")
             self._dispatch()
 
-    def _asked(self, ask: Callable[[raft.Raft, float], Answer]) -> Answer:
+    def _handle_raft_request(self, ask: Callable[[raft.Raft, float], Response]) -> Response:
         with self._cv:
             try:
                 return ask(self._core, time.monotonic())
@@ -357,11 +357,11 @@ class Server:
 
     # api.Node
 
-    def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Answer:
-        return self._asked(lambda core, now: core.vote(now, term, candidate, log_index, log_term))
+    def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Response:
+        return self._handle_raft_request(lambda core, now: core.vote(now, term, candidate, log_index, log_term))
 
-    def replicate(self, message: Replicate) -> Answer:
-        answer = self._asked(lambda core, now: core.replicate(now, message))
+    def replicate(self, message: Replicate) -> Response:
+        answer = self._handle_raft_request(lambda core, now: core.replicate(now, message))
         if answer.ok and message.heartbeat:
             # As recorded: records that a heartbeat commits are applied before the response, and so before the next
             # record arrives.
@@ -393,7 +393,7 @@ class Server:
     def write(self, sql: str, leaving: int | None = None) -> None:
         """Replicate one record. Without a quorum, block until there is one or this server loses leadership."""
         if self._core.state is State.SOLO:
-            if len(self._endpoints) > 1 and not self.traps.solo_writes:
+            if len(self._endpoints) > 1 and not self.quirks.solo_writes:
                 raise Refused(api.INTERNAL, "This server is one of several and has no SERVER_ID")
             self.store.execute(sql)
             self._monitor.wake()
@@ -426,7 +426,7 @@ class Server:
             self._cv.wait()
 
     @contextmanager
-    def _turn(self) -> Iterator[None]:
+    def _write_lock(self) -> Iterator[None]:
         """Serialize writes: the data that a write reads to build its records must not change before they are
         applied.
         """
@@ -447,7 +447,7 @@ class Server:
         return cloud.hosts(self.store)
 
     def change_host(self, oid: int, change: Callable[[Host], Host | None]) -> None:
-        with self._turn():
+        with self._write_lock():
             text = self.store.body("host_pool", oid)
             new = change(Host.read(text)) if text is not None else None
             if new is not None:
@@ -468,7 +468,7 @@ class Server:
         return Guest.read(self.store.body(guests.TABLE, oid) or "")
 
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        with self._turn():
+        with self._write_lock():
             new = change(self.guest(oid))
             if new is not None:
                 self.write(guests.save(new))
@@ -481,7 +481,7 @@ class Server:
         return IMAGES.all(self.store)
 
     def image_is(self, oid: int, state: int) -> None:
-        with self._turn():
+        with self._write_lock():
             image = Resource.read(self.store.body(IMAGES.table, oid) or "")
             self.write(IMAGES.save(replace(image, state=state)))
 
@@ -503,14 +503,14 @@ class Server:
             caller = api.authenticate(self.store, self.sessions, str(session))
             if caller is None:
                 raise Refused(api.AUTHENTICATION, "User couldn't be authenticated, aborting call.")
-            leader = self._elsewhere() if spec.leader else None
+            leader = self._find_forward_target() if spec.leader else None
             if leader is not None:
                 return post(leader, payload, FORWARD_TIMEOUT_S)
             # Check the parameters only after authentication, so that an unauthenticated client learns nothing about
             # them.
             request = api.Request(self, caller, wire.check(call.params[1:], spec.wants))
             if spec.write:
-                with self._turn():
+                with self._write_lock():
                     answer = methods.run(call.method, request)
                 self._events.publish(call.method, request.args, answer)
                 return wire.render_answer(answer)
@@ -520,7 +520,7 @@ class Server:
         except (StoreError, RecordError, CallError) as error:
             return wire.render_answer(methods.refusal(call.method, Refused(api.INTERNAL, str(error))))
 
-    def _elsewhere(self) -> str | None:
+    def _find_forward_target(self) -> str | None:
         """Return the leader's endpoint if the call must be forwarded. Raise Refused if there is no leader."""
         with self._cv:
             if self._core.state in {State.SOLO, State.LEADER}:

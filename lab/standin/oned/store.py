@@ -162,7 +162,7 @@ class LogDisk:
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._doubt = False
+        self._may_be_applied = False
         # As recorded, a purged record 0 is recreated at each start, so the lowest index does not show how far back the
         # log goes.
         if not store.rows("SELECT log_index FROM logdb WHERE log_index = 0"):
@@ -226,14 +226,14 @@ class LogDisk:
         done = f"UPDATE logdb SET applied = 1 WHERE log_index = {record.index} AND term = {record.term}"
         refused = ""
         # After a database failure, the record may have been applied even though no response arrived.
-        if not (self._doubt and applied(self._store) >= record.index):
-            self._doubt = True
+        if not (self._may_be_applied and applied(self._store) >= record.index):
+            self._may_be_applied = True
             try:
                 self._store.execute(record.sql, done)
             except RecordError as error:
                 refused = str(error)
                 self._store.execute(done)
-        self._doubt = False
+        self._may_be_applied = False
         self.applied = record.index
         return refused
 

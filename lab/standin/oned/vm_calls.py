@@ -48,7 +48,7 @@ def vmpool_info(request: Request) -> Scalar:
     """As recorded, a pool has only the last history record of each VM."""
     state = request.number(3)
     found = [guest for guest in guests(request.store) if state < 0 or guest.state[0] == state]
-    return f"<VM_POOL>{''.join(replace(guest, stays=guest.stays[-1:]).render() for guest in found)}</VM_POOL>"
+    return f"<VM_POOL>{''.join(replace(guest, history=guest.history[-1:]).render() for guest in found)}</VM_POOL>"
 
 
 def _named(request: Request, kind: Kind, name: str) -> Resource:
@@ -173,7 +173,9 @@ def vm_deploy(request: Request) -> Scalar:
 def vm_migrate(request: Request) -> Scalar:
     guest = _guest(request)
     host = _target(request, guest, bool(request.args[3]))
-    moved = lifecycle.migrated(guest, host.oid, host.name, bool(request.args[2]), request.caller.uid, int(time.time()))
+    moved = lifecycle.apply_migration(
+        guest, host.oid, host.name, bool(request.args[2]), request.caller.uid, int(time.time())
+    )
     if moved is None:
         raise _wrong_state("Migrate", guest)
     return _begin(request, moved)
@@ -181,7 +183,7 @@ def vm_migrate(request: Request) -> Scalar:
 
 def vm_action(request: Request) -> Scalar:
     guest, action = _guest(request, 1), request.text(0)
-    new = lifecycle.commanded(guest, action, request.caller.uid, int(time.time()))
+    new = lifecycle.apply_action(guest, action, request.caller.uid, int(time.time()))
     if new is None:
         raise _wrong_state(action, guest)
     return _begin(request, new)
@@ -202,5 +204,5 @@ def vm_recover(request: Request) -> Scalar:
 
 def vm_update(request: Request) -> Scalar:
     guest = _guest(request)
-    request.node.write(save(replace(guest, wishes=updated(request, guest.wishes))))
+    request.node.write(save(replace(guest, user_template=updated(request, guest.user_template))))
     return guest.oid

@@ -17,6 +17,7 @@ from .api import (
     getter,
     new_name,
     owner_of,
+    owner_xml,
     permissions,
     pick,
     sql_insert,
@@ -24,7 +25,6 @@ from .api import (
     sql_update,
     template_of,
     updated,
-    whose,
 )
 from .guests import guests
 from .template import Template, body, element, without
@@ -49,7 +49,7 @@ class VmGroup:
 
     def render(self) -> str:
         return (
-            f"<VM_GROUP>{whose(self.oid, self.owner, self.name)}{permissions(*self.rights)}"
+            f"<VM_GROUP>{owner_xml(self.oid, self.owner, self.name)}{permissions(*self.rights)}"
             f"<ROLES>{''.join(element('ROLE', role) for role in self.roles)}</ROLES>"
             f"<TEMPLATE>{body(self.template)}</TEMPLATE></VM_GROUP>"
         )

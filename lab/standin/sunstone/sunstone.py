@@ -12,7 +12,7 @@ from pathlib import Path
 from . import VERSION
 from .document import pretty, short, tree
 from .sessions import Memcached, Memory, Session, Store
-from .web import Answer, Application, Log, Oned, Refused, Request, StartError, Unreachable, credentials
+from .web import Application, Log, Oned, Refused, Request, Response, StartError, Unreachable, credentials
 
 PAGES = Path(__file__).parent / "pages"
 OPEN = {"/", "/login", "/version"}  # paths that need no CSRF token
@@ -21,15 +21,15 @@ REMEMBERED_SECONDS = 30 * 24 * 3600 - 1
 POOLS = {"cluster", "datastore", "group", "host", "user", "zone"}
 OBJECTS = {*POOLS, "vm"}
 SELF, ANY = -1, -1
-BROKEN = Answer(500, "<h1>Internal Server Error</h1>", html=True)
-MISSING = Answer(404, "<h1>Not Found</h1>", html=True)
+BROKEN = Response(500, "<h1>Internal Server Error</h1>", html=True)
+MISSING = Response(404, "<h1>Not Found</h1>", html=True)
 
 
-def page(name: str, values: dict[str, str]) -> Answer:
+def page(name: str, values: dict[str, str]) -> Response:
     text = (PAGES / name).read_text()
     for key, value in {"version": VERSION, **values}.items():
         text = text.replace(f"@{key}@", html.escape(value))
-    return Answer(200, text, html=True)
+    return Response(200, text, html=True)
 
 
 def store(conf: dict[str, str]) -> Store:
@@ -50,10 +50,10 @@ class Sunstone:
         self._account = account  # oneadmin's credentials, read at startup
         self._configured = False
 
-    def __call__(self, request: Request) -> Answer:
+    def __call__(self, request: Request) -> Response:
         session = Session(self._sessions, request.cookie(self._sessions.cookie))
         found = self._answer(request, session)
-        answer = Answer(found.status, found.body, found.html, {"Cache-Control": "no-store", **found.headers})
+        answer = Response(found.status, found.body, found.html, {"Cache-Control": "no-store", **found.headers})
         if answer.body:
             answer.headers["Vary"] = "Accept-Encoding"
         seconds, deferred = None, False
@@ -69,30 +69,30 @@ class Sunstone:
             answer.headers["Set-Cookie"] = cookie
         return answer
 
-    def _answer(self, request: Request, session: Session) -> Answer:
+    def _answer(self, request: Request, session: Session) -> Response:
         known = session.get("ip") is not None and session.get("ip") == request.ip
         if request.path not in OPEN and not (known and _token_fits(request, session)):
-            return Answer(401, "csrftoken")
+            return Response(401, "csrftoken")
         what = ("GET" if request.method == "HEAD" else request.method, request.path)
         if what == ("POST", "/login"):
             return self._login(request, session)
         if what == ("POST", "/logout"):
             session.destroy()
-            return Answer(204)
+            return Response(204)
         if what == ("GET", "/version"):
-            return Answer(200, short({"version": VERSION}))
+            return Response(200, short({"version": VERSION}))
         if what == ("GET", "/login") and known:
-            return Answer(302, html=True, headers={"Location": f"http://{request.headers.get('Host', '')}/"})
+            return Response(302, html=True, headers={"Location": f"http://{request.headers.get('Host', '')}/"})
         if what in {("GET", "/"), ("GET", "/login")}:
             return self._page(session) if known else page("login.html", {})
         if what[0] == "GET":
             return self._object(request, base64.b64decode(session.get("auth") or "").decode())
         return MISSING
 
-    def _login(self, request: Request, session: Session) -> Answer:
+    def _login(self, request: Request, session: Session) -> Response:
         user = request.basic()
         if user is None:
-            return Answer(401)
+            return Response(401)
         name = user.partition(":")[0]
         try:
             document = tree(self._oned.call(user, "user.info", SELF))["USER"]
@@ -100,14 +100,14 @@ class Sunstone:
             self._log.write("E", f"User {name} could not be authenticated")
             self._log.write("E", str(error))
             self._log.write("I", "Unauthorized login attempt")
-            return Answer(401)
+            return Response(401)
         except Unreachable as error:
             self._log.write("E", str(error))
-            return Answer(500)
+            return Response(500)
         try:
             self._oned.call(user, "system.version")  # needs a leader, like the real Sunstone's configuration read
         except (Refused, Unreachable) as error:
-            return Answer(500, str(error))
+            return Response(500, str(error))
         number = str(document["ID"]) if isinstance(document, dict) else ""
         try:
             # The real Sunstone also checks whether two-factor login is required.
@@ -125,9 +125,9 @@ class Sunstone:
                 "csrftoken": hashlib.sha256(secrets.token_bytes(32)).hexdigest(),
             }
         )
-        return Answer(204)
+        return Response(204)
 
-    def _page(self, session: Session) -> Answer:
+    def _page(self, session: Session) -> Response:
         user = base64.b64decode(session.get("auth") or "").decode()
         try:
             self._oned.call(user, "user.info", SELF)  # the real Sunstone queries the user's views
@@ -135,27 +135,27 @@ class Sunstone:
                 self._oned.call(user, "system.version")
         except (Refused, Unreachable) as error:
             self._log.write("E", str(error))
-            return Answer(500, "OpenNebula is unreachable" if self._configured else "", html=True)
+            return Response(500, "OpenNebula is unreachable" if self._configured else "", html=True)
         self._configured = True
         values = {"csrftoken": session.get("csrftoken") or "", "user": session.get("user") or ""}
         return page("index.html", values)
 
-    def _object(self, request: Request, user: str) -> Answer:
+    def _object(self, request: Request, user: str) -> Response:
         """Respond with a pool, or with one of its objects."""
         kind, _, number = request.path[1:].partition("/")
         try:
             if number and kind in OBJECTS and number.isdigit():
-                return Answer(200, pretty(tree(self._oned.call(user, f"{kind}.info", int(number)))))
+                return Response(200, pretty(tree(self._oned.call(user, f"{kind}.info", int(number)))))
             if number or kind not in OBJECTS:
-                return Answer(404, pretty({"error": {"message": f"Error: {kind} resource not supported"}}))
+                return Response(404, pretty({"error": {"message": f"Error: {kind} resource not supported"}}))
             whose = int(request.params.get("pool_filter", "none"))
             arguments = () if kind in POOLS else (whose, ANY, ANY, ANY)
             pool = tree(self._oned.call(user, f"{kind}pool.info", *arguments))
         except ValueError:
             return BROKEN
         except (Refused, Unreachable) as error:
-            return Answer(404 if number else 500, pretty({"error": {"message": str(error)}}))
-        return Answer(200, short(pool if kind in POOLS or pool["VM_POOL"] else {"VM_POOL": {"VM": None}}))
+            return Response(404 if number else 500, pretty({"error": {"message": str(error)}}))
+        return Response(200, short(pool if kind in POOLS or pool["VM_POOL"] else {"VM_POOL": {"VM": None}}))
 
 
 def _token_fits(request: Request, session: Session) -> bool:

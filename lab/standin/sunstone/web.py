@@ -178,14 +178,14 @@ class Request:
 
 
 @dataclass
-class Answer:
+class Response:
     status: int
     body: str = ""
     html: bool = False
     headers: dict[str, str] = field(default_factory=dict)
 
 
-Application = Callable[[Request], Answer]
+Application = Callable[[Request], Response]
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -214,7 +214,7 @@ class _Handler(BaseHTTPRequestHandler):
         line = f'{who} - - [{when}] "{self.command} {self.path} {self.request_version}"'
         self.server.log.write("I", f"{line} {answer.status} {len(content) or '-'} {time.monotonic() - began:.4f}")
 
-    def _send(self, request: Request, answer: Answer, content: bytes) -> None:
+    def _send(self, request: Request, answer: Response, content: bytes) -> None:
         headers = {"X-Content-Type-Options": "nosniff", **answer.headers}
         if answer.status == 204:
             self.close_connection = True

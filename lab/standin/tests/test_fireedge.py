@@ -29,13 +29,17 @@ def compare(name: str, reply: Reply) -> None:
     """Compare a response with the recorded one, ignoring timestamps."""
     want = recorded(name)
 
-    def told(headers: dict[str, str]) -> dict[str, str]:
+    def stable_headers(headers: dict[str, str]) -> dict[str, str]:
         return {key: value for key, value in headers.items() if key not in LEFT_OUT}
 
-    def still(text: str) -> str:
+    def without_time(text: str) -> str:
         return re.sub(r'"ERROR":"[^:]*:\d\d:\d\d \d{4} ', '"ERROR":"', text)
 
-    assert (reply.status, told(reply.headers), still(reply.text)) == (want.status, told(want.headers), still(want.text))
+    assert (reply.status, stable_headers(reply.headers), without_time(reply.text)) == (
+        want.status,
+        stable_headers(want.headers),
+        without_time(want.text),
+    )
 
 
 @pytest.fixture(scope="module")

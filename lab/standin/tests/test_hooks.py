@@ -23,16 +23,16 @@ def manager(server: Oned) -> Iterator[None]:
     environment = {**os.environ, "ONE_LOCATION": str(server.root), "ONE_XMLRPC": server.endpoint}
     command = [sys.executable, "-m", "lab.standin.oned.hem"]
     output = server.root / "hem.log"
-    before = said(server).count("knows")
+    before = manager_log(server).count("knows")
     with output.open("a") as log, subprocess.Popen(command, cwd=REPOSITORY, env=environment, stdout=log) as process:
         try:
-            wait_for("the manager to know the hooks", lambda: said(server).count("knows") > before)
+            wait_for("the manager to know the hooks", lambda: manager_log(server).count("knows") > before)
             yield
         finally:
             process.terminate()
 
 
-def said(server: Oned) -> str:
+def manager_log(server: Oned) -> str:
     output = server.root / "hem.log"
     return output.read_text() if output.exists() else ""
 

@@ -14,7 +14,7 @@ import pytest
 from lab.standin.oned import probe
 from lab.standin.oned.api import Caller
 from lab.standin.oned.cloud import DISABLED, ERROR, INIT, MONITORED, OFFLINE, Host
-from lab.standin.oned.guests import POWEROFF, RUNNING, UNKNOWN, Change, Guest, Stay
+from lab.standin.oned.guests import POWEROFF, RUNNING, UNKNOWN, Change, Guest, HistoryRecord
 from lab.standin.oned.log import Log
 from lab.standin.oned.monitor import IDLE_S, Monitor, Times
 from lab.standin.oned.probe import ProbeError, Report
@@ -22,11 +22,11 @@ from lab.standin.tests.zone import Oned, leader_of, wait_for
 from tests.contract.compare import tokens
 from tests.contract.recording import load
 
-ANSWER = (Path(__file__).parent / "recorded/probe.txt").read_text()
+PROBE_OUTPUT = (Path(__file__).parent / "recorded/probe.txt").read_text()
 HOST = Host(
     4, "kvm1", INIT, "kvm", "kvm", [(name, "") for name in ("IM_MAD", "VM_MAD", "RESERVED_CPU", "RESERVED_MEM")]
 )
-LOOK, LOST, RETRY, RENEW = 60, 180, 195, 600
+INTERVAL, LOST, RETRY, RENEW = 60, 180, 195, 600
 ONEADMIN = Caller(0, 0, "oneadmin", "oneadmin")
 
 
@@ -35,7 +35,7 @@ def shape(document: str) -> list[tuple[str, str]]:
 
 
 def test_monitored_host_xml_has_the_recorded_structure() -> None:
-    report = probe.read(ANSWER)
+    report = probe.read(PROBE_OUTPUT)
     document = report.into(HOST).render().replace("<MONITORING/>", report.measured(4, 1795277283))
     recorded = load()["ha3-kvm1.host.info.02-monitored"].answer
     assert recorded is not None
@@ -43,13 +43,13 @@ def test_monitored_host_xml_has_the_recorded_structure() -> None:
 
 
 def test_probe_output_is_parsed_and_stored() -> None:
-    report = probe.read(ANSWER)
+    report = probe.read(PROBE_OUTPUT)
     assert (report.cpu, report.memory, report.disks) == (200, 24684084, (258020, 69969, 33930))
     assert report.template["KVM_MACHINES"] == "pc-i440fx-7.2 pc pc-q35-5.2"
     assert report.template["HOSTNAME"] == "kvm1"
-    smt = probe.read(ANSWER.replace("\n0,0,0\n1,1,0\n", "\n0,0,0\n1,0,0\n"))
+    smt = probe.read(PROBE_OUTPUT.replace("\n0,0,0\n1,1,0\n", "\n0,0,0\n1,0,0\n"))
     assert "<CPUS><![CDATA[0:-1,1:-1]]></CPUS>" in smt.into(HOST).numa
-    two = probe.read(ANSWER.replace("\n1,1,0\n", "\n1,1,1\n")).into(HOST).numa
+    two = probe.read(PROBE_OUTPUT.replace("\n1,1,0\n", "\n1,1,1\n")).into(HOST).numa
     assert re.findall(r"<NODE_ID><!\[CDATA\[(\d)", two) == ["0", "1"]
     back = Host.read(report.into(HOST).render())
     assert (back.state, back.cpu, back.numa) == (MONITORED, 200, report.into(HOST).numa)
@@ -58,7 +58,7 @@ def test_probe_output_is_parsed_and_stored() -> None:
 @pytest.mark.parametrize("cut", ["== capabilities", "== disks", "MemTotal", "<arch>"])
 def test_truncated_probe_output_is_an_error(cut: str) -> None:
     with pytest.raises(ProbeError, match="cannot be read"):
-        probe.read(ANSWER.partition(cut)[0])
+        probe.read(PROBE_OUTPUT.partition(cut)[0])
 
 
 @pytest.mark.parametrize("missing", ["lspci", "virsh"])
@@ -77,17 +77,17 @@ def test_ssh_rejects_unknown_host_keys_and_never_prompts(tmp_path: Path, monkeyp
     config = tmp_path / "config"
     config.write_text("Host *\n  StrictHostKeyChecking no\n  BatchMode no\n  ControlMaster auto\n")
     command = [*probe.COMMAND[:1], "-F", str(config), "-G", *probe.COMMAND[1:], "kvm1"]
-    said = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
-    assert {"user oneadmin", "batchmode yes", "stricthostkeychecking true", "controlmaster false"} <= set(said)
+    options = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
+    assert {"user oneadmin", "batchmode yes", "stricthostkeychecking true", "controlmaster false"} <= set(options)
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(ProbeError, match="ssh cannot be run"):
-        probe.ask("kvm1")
+        probe.probe_node("kvm1")
 
 
 def test_probe_timeout_equals_that_of_opennebulas_driver():
     """A shorter timeout would fail a slow node that OpenNebula can monitor."""
     config = Path(__file__).parents[1] / "packages/payload/opennebula/etc/one/monitord.conf"
-    assert {float(seconds) for seconds in re.findall(r"-w (\d+)", config.read_text())} == {probe.ANSWER_S}
+    assert {float(seconds) for seconds in re.findall(r"-w (\d+)", config.read_text())} == {probe.TIMEOUT_S}
 
 
 class Cloud:
@@ -97,18 +97,18 @@ class Cloud:
         self.term: int | None = 1
         self.clock = 1000.0
         self.known = {4: HOST}
-        self.carried: dict[int, Guest] = {}
-        self.answers: dict[str, str | None] = {"kvm1": ANSWER}
-        self.asked: list[tuple[float, str]] = []
+        self.vms: dict[int, Guest] = {}
+        self.answers: dict[str, str | None] = {"kvm1": PROBE_OUTPUT}
+        self.probed: list[tuple[float, str]] = []
         self.records = 0
         self.monitor = self.server(tmp_path)
 
     def server(self, tmp_path: Path) -> Monitor:
         log = Log(tmp_path / "oned.log", 0, 3)
-        return Monitor(self, log, self.ask, Times.of(LOOK), lambda: self.clock, lambda look: look())
+        return Monitor(self, log, self.ask, Times.of(INTERVAL), lambda: self.clock, lambda look: look())
 
     def ask(self, name: str) -> Report:
-        self.asked.append((self.clock, name))
+        self.probed.append((self.clock, name))
         answer = self.answers.get(name)
         if answer is None:
             raise ProbeError("silent")
@@ -118,11 +118,11 @@ class Cloud:
         return self.term
 
     def guests(self) -> list[Guest]:
-        return list(self.carried.values())
+        return list(self.vms.values())
 
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        new = change(self.carried[oid])
-        self.carried[oid] = new or self.carried[oid]
+        new = change(self.vms[oid])
+        self.vms[oid] = new or self.vms[oid]
         return new
 
     def hosts(self) -> list[Host]:
@@ -151,24 +151,24 @@ def cloud(tmp_path: Path) -> Cloud:
 
 
 def test_monitoring_intervals_match_the_real_oned() -> None:
-    assert Times.of(LOOK) == Times(LOOK, LOST, RETRY, RENEW)
+    assert Times.of(INTERVAL) == Times(INTERVAL, LOST, RETRY, RENEW)
 
 
 def test_new_node_is_monitored_at_once_and_probes_rarely_write_raft_records(cloud: Cloud) -> None:
     cloud.run(3600)
     assert cloud.state() == MONITORED
-    assert len(cloud.asked) == 3600 / LOOK
+    assert len(cloud.probed) == 3600 / INTERVAL
     assert cloud.records == 3600 / RENEW
-    assert len(cloud.monitor.measured(4)) == len(cloud.asked)
+    assert len(cloud.monitor.measured(4)) == len(cloud.probed)
 
 
 def test_unresponsive_new_node_enters_error_state_and_is_retried(cloud: Cloud) -> None:
     cloud.answers = {}
     cloud.run(2.5 * RETRY)
-    assert [when - 1000 for when, _ in cloud.asked] == [0, RETRY, 2 * RETRY]
+    assert [when - 1000 for when, _ in cloud.probed] == [0, RETRY, 2 * RETRY]
     assert (cloud.state(), cloud.records) == (ERROR, 1)
     assert re.search(r"<ERROR><!\[CDATA\[.* : Error monitoring Host kvm1 \(4\): \]\]>", cloud.known[4].render())
-    cloud.answers = {"kvm1": ANSWER}
+    cloud.answers = {"kvm1": PROBE_OUTPUT}
     cloud.run(RETRY)
     assert cloud.state() == MONITORED
     assert "<ERROR>" not in cloud.known[4].render()
@@ -179,7 +179,7 @@ def test_unresponsive_node_enters_error_state_after_timeout(cloud: Cloud) -> Non
     cloud.answers = {}
     cloud.run(LOST - 2)
     assert cloud.state() == MONITORED
-    cloud.run(LOOK)
+    cloud.run(INTERVAL)
     assert cloud.state() == ERROR
 
 
@@ -190,11 +190,11 @@ def test_monitoring_keeps_disabled_and_offline_states(cloud: Cloud) -> None:
     cloud.answers = {}
     cloud.run(2 * RENEW)
     assert cloud.state() == DISABLED
-    asked = len(cloud.asked)
+    probed = len(cloud.probed)
     cloud.known[4] = cloud.known[4].set_status(2)
     cloud.run(2 * RENEW)
-    assert (cloud.state(), len(cloud.asked)) == (OFFLINE, asked)
-    cloud.answers = {"kvm1": ANSWER}
+    assert (cloud.state(), len(cloud.probed)) == (OFFLINE, probed)
+    cloud.answers = {"kvm1": PROBE_OUTPUT}
     cloud.known[4] = cloud.known[4].set_status(0)
     assert cloud.state() == INIT
     cloud.monitor.round()
@@ -204,16 +204,16 @@ def test_monitoring_keeps_disabled_and_offline_states(cloud: Cloud) -> None:
 def test_vm_states_follow_probe_results(tmp_path: Path) -> None:
     """A missing VM becomes POWEROFF, and a VM on a lost node becomes UNKNOWN."""
     cloud = Cloud(tmp_path)
-    stays = (Stay(4, "kvm1", 1),)
-    cloud.carried = {oid: Guest(oid, ONEADMIN, f"vm{oid}", RUNNING, [], [], stays) for oid in (7, 8)}
+    history = (HistoryRecord(4, "kvm1", 1),)
+    cloud.vms = {oid: Guest(oid, ONEADMIN, f"vm{oid}", RUNNING, [], [], history) for oid in (7, 8)}
     cloud.monitor.round()
     assert [guest.state for guest in cloud.guests()] == [RUNNING, POWEROFF]
     cloud.answers["kvm1"] = None
     for _look in range(4):
-        cloud.clock += LOOK
+        cloud.clock += INTERVAL
         cloud.monitor.round()
     assert [guest.state for guest in cloud.guests()] == [UNKNOWN, POWEROFF]
-    cloud.answers["kvm1"] = ANSWER
+    cloud.answers["kvm1"] = PROBE_OUTPUT
     cloud.clock += RETRY
     cloud.monitor.round()
     assert [guest.state for guest in cloud.guests()] == [RUNNING, POWEROFF]
@@ -222,14 +222,14 @@ def test_vm_states_follow_probe_results(tmp_path: Path) -> None:
 def test_host_is_not_probed_with_an_unknown_driver_or_by_a_follower(cloud: Cloud) -> None:
     cloud.known[5] = Host(5, "kvm9", INIT, "nosuch", "nosuch", [])
     cloud.run(1)
-    assert {name for _, name in cloud.asked} == {"kvm1"}
+    assert {name for _, name in cloud.probed} == {"kvm1"}
     cloud.term = None
-    cloud.asked.clear()
+    cloud.probed.clear()
     assert cloud.monitor.round() == IDLE_S
-    assert not cloud.asked
+    assert not cloud.probed
     cloud.term = 2
     cloud.monitor.round()
-    assert [name for _, name in cloud.asked] == ["kvm1"]
+    assert [name for _, name in cloud.probed] == ["kvm1"]
 
 
 def test_deleted_host_loses_monitoring_data(cloud: Cloud) -> None:
@@ -244,10 +244,10 @@ def test_only_the_current_leader_monitors_nodes(
     trio: list[Oned], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The probes use a fake ssh. The contract test covers real SSH and its keys."""
-    played = tmp_path / "ssh"
-    played.write_text(f"#!/bin/sh\necho $PPID >>{tmp_path}/asked\ncat >/dev/null\ncat {tmp_path}/answer\n")
-    played.chmod(0o755)
-    (tmp_path / "answer").write_text(ANSWER)
+    fake_ssh = tmp_path / "ssh"
+    fake_ssh.write_text(f"#!/bin/sh\necho $PPID >>{tmp_path}/asked\ncat >/dev/null\ncat {tmp_path}/answer\n")
+    fake_ssh.chmod(0o755)
+    (tmp_path / "answer").write_text(PROBE_OUTPUT)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setenv("STANDIN_MONITOR_MS", "300")
     for server in trio:
@@ -259,7 +259,7 @@ def test_only_the_current_leader_monitors_nodes(
     def state(server: Oned, *numbers: int) -> bool:
         return any(f"<STATE>{number}</STATE>" in server.call("one.host.info", 0, False)[1] for number in numbers)
 
-    def asking() -> set[str]:
+    def probing_pids() -> set[str]:
         return set((tmp_path / "asked").read_text().split())
 
     assert others[0].call("one.host.allocate", "kvm1", "kvm", "kvm", -1) == [True, 0, 0]
@@ -267,7 +267,7 @@ def test_only_the_current_leader_monitors_nodes(
     wait_for("more than one measurement", lambda: leader.call("one.host.monitoring", 0)[1].count("<MONITORING>") > 1)
     assert "<MONITORING><TIMESTAMP>" in leader.call("one.host.info", 0, False)[1]
     assert leader.process is not None
-    assert asking() == {str(leader.process.pid)}
+    assert probing_pids() == {str(leader.process.pid)}
 
     def times(server: Oned) -> list[int]:
         return [int(text) for text in re.findall(r"<TIMESTAMP>(\d+)<", server.call("one.hostpool.monitoring", -1)[1])]
@@ -283,4 +283,4 @@ def test_only_the_current_leader_monitors_nodes(
     assert int(last[0]) > killed
     (tmp_path / "answer").write_text("")
     wait_for("state ERROR on both servers", lambda: all(state(server, ERROR) for server in others))
-    assert asking() == {str(leader.process.pid), str(second.process.pid)}
+    assert probing_pids() == {str(leader.process.pid), str(second.process.pid)}

@@ -9,20 +9,20 @@ from dataclasses import replace
 import pytest
 
 from lab.standin.oned.raft import (
-    FILLER,
+    NO_OP,
     RECORDED,
     Action,
-    Answer,
-    AskVote,
     NotLeader,
+    Quirks,
     Raft,
     Record,
     Replicate,
+    Response,
     Role,
     Send,
     State,
     Timers,
-    Traps,
+    VoteRequest,
 )
 from lab.standin.tests.simulated.network import MemoryDisk
 
@@ -46,9 +46,9 @@ def sent(raft: Raft, kind: type[Action]) -> list[Action]:
 
 def elect(raft: Raft) -> None:
     raft.tick(120.0)
-    (ask,) = sent(raft, AskVote)
-    assert isinstance(ask, AskVote)
-    raft.vote_answered(120.0, ask, Answer(True, 0))
+    (ask,) = sent(raft, VoteRequest)
+    assert isinstance(ask, VoteRequest)
+    raft.vote_answered(120.0, ask, Response(True, 0))
     assert raft.state is State.LEADER
 
 
@@ -74,21 +74,21 @@ def test_votes_are_requested_sequentially_until_quorum() -> None:
     raft.tick(120.0)
     asked = []
     for ok in (False, True, True):
-        (ask,) = sent(raft, AskVote)
-        assert isinstance(ask, AskVote)
+        (ask,) = sent(raft, VoteRequest)
+        assert isinstance(ask, VoteRequest)
         asked.append(ask.peer)
-        raft.vote_answered(120.0, ask, Answer(ok, 0, "" if ok else "Already voted for another candidate"))
+        raft.vote_answered(120.0, ask, Response(ok, 0, "" if ok else "Already voted for another candidate"))
     assert asked == [1, 2, 3]
     assert raft.state is State.LEADER
-    assert not sent(raft, AskVote)
+    assert not sent(raft, VoteRequest)
 
 
 def test_losing_candidate_reports_no_vote_and_retries_after_a_random_delay() -> None:
     raft = server()
     raft.tick(120.0)
     for _ in range(2):
-        (ask,) = sent(raft, AskVote)
-        assert isinstance(ask, AskVote)
+        (ask,) = sent(raft, VoteRequest)
+        assert isinstance(ask, VoteRequest)
         raft.vote_failed(121.0, ask, "refused")
     assert raft.wakeup() == 123.5
     assert (raft.status()["STATE"], raft.status()["VOTEDFOR"], raft.disk.voted_for) == (1, -1, 0)
@@ -98,19 +98,19 @@ def test_losing_candidate_reports_no_vote_and_retries_after_a_random_delay() -> 
 
 def test_vote_response_has_the_previous_term_and_keeps_the_election_timer() -> None:
     raft = server(records=[3])
-    assert raft.vote(101.0, 7, 1, 1, 3) == Answer(True, 3)
+    assert raft.vote(101.0, 7, 1, 1, 3) == Response(True, 3)
     assert raft.disk.term == 7
     assert raft.wakeup() == 120.0
-    assert raft.vote(102.0, 7, 2, 9, 9) == Answer(False, 7, "Already voted for another candidate")
+    assert raft.vote(102.0, 7, 2, 9, 9) == Response(False, 7, "Already voted for another candidate")
     assert raft.vote(102.0, 7, 1, 1, 3).ok
-    assert raft.vote(102.0, 6, 2, 9, 9) == Answer(False, 7, "Candidate's term is outdated")
+    assert raft.vote(102.0, 6, 2, 9, 9) == Response(False, 7, "Candidate's term is outdated")
 
 
 @pytest.mark.parametrize(("index", "term"), [(1, 2), (9, 1), (0, 2)])
 def test_outdated_candidate_gets_no_vote_but_deposes_leader(index: int, term: int) -> None:
     raft = server(records=[1, 2])
     elect(raft)
-    assert raft.vote(121.0, 9, 1, index, term) == Answer(False, 3, "Candidate's log is outdated")
+    assert raft.vote(121.0, 9, 1, index, term) == Response(False, 3, "Candidate's log is outdated")
     assert (raft.state, raft.disk.term, raft.disk.voted_for) == (State.FOLLOWER, 9, -1)
     assert Role(leader=False) in raft.take()
     # The deposed leader waits a whole timeout.
@@ -125,15 +125,15 @@ def test_single_server_commits_alone() -> None:
 
 
 def test_new_leader_appends_no_op_only_for_uncommitted_tail() -> None:
-    level = server(records=[1, 1], applied=2)
-    elect(level)
-    assert (level.disk.last(), level.commit, level.ready_index) == ((2, 1), 2, 2)
-    doubt = server(records=[1, 1], applied=1)
-    elect(doubt)
-    assert (doubt.disk.last(), doubt.commit, doubt.ready_index) == ((3, 2), 1, 3)
-    filler = doubt.disk.record(3)
+    committed = server(records=[1, 1], applied=2)
+    elect(committed)
+    assert (committed.disk.last(), committed.commit, committed.ready_index) == ((2, 1), 2, 2)
+    uncommitted = server(records=[1, 1], applied=1)
+    elect(uncommitted)
+    assert (uncommitted.disk.last(), uncommitted.commit, uncommitted.ready_index) == ((3, 2), 1, 3)
+    filler = uncommitted.disk.record(3)
     assert filler is not None
-    assert filler.sql == FILLER
+    assert filler.sql == NO_OP
 
 
 def test_older_records_commit_only_with_record_of_current_term() -> None:
@@ -141,10 +141,10 @@ def test_older_records_commit_only_with_record_of_current_term() -> None:
     elect(raft)
     (first,) = [send for send in sent(raft, Send) if isinstance(send, Send) and send.message.index and send.peer == 1]
     assert isinstance(first, Send)
-    raft.replicate_answered(121.0, Send(1, Replicate(0, 0, 2, 2, 1, 1, 1, "sql 2")), Answer(True, 2))
+    raft.replicate_answered(121.0, Send(1, Replicate(0, 0, 2, 2, 1, 1, 1, "sql 2")), Response(True, 2))
     assert raft.commit == 0
-    assert first.message.sql == FILLER
-    raft.replicate_answered(121.0, first, Answer(True, 2))
+    assert first.message.sql == NO_OP
+    raft.replicate_answered(121.0, first, Response(True, 2))
     assert raft.commit == 3
 
 
@@ -157,15 +157,15 @@ def test_leader_backtracks_one_record_per_request_for_a_lagging_follower() -> No
     for _ in range(3):
         send = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
         asked.append(send.message.index)
-        raft.replicate_answered(121.0, send, Answer(False, 2, "Error loading previous log record"))
+        raft.replicate_answered(121.0, send, Response(False, 2, "Error loading previous log record"))
     assert asked == [4, 3, 2]
     send = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
     assert (send.message.index, send.message.prev_index, send.message.prev_term) == (1, 0, 0)
     for index in (2, 3, 4):
-        raft.replicate_answered(121.0, send, Answer(True, 2))
+        raft.replicate_answered(121.0, send, Response(True, 2))
         send = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
         assert send.message.index == index
-    raft.replicate_answered(121.0, send, Answer(True, 2))
+    raft.replicate_answered(121.0, send, Response(True, 2))
     assert raft.commit == 4
 
 
@@ -175,7 +175,7 @@ def test_rejected_record_is_retried_after_delay() -> None:
     raft.take()
     raft.propose(121.0, "new")
     send = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
-    raft.replicate_answered(121.0, send, Answer(False, 2, "Record 3 is committed here with another term"))
+    raft.replicate_answered(121.0, send, Response(False, 2, "Record 3 is committed here with another term"))
     assert not sent(raft, Send)
     raft.tick(124.0)
     assert send in sent(raft, Send)
@@ -189,7 +189,7 @@ def test_lost_record_is_resent_when_follower_responds() -> None:
     lost = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
     raft.replicate_failed(121.0, lost, "timed out")
     assert not sent(raft, Send)
-    raft.replicate_answered(121.2, beat, Answer(True, 1))
+    raft.replicate_answered(121.2, beat, Response(True, 1))
     assert [s.message.index for s in sent(raft, Send) if isinstance(s, Send)] == [1]
 
 
@@ -206,7 +206,7 @@ def test_server_reset_restarts_replication_after_the_last_record() -> None:
 
 def test_follower_replaces_stale_tail_but_not_committed_records() -> None:
     raft = server(records=[1, 1, 1], applied=1)
-    assert raft.replicate(101.0, record(3, 2, 2)) == Answer(False, 2, "Error loading previous log record")
+    assert raft.replicate(101.0, record(3, 2, 2)) == Response(False, 2, "Error loading previous log record")
     assert raft.replicate(101.0, record(2, 2, 1, commit=2)).ok
     assert (raft.disk.last(), raft.commit) == ((2, 2), 2)
     raft.replicate(101.0, record(3, 2, 2, commit=3))
@@ -235,7 +235,7 @@ def test_restarted_server_reports_commit_0_until_the_first_heartbeat() -> None:
 
 def test_outdated_leader_is_rejected_with_current_term() -> None:
     raft = server(records=[5])
-    assert raft.replicate(101.0, record(2, 4, 5)) == Answer(False, 5, "Leader term (4) is outdated (5)")
+    assert raft.replicate(101.0, record(2, 4, 5)) == Response(False, 5, "Leader term (4) is outdated (5)")
     assert raft.leader is None
 
 
@@ -269,7 +269,7 @@ def test_quorum_follows_membership_changes() -> None:
     raft.propose(122.0, "led from outside")
     for send in sent(raft, Send):
         assert isinstance(send, Send)
-        raft.replicate_answered(122.0, send, Answer(False, 1, "Error loading previous log record"))
+        raft.replicate_answered(122.0, send, Response(False, 1, "Error loading previous log record"))
     assert raft.commit == 1
 
 
@@ -277,17 +277,17 @@ def test_follower_that_granted_a_vote_still_times_out_and_wins_the_next_term() -
     """Voting does not reset the timer, so equal timeouts elect two leaders in consecutive terms."""
     first, second = server(1), server(2)
     first.tick(120.0)
-    (ask, *_) = sent(first, AskVote)
-    assert isinstance(ask, AskVote)
+    (ask, *_) = sent(first, VoteRequest)
+    assert isinstance(ask, VoteRequest)
     first.vote_failed(120.0, ask, "refused")
-    (ask,) = sent(first, AskVote)
-    assert isinstance(ask, AskVote)
+    (ask,) = sent(first, VoteRequest)
+    assert isinstance(ask, VoteRequest)
     first.vote_answered(120.01, ask, second.vote(120.005, ask.term, 1, ask.log_index, ask.log_term))
     assert (first.state, first.disk.term) == (State.LEADER, 1)
     second.tick(120.007)
-    ask = next(ask for ask in sent(second, AskVote) if isinstance(ask, AskVote))
+    ask = next(ask for ask in sent(second, VoteRequest) if isinstance(ask, VoteRequest))
     second.vote_failed(120.01, ask, "refused")
-    ask = next(ask for ask in sent(second, AskVote) if isinstance(ask, AskVote))
+    ask = next(ask for ask in sent(second, VoteRequest) if isinstance(ask, VoteRequest))
     second.vote_answered(120.02, ask, first.vote(120.015, ask.term, 2, ask.log_index, ask.log_term))
     assert (second.state, second.disk.term, first.state) == (State.LEADER, 2, State.FOLLOWER)
 
@@ -309,15 +309,15 @@ OLD = [(1, 16, 1), (2, 16, 1), (3, 16, 1)]
 NEW = [(index, 17) for index in range(4, 12)]
 
 
-class Row:
+class TrackedServer:
     """A server that tracks its applied records, as oned does."""
 
-    def __init__(self, records: Iterable[int], traps: Traps) -> None:
+    def __init__(self, records: Iterable[int], quirks: Quirks) -> None:
         self.raft = server(0, records=records, applied=3)
-        self.raft.traps = traps
+        self.raft.quirks = quirks
         self.applied = {(index, 16) for index in (1, 2, 3)}
 
-    def hears(self, message: Replicate) -> bool:
+    def receive(self, message: Replicate) -> bool:
         answer = self.raft.replicate(101.0, message)
         disk = self.raft.disk
         while disk.applied < self.raft.commit and (record := disk.record(disk.applied + 1)) is not None:
@@ -331,56 +331,56 @@ class Row:
         return [(index, term, int((index, term) in self.applied)) for index, term in terms]
 
 
-def returned(traps: Traps, heartbeat_first: bool) -> list[tuple[int, int, int]]:
+def rejoin(quirks: Quirks, heartbeat_first: bool) -> list[tuple[int, int, int]]:
     """Return the former leader's log after it rejoins, receiving either a heartbeat or a record first."""
-    row = Row([16, 16, 16, 16], traps)
+    row = TrackedServer([16, 16, 16, 16], quirks)
     assert row.rows() == [*OLD, (4, 16, 0)]
-    beat = Replicate(1, 11, 17, 0, 0, 0, 0, "") if traps.stale_tail else heartbeat(17, 11, 17)
+    beat = Replicate(1, 11, 17, 0, 0, 0, 0, "") if quirks.stale_tail else heartbeat(17, 11, 17)
     records = [Replicate(1, 11, 17, index, 17, index - 1, 16 if index == 4 else 17, "new") for index, _ in NEW]
     # The new leader's last record is too far ahead, so it steps back to the first one that fits.
-    assert not row.hears(records[-1])
+    assert not row.receive(records[-1])
     if heartbeat_first:
-        assert row.hears(beat)
+        assert row.receive(beat)
         # The former leader commits up to its own last record, or to the last one that it shares with the new leader.
-        assert row.raft.commit == (4 if traps.stale_tail else 3)
-    assert all(row.hears(record) for record in records)
-    assert row.hears(beat)
+        assert row.raft.commit == (4 if quirks.stale_tail else 3)
+    assert all(row.receive(record) for record in records)
+    assert row.receive(beat)
     return row.rows()
 
 
 def test_former_leader_applies_all_records_if_a_record_arrives_before_a_heartbeat() -> None:
-    assert returned(RECORDED, heartbeat_first=False) == [*OLD, *((index, 17, 1) for index, _ in NEW)]
+    assert rejoin(RECORDED, heartbeat_first=False) == [*OLD, *((index, 17, 1) for index, _ in NEW)]
 
 
 def test_former_leader_skips_a_record_if_a_heartbeat_arrives_first() -> None:
     """6 of 6 isolated real leaders skipped a record. Only the log's `applied` column shows the gap."""
-    assert returned(RECORDED, heartbeat_first=True) == [*OLD, (4, 17, 0), *((index, 17, 1) for index, _ in NEW[1:])]
+    assert rejoin(RECORDED, heartbeat_first=True) == [*OLD, (4, 17, 0), *((index, 17, 1) for index, _ in NEW[1:])]
     whole = [*OLD, *((index, 17, 1) for index, _ in NEW)]
-    assert returned(SAFE_TAIL, heartbeat_first=True) == returned(SAFE_TAIL, heartbeat_first=False) == whole
+    assert rejoin(SAFE_TAIL, heartbeat_first=True) == rejoin(SAFE_TAIL, heartbeat_first=False) == whole
 
 
 def test_resumed_leader_sends_record_under_newer_term() -> None:
     """A follower that accepts the record drops the records committed since. Observed on 1 of 31 frozen leaders."""
-    woke = server(records=[1, 1], applied=2)
-    woke.traps = RECORDED
-    elect(woke)
-    woke.propose(121.0, "pending")
-    beat = next(s for s in sent(woke, Send) if isinstance(s, Send))
-    woke.random = lambda: 0.0
-    woke.replicate_answered(140.0, beat, Answer(False, 3))
-    borrowed = [s.message for s in sent(woke, Send) if isinstance(s, Send)]
+    resumed = server(records=[1, 1], applied=2)
+    resumed.quirks = RECORDED
+    elect(resumed)
+    resumed.propose(121.0, "pending")
+    beat = next(s for s in sent(resumed, Send) if isinstance(s, Send))
+    resumed.random = lambda: 0.0
+    resumed.replicate_answered(140.0, beat, Response(False, 3))
+    borrowed = [s.message for s in sent(resumed, Send) if isinstance(s, Send)]
     assert [(message.term, message.index, message.record_term) for message in borrowed] == [(3, 3, 2)] * 2
     other = server(1, records=[1, 1, 3, 3, 3], applied=5)
-    other.traps = RECORDED
+    other.quirks = RECORDED
     other.disk.save_vote(3, 2)
     assert other.replicate(140.0, borrowed[0]).ok
     assert other.disk.last() == (3, 2)
 
 
 def test_heartbeat_has_zero_prev_index_and_term_like_the_real_oned() -> None:
-    for traps, prev in ((RECORDED, (0, 0)), (SAFE_TAIL, (2, 1))):
+    for quirks, prev in ((RECORDED, (0, 0)), (SAFE_TAIL, (2, 1))):
         raft = server(records=[1, 1], applied=2)
-        raft.traps = traps
+        raft.quirks = quirks
         elect(raft)
         beat = next(s for s in sent(raft, Send) if isinstance(s, Send)).message
         assert (beat.commit, beat.prev_index, beat.prev_term) == (2, *prev)

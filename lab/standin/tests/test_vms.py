@@ -12,7 +12,7 @@ import pytest
 from lab.standin.oned import disks, guests, lifecycle
 from lab.standin.oned.api import Caller
 from lab.standin.oned.cloud import IMAGE_DS, Datastore
-from lab.standin.oned.guests import BOOT_FAILURE, BOOT_POWEROFF, POWEROFF, RUNNING, UNKNOWN, Guest, Stay
+from lab.standin.oned.guests import BOOT_FAILURE, BOOT_POWEROFF, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
 from lab.standin.tests.zone import NUMBERS, SESSION, Oned, wait_for
 
 PROBE = Path(__file__).parent / "recorded/probe.txt"
@@ -59,7 +59,7 @@ def read(oned):
 def history(oned, state):
     """Wait for a state of VM 0, and return the host, ACTION and UID of its records."""
     wait_for(f"state {state}", lambda: read(oned).state == state)
-    return [(stay.host, stay.action, stay.user) for stay in read(oned).stays]
+    return [(record.host, record.action, record.user) for record in read(oned).history]
 
 
 def start(oned):
@@ -84,7 +84,7 @@ def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
     assert oned.call("one.image.info", image)[0] is False
 
 
-def test_vm_history_records_the_caller_for_poweroff_but_the_owner_for_resume(oned, tmp_path):
+def test_vm_history_the_caller_for_poweroff_but_the_owner_for_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
     oned.call("one.vm.action", "poweroff", 0, session=session)
@@ -103,7 +103,7 @@ def test_vm_history_records_the_caller_for_poweroff_but_the_owner_for_resume(one
     assert history(oned, RUNNING)[3:] == [(1, 0, -1)]
     assert "<SEQ>3</SEQ>" in oned.call("one.vmpool.infoextended", -2, -1, -1, -1)[1]
     oned.call("one.vm.update", 0, "B = 2", 1)
-    assert read(oned).wishes == [("A", "1"), ("B", "2")]
+    assert read(oned).user_template == [("A", "1"), ("B", "2")]
 
 
 def test_powered_off_vm_still_reserves_host_capacity(oned):
@@ -138,30 +138,35 @@ def test_user_has_at_most_ten_login_tokens(solo):
     assert [solo.call("one.user.login", name, "", 60, -1)[0] for _ in range(11)] == [True] * 10 + [False]
 
 
-VM = Guest(7, Caller(0, 0, "oneadmin", "oneadmin"), "vm", RUNNING, [], [], (Stay(0, "kvm1", 100, run_began=100),))
+VM = Guest(
+    7, Caller(0, 0, "oneadmin", "oneadmin"), "vm", RUNNING, [], [], (HistoryRecord(0, "kvm1", 100, run_began=100),)
+)
 
 
 def test_monitoring_ignores_a_vm_that_has_just_started():
-    assert lifecycle.seen(VM, 0, [], 129) is None
-    for off in (lifecycle.seen(VM, 0, [], 130), lifecycle.seen(VM, 0, [], 101, full=True)):
-        assert (off.state, off.stays[-1].action, off.stays[-1].user) == (POWEROFF, 44, -1)
-    found = lifecycle.seen(off, 0, ["one-7"], 200)
-    assert (found.state, len(found.stays)) == (RUNNING, 2)
+    assert lifecycle.apply_probe(VM, 0, [], 129) is None
+    for off in (lifecycle.apply_probe(VM, 0, [], 130), lifecycle.apply_probe(VM, 0, [], 101, full=True)):
+        assert (off.state, off.history[-1].action, off.history[-1].user) == (POWEROFF, 44, -1)
+    found = lifecycle.apply_probe(off, 0, ["one-7"], 200)
+    assert (found.state, len(found.history)) == (RUNNING, 2)
 
 
-def test_migrating_a_vm_in_unknown_state_sets_the_action_in_both_history_records():
-    moved = lifecycle.migrated(replace(VM, state=UNKNOWN), 1, "kvm2", False, 2, 200)
+def test_migrating_a_vm_in_unknown_state_sets_the_action_in_both_history():
+    moved = lifecycle.apply_migration(replace(VM, state=UNKNOWN), 1, "kvm2", False, 2, 200)
     stuck = lifecycle.failed(lifecycle.succeeded(moved, 201), 202)
-    assert (stuck.state, [(stay.action, stay.user) for stay in stuck.stays]) == (BOOT_FAILURE, [(1, 2), (1, 2)])
+    assert (stuck.state, [(record.action, record.user) for record in stuck.history]) == (
+        BOOT_FAILURE,
+        [(1, 2), (1, 2)],
+    )
     recovered = lifecycle.succeeded(stuck, 203)
-    assert (recovered.state, recovered.stays[-1].action) == (RUNNING, 0)
+    assert (recovered.state, recovered.history[-1].action) == (RUNNING, 0)
 
 
 def test_live_migration_reserves_both_hosts_and_returns_to_the_source_on_failure():
-    moving = lifecycle.migrated(VM, 1, "kvm2", True, 0, 200)
+    moving = lifecycle.apply_migration(VM, 1, "kvm2", True, 0, 200)
     assert (moving.state, moving.hosts) == (guests.MIGRATE, {0, 1})
     back = lifecycle.failed(moving, 201)
-    assert [(stay.host, stay.ended) for stay in back.stays] == [(0, 201), (1, 201), (0, 0)]
+    assert [(record.host, record.ended) for record in back.history] == [(0, 201), (1, 201), (0, 0)]
 
 
 def test_qcow2_is_detected_and_the_context_is_a_read_only_cd(tmp_path):

@@ -22,7 +22,7 @@ import pytest
 
 from lab.standin.oned import wire
 from lab.standin.oned.server import post
-from lab.standin.tests.zone import NUMBERS, PATIENCE, SESSION, Database, Oned, leader_of, server_text, wait_for
+from lab.standin.tests.zone import NUMBERS, SESSION, TIMEOUT_S, Database, Oned, leader_of, server_text, wait_for
 from tests.support.zone.database import SKIPPED
 
 
@@ -138,7 +138,7 @@ def test_missing_one_auth_prevents_startup(maria: Database, tmp_path: Path) -> N
     (server.root / "var/.one/one_auth").unlink()
     server.spawn()
     assert server.process is not None
-    assert server.process.wait(PATIENCE) == 255
+    assert server.process.wait(TIMEOUT_S) == 255
     assert "one_auth cannot be read" in (server.root / "var/oned.log").read_text()
 
 
@@ -193,7 +193,7 @@ def test_followers_accept_old_password_until_new_one_is_used(trio: list[Oned]) -
     followers = [server for server in trio if server is not leader]
     new = {"session": "oneadmin:another"}
 
-    def let_in(server: Oned, **session: str) -> bool:
+    def has_token(server: Oned, **session: str) -> bool:
         return bool(server.call("one.zone.info", 0, False, **session)[0])
 
     assert leader.call("one.user.passwd", 0, "not good")[1:3] == [
@@ -201,15 +201,15 @@ def test_followers_accept_old_password_until_new_one_is_used(trio: list[Oned]) -
         2048,
     ]
     assert leader.call("one.user.passwd", 0, "another") == [True, 0, 0]
-    assert [let_in(server) for server in trio] == [server is not leader for server in trio]
+    assert [has_token(server) for server in trio] == [server is not leader for server in trio]
     # Requests between servers use the current password in one_auth. A server that has not yet applied the change
     # rejects them.
     last = leader.raft(**new)["LOG_INDEX"]
     wait_for("the followers to commit the change", lambda: all(server.raft()["COMMIT"] >= last for server in followers))
     for server in trio:
         server.sign_as(new["session"])
-    wait_for("the followers to reject the old password", lambda: not any(let_in(server) for server in followers))
-    assert all(let_in(server, **new) for server in trio)
+    wait_for("the followers to reject the old password", lambda: not any(has_token(server) for server in followers))
+    assert all(has_token(server, **new) for server in trio)
     assert followers[0].call("one.document.allocate", 'NAME = "after"', 4200, **new)[0] is True
 
 
@@ -236,12 +236,12 @@ def test_write_without_quorum_blocks_and_commits_later(trio: list[Oned], maria: 
     assert not answers
     for server in others:
         server.spawn()
-    waiting.join(PATIENCE)
+    waiting.join(TIMEOUT_S)
     assert answers == [[True, 0, 0]]
     wait_for("all databases", lambda: all(names(maria, server) == ["pending"] for server in trio))
 
 
-def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -> tuple[Oned, list[Oned], int]:
+def restart_leader_with_pending_writes(trio: list[Oned], maria: Database, name: str) -> tuple[Oned, list[Oned], int]:
     """Kill a leader that has an unreplicated record, and restart it. Return it, the other servers and the record's
     index.
     """
@@ -254,11 +254,11 @@ def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -
     )
     for server in others:
         server.kill()
-    promised: list[list[Any]] = []
+    acknowledged: list[list[Any]] = []
 
     def write(number: int) -> None:
         with contextlib.suppress(OSError, http.client.HTTPException):
-            promised.append(document(leader, f"{name}-pending-{number}"))
+            acknowledged.append(document(leader, f"{name}-pending-{number}"))
 
     writers = [threading.Thread(target=write, args=(number,), daemon=True) for number in range(4)]
     for writer in writers:
@@ -276,8 +276,8 @@ def returned_with_writes_pending(trio: list[Oned], maria: Database, name: str) -
     last = others[0].raft()["LOG_INDEX"]
     wait_for("a fully committed log", lambda: leader.raft()["LOG_INDEX"] == leader.raft()["COMMIT"] == last)
     for writer in writers:
-        writer.join(PATIENCE)
-    assert not promised
+        writer.join(TIMEOUT_S)
+    assert not acknowledged
     wait_for("the last record to be applied", lambda: log_of(maria, leader)[-1][4] == 1)
     return leader, others, tail
 
@@ -289,7 +289,7 @@ def test_former_leader_with_pending_writes_skips_record(trio: list[Oned], maria:
     sockets before any heartbeat that commits them.
     """
     for name in ("first", "second", "third", "fourth"):
-        leader, others, tail = returned_with_writes_pending(trio, maria, name)
+        leader, others, tail = restart_leader_with_pending_writes(trio, maria, name)
         skipped = maria.query(SKIPPED, leader.name)
         # Heartbeats are ten times as frequent as retries. Only rarely does the record arrive first, so that none is
         # skipped.
@@ -339,7 +339,7 @@ def test_lost_leadership_fails_pending_write_with_empty_message(trio: list[Oned]
         2048,
         term,
     )
-    waiting.join(PATIENCE)
+    waiting.join(TIMEOUT_S)
     assert answers == [[False, "[one.document.allocate] ", 8192, -1, -1]]
     wait_for("an election", lambda: leader.raft()["STATE"] == 1)
     assert document(leader, "x")[1:3] == [

@@ -24,7 +24,7 @@ from tests.support.ports import free_port
 REPOSITORY = Path(__file__).resolve().parents[3]
 SESSION = "oneadmin:secret"
 # The timeout in seconds for events that must happen eventually. It is generous, for busy hosts.
-PATIENCE = 60.0
+TIMEOUT_S = 60.0
 NUMBERS = itertools.count()
 SHIPPED = Path(__file__).parents[1] / "packages/payload"
 
@@ -35,7 +35,7 @@ def drivers(series: str) -> str:
     return "\n".join(re.findall(r"(?ms)^(?:TM|DS)_MAD_CONF = \[.*?^\]", text))
 
 
-def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE) -> Any:
+def wait_for(what: str, check: Callable[[], Any], seconds: float = TIMEOUT_S) -> Any:
     """Poll `check` and return its first true result. Connection and database errors count as false."""
     end = time.monotonic() + seconds
     last: object = None
@@ -177,7 +177,7 @@ RAFT_FOLLOWER_HOOK = [ COMMAND = "note", ARGUMENTS = "follower" ]
             [sys.executable, "-m", "lab.standin.oned", "-f"], cwd=REPOSITORY, env=environment
         )
 
-    def ready(self, seconds: float = PATIENCE) -> None:
+    def ready(self, seconds: float = TIMEOUT_S) -> None:
         """Wait until oned responds. Fail immediately if the process has exited."""
 
         def answers() -> bool:
@@ -190,13 +190,13 @@ RAFT_FOLLOWER_HOOK = [ COMMAND = "note", ARGUMENTS = "follower" ]
     def kill(self) -> None:
         if self.process is not None:
             self.process.kill()
-            self.process.wait(PATIENCE)
+            self.process.wait(TIMEOUT_S)
 
     def stop(self) -> int:
         assert self.process is not None
         self.process.terminate()
         try:
-            return self.process.wait(PATIENCE)
+            return self.process.wait(TIMEOUT_S)
         except subprocess.TimeoutExpired:
             # With PYTHONFAULTHANDLER, SIGABRT prints the stack of each thread.
             self.process.send_signal(signal.SIGABRT)

@@ -20,11 +20,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._fencing.raft_peers impo
 from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import Limits, Observation
 from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import Decision, Peer, Step, decide, outlived
 
-from lab.standin.oned.raft import RECORDED, AskVote, NotLeader, Raft, Send
+from lab.standin.oned.raft import RECORDED, NotLeader, Raft, Send, VoteRequest
 from lab.standin.tests.simulated.network import BROADCAST, CALL_TIMEOUT, ELECTION, MemoryDisk, Network, Violation
 
 # How often an agent polls its peers and reads its log, and systemd's delay before it restarts oned.
-ASKS, READS, RESTART = 0.04, 0.12, 0.3
+POLL_S, LOG_READ_S, RESTART = 0.04, 0.12, 0.3
 # The leader's lease, as the role computes it: within this time, the peers cannot have elected another leader.
 OUTLIVED = ELECTION - BROADCAST - CALL_TIMEOUT
 SILENCE = Limits(outlived=OUTLIVED).silence
@@ -58,7 +58,7 @@ class Machines(Network):
         # Powered-off hosts; running guards with their start times; paused oneds with their resume times.
         self._off: set[int] = set()
         self._guards: dict[int, float] = {}
-        self._asleep: dict[int, float] = {}
+        self._paused: dict[int, float] = {}
         # The paused servers whose whole host is frozen, including the agent.
         self._frozen: set[int] = set()
         self._logs: dict[int, LogFacts] = {}
@@ -69,26 +69,26 @@ class Machines(Network):
         # The server and index of each wrongly applied record, and the applied term by server and index.
         self.skipped: list[tuple[int, int]] = []
         self._applied: dict[tuple[int, int], int | None] = {}
-        super().__init__(seed, partial(Raft, traps=RECORDED))
+        super().__init__(seed, partial(Raft, quirks=RECORDED))
         if not rough:
             self.loss = self.late = 0.0
         self._heard: list[dict[int, tuple[float, Peer]]] = [{} for _ in self.members]
         self._since: list[dict[int, float]] = [{} for _ in self.members]
         self._starts: list[dict[int, str]] = [{} for _ in self.members]
-        self._vouched = [0.0 for _ in self.members]
+        self._quorum_at = [0.0 for _ in self.members]
         for me in self.members:
             self._read(me)
-            self.at(self.random.uniform(0, ASKS), partial(self._agent, me))
+            self.at(self.random.uniform(0, POLL_S), partial(self._agent, me))
 
     # Agents
 
     def _read(self, me: int) -> None:
         self._logs[me] = facts(self.disks[me])
-        self.at(READS * self.random.uniform(0.8, 1.2), partial(self._read, me))
+        self.at(LOG_READ_S * self.random.uniform(0.8, 1.2), partial(self._read, me))
 
-    def _says(self, me: int) -> Peer:
+    def _peer_status(self, me: int) -> Peer:
         server = self.servers[me]
-        if server is None or me in self._asleep:
+        if server is None or me in self._paused:
             return Peer(f"one{me}", True, None, self._logs[me])
         told = server.status()
         state, end = ServerState(told["STATE"]), (told["LOG_INDEX"], told["LOG_TERM"])
@@ -97,7 +97,7 @@ class Machines(Network):
 
     def _agent(self, me: int) -> None:
         """Poll the peers. Stop an oned that leads without a quorum and has records that the peers may lack."""
-        self.at(ASKS * self.random.uniform(0.8, 1.2), partial(self._agent, me))
+        self.at(POLL_S * self.random.uniform(0.8, 1.2), partial(self._agent, me))
         if me in self._off | self._frozen:
             return
         for peer in self.members:
@@ -106,9 +106,9 @@ class Machines(Network):
             heard, _ = self._heard[me].get(peer, (float("-inf"), None))
             since = self._since[me].get(peer, self.now)
             self._since[me][peer] = responsive_since(since, heard, self.now, SILENCE)
-            self._heard[me][peer] = self.now, self._says(peer)
+            self._heard[me][peer] = self.now, self._peer_status(peer)
             self._starts[me][peer] = f"{peer} {self.lives[peer]}"
-        self._says(me)
+        self._peer_status(me)
         if self._fenced:
             self._fence(me)
         server = self.servers[me]
@@ -121,28 +121,30 @@ class Machines(Network):
             if peer.raft is not None and (peer.raft.state, peer.raft.term) == (ServerState.FOLLOWER, term)
         ]
         if 1 + len(moments) >= server.quorum:
-            self._vouched[me] = max(self._vouched[me], sorted([*moments, self.now], reverse=True)[server.quorum - 1])
+            self._quorum_at[me] = max(
+                self._quorum_at[me], sorted([*moments, self.now], reverse=True)[server.quorum - 1]
+            )
         own = Observation("", "", self._rafts.get(me), self.now)
         told = any(
             f"{me} {self.lives[me]}" in self._overtaken.get(peer, ())
             for peer, (moment, _) in self._heard[me].items()
             if moment == self.now
         )
-        if told or outlived(own, self._logs[me], self._vouched[me], self.now, self._outlived):
+        if told or outlived(own, self._logs[me], self._quorum_at[me], self.now, self._outlived):
             self.counts["ended by its agent"] += 1
             self._end(me)
             self.at(RESTART, partial(self._restart, me))
 
     def _fence(self, me: int) -> None:
         """Block all traffic to and from an unresponsive leader."""
-        sights = [
-            PeerState(str(peer), said.raft, moment, self._starts[me][peer], moment, self._since[me][peer])
-            for peer, (moment, said) in self._heard[me].items()
+        peer_states = [
+            PeerState(str(peer), status.raft, moment, self._starts[me][peer], moment, self._since[me][peer])
+            for peer, (moment, status) in self._heard[me].items()
         ]
-        look = Snapshot(self._rafts.get(me), self.now, sights, len(self.members) // 2 + 1, self.now, SILENCE)
+        snapshot = Snapshot(self._rafts.get(me), self.now, peer_states, len(self.members) // 2 + 1, self.now, SILENCE)
         before = self._fences.get(me, {})
-        self._fences[me] = look.fences(before)
-        self._overtaken[me] = look.overtaken(self._fences[me])
+        self._fences[me] = snapshot.fences(before)
+        self._overtaken[me] = snapshot.overtaken(self._fences[me])
         self.counts["fenced"] += len(set(self._fences[me]) - set(before))
 
     def _end(self, me: int) -> None:
@@ -158,7 +160,7 @@ class Machines(Network):
         self._rafts.pop(me, None)
         super().start(me)
         if self.now:
-            self._vouched[me] = self.now
+            self._quorum_at[me] = self.now
 
     def _restart(self, me: int) -> None:
         self._off.discard(me)
@@ -173,9 +175,9 @@ class Machines(Network):
         step = Step.START
         if self._judge is not None:
             heard = {
-                peer: said
-                for peer, (moment, said) in self._heard[me].items()
-                if moment > max(since, self.now - 3 * ASKS)
+                peer: status
+                for peer, (moment, status) in self._heard[me].items()
+                if moment > max(since, self.now - 3 * POLL_S)
             }
             peers = [heard.get(peer, Peer(f"one{peer}")) for peer in self.members if peer != me]
             decision = self._judge(own, peers, self.now - since)
@@ -187,7 +189,7 @@ class Machines(Network):
             del self._guards[me]
             self.start(me)
         else:
-            self.at(ASKS, partial(self._guard, me, since))
+            self.at(POLL_S, partial(self._guard, me, since))
 
     def _remove(self, me: int, last: int) -> None:
         """Remove a log tail, and check that it has no record that this server helped to commit."""
@@ -255,21 +257,21 @@ class Machines(Network):
         self.sleep(self.random.choice(self.members), self.random.uniform(0.05, 1.5), self.random.random() < 0.5)
 
     def sleep(self, me: int, seconds: float, machine: bool) -> None:
-        if self.servers[me] is not None and me not in self._asleep:
+        if self.servers[me] is not None and me not in self._paused:
             self.counts["pauses"] += 1
             if machine:
                 self._frozen.add(me)
-            self._asleep[me] = self.now + seconds
+            self._paused[me] = self.now + seconds
             self.at(seconds, partial(self._awake, me))
 
     def _awake(self, me: int) -> None:
-        self._asleep.pop(me, None)
+        self._paused.pop(me, None)
         self._frozen.discard(me)
 
     def _step(self, me: int, event: Callable[[], object]) -> object:
-        if me not in self._asleep:
+        if me not in self._paused:
             return super()._step(me, event)
-        self.at(self._asleep[me] - self.now, partial(self._later, me, self.lives[me], event))
+        self.at(self._paused[me] - self.now, partial(self._later, me, self.lives[me], event))
         return None
 
     def _later(self, me: int, life: int, event: Callable[[], object]) -> None:
@@ -278,11 +280,11 @@ class Machines(Network):
             with suppress(NotLeader):
                 self._step(me, event)
 
-    def _arrive(self, me: int, life: int, action: AskVote | Send, over: list[bool]) -> None:
+    def _arrive(self, me: int, life: int, action: VoteRequest | Send, over: list[bool]) -> None:
         if str(action.peer) in self._fences.get(me, ()) or str(me) in self._fences.get(action.peer, ()):
             return
-        if action.peer in self._asleep:
-            self.at(self._asleep[action.peer] - self.now, partial(self._arrive, me, life, action, over))
+        if action.peer in self._paused:
+            self.at(self._paused[action.peer] - self.now, partial(self._arrive, me, life, action, over))
         else:
             super()._arrive(me, life, action, over)
 

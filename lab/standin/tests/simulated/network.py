@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-from lab.standin.oned.raft import AskVote, Raft, Record, Role, Send, State, Timers
+from lab.standin.oned.raft import Raft, Record, Role, Send, State, Timers, VoteRequest
 
 ELECTION, BROADCAST, CALL_TIMEOUT = 0.5, 0.2, 0.1
 
@@ -176,7 +176,7 @@ class Network:
                 self.counts["elections"] += 1
                 self.elected.append((self.now, me))
                 self.checks.elected(me, disk.term, disk)
-            elif isinstance(action, (AskVote, Send)):
+            elif isinstance(action, (VoteRequest, Send)):
                 self._call(me, action)
         for record, before in disk.appended:
             self.checks.appended(record, before)
@@ -204,7 +204,7 @@ class Network:
     def _delay(self) -> float:
         return self.random.uniform(0.05, 1.5) if self.random.random() < self.late else self.random.uniform(*self._usual)
 
-    def _call(self, me: int, action: AskVote | Send) -> None:
+    def _call(self, me: int, action: VoteRequest | Send) -> None:
         life, over = self.lives[me], [False]
         wait = self._delay() if action.peer in self.refusing else self._call_timeout
         self.at(wait, partial(self._fail, me, life, action, over))
@@ -214,11 +214,11 @@ class Network:
                 self.counts["doubled"] += 1
                 self.at(self._delay(), partial(self._arrive, me, life, action, over))
 
-    def _arrive(self, me: int, life: int, action: AskVote | Send, over: list[bool]) -> None:
+    def _arrive(self, me: int, life: int, action: VoteRequest | Send, over: list[bool]) -> None:
         peer = self.servers[action.peer]
         if peer is None:
             return
-        if isinstance(action, AskVote):
+        if isinstance(action, VoteRequest):
             event: Callable[[], object] = partial(
                 peer.vote, self.now, action.term, self.ids[me], action.log_index, action.log_term
             )
@@ -228,21 +228,21 @@ class Network:
         if self._reaches(action.peer, me):
             self.at(self._delay(), partial(self._return, me, life, action, answer, over))
 
-    def _return(self, me: int, life: int, action: AskVote | Send, answer: object, over: list[bool]) -> None:
+    def _return(self, me: int, life: int, action: VoteRequest | Send, answer: object, over: list[bool]) -> None:
         server = self.servers[me]
         if server is None or life != self.lives[me] or over[0]:
             self.counts["answers too late"] += 1
             return
         over[0] = True
-        happened = server.vote_answered if isinstance(action, AskVote) else server.replicate_answered
+        happened = server.vote_answered if isinstance(action, VoteRequest) else server.replicate_answered
         self._step(me, partial(happened, self.now, action, answer))  # type: ignore[arg-type]
 
-    def _fail(self, me: int, life: int, action: AskVote | Send, over: list[bool]) -> None:
+    def _fail(self, me: int, life: int, action: VoteRequest | Send, over: list[bool]) -> None:
         server = self.servers[me]
         if server is None or life != self.lives[me] or over[0]:
             return
         over[0] = True
-        failed = server.vote_failed if isinstance(action, AskVote) else server.replicate_failed
+        failed = server.vote_failed if isinstance(action, VoteRequest) else server.replicate_failed
         self._step(me, partial(failed, self.now, action, "timed out"))  # type: ignore[arg-type]
 
     # Faults and client writes
@@ -338,7 +338,7 @@ def run_many(simulation: Callable[[int], Result], runs: int) -> list[Result]:
         return pool.map(simulation, range(runs), chunksize=50)
 
 
-def assert_faults_bite(results: Sequence[Result], at_least: Mapping[str, float]) -> None:
+def assert_enough_faults(results: Sequence[Result], at_least: Mapping[str, float]) -> None:
     """Check that the runs had enough faults to prove anything. `at_least` is the minimum average count per run."""
     counts = sum((Counter(result.counts) for result in results), Counter())
     violations = sum(bool(result.violation) for result in results)

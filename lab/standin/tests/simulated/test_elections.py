@@ -26,7 +26,7 @@ class Election:
 def lose_the_leader(seed: int, timeouts: tuple[float, ...], rpc: float, fault: str) -> Election:
     network = Network(
         seed,
-        partial(Raft, traps=RECORDED),
+        partial(Raft, quirks=RECORDED),
         timers=[Timers(timeout, 0.5, 0.0, 0.05) for timeout in timeouts],
         call_timeout=rpc,
     )

@@ -10,8 +10,8 @@ from functools import partial
 import pytest
 
 from lab.standin.oned import raft
-from lab.standin.oned.raft import RECORDED, Raft, Replicate, State, Traps
-from lab.standin.tests.simulated.network import Core, Network, assert_faults_bite, run_many, simulate
+from lab.standin.oned.raft import RECORDED, Quirks, Raft, Replicate, State
+from lab.standin.tests.simulated.network import Core, Network, assert_enough_faults, run_many, simulate
 
 RUNS = int(os.environ.get("STANDIN_RUNS", "2000"))
 MUTANT_RUNS = 300
@@ -39,12 +39,12 @@ class VotesForOldLogs(Raft):
 
 
 # The real oned's Raft quirks, except the two that break safety even if all server IDs are correct.
-HABITS = replace(RECORDED, stale_tail=False, borrowed_term=False)
+SAFE_QUIRKS = replace(RECORDED, stale_tail=False, borrowed_term=False)
 
 
 def test_raft_safety_holds_under_random_faults() -> None:
     """Tested without quirks, and with the recorded quirks that cost time but lose no writes."""
-    cores = [partial(Raft, traps=traps) for traps in (Traps(), HABITS)]
+    cores = [partial(Raft, quirks=quirks) for quirks in (Quirks(), SAFE_QUIRKS)]
     results = [result for core in cores for result in run_many(partial(simulate, core=core), RUNS // 2)]
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {RUNS} runs broke a check; the first: {broken[0]}"
@@ -56,16 +56,16 @@ def test_raft_safety_holds_under_random_faults() -> None:
         "cut": 0.2,
         "doubled": 0.5,
     }
-    assert_faults_bite(results, wanted)
+    assert_enough_faults(results, wanted)
 
 
 @pytest.mark.parametrize(
     ("core", "check"),
     [
-        (partial(VotesTwice, traps=HABITS), "election safety"),
-        (partial(TakesAnyRecord, traps=HABITS), "log matching"),
-        (partial(VotesForOldLogs, traps=HABITS), "leader completeness"),
-        (partial(Raft, traps=replace(HABITS, stale_tail=True)), "state-machine safety"),
+        (partial(VotesTwice, quirks=SAFE_QUIRKS), "election safety"),
+        (partial(TakesAnyRecord, quirks=SAFE_QUIRKS), "log matching"),
+        (partial(VotesForOldLogs, quirks=SAFE_QUIRKS), "leader completeness"),
+        (partial(Raft, quirks=replace(SAFE_QUIRKS, stale_tail=True)), "state-machine safety"),
     ],
 )
 def test_each_safety_check_catches_a_faulty_server(core: Core, check: str) -> None:
@@ -77,8 +77,8 @@ def test_each_safety_check_catches_a_faulty_server(core: Core, check: str) -> No
 
 
 def test_record_sent_under_a_newer_term_breaks_log_matching(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(raft, "BORROWERS", 1.0)
-    core = partial(Raft, traps=replace(HABITS, borrowed_term=True))
+    monkeypatch.setattr(raft, "BORROWED_TERM_RATE", 1.0)
+    core = partial(Raft, quirks=replace(SAFE_QUIRKS, borrowed_term=True))
     found = Counter(result.violation for result in run_many(partial(simulate, core=core), 4 * MUTANT_RUNS))
     assert found["log matching"] >= 4
 
@@ -89,7 +89,7 @@ def test_simulation_is_deterministic() -> None:
 
 @pytest.mark.parametrize("seed", range(40))
 def test_zone_recovers_after_faults_stop(seed: int) -> None:
-    network = Network(seed, partial(Raft, traps=HABITS))
+    network = Network(seed, partial(Raft, quirks=SAFE_QUIRKS))
     network.run(4.0)
     before = max(network.checks.committed, default=0)
     network.calm(8.0)

@@ -22,7 +22,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import De
 
 from lab.standin.oned.raft import State
 from lab.standin.tests.simulated.machines import FrozenLeaders, Machines
-from lab.standin.tests.simulated.network import Result, assert_faults_bite, outcome, run_many
+from lab.standin.tests.simulated.network import Result, assert_enough_faults, outcome, run_many
 
 # These runs take five times as long as those of Raft alone.
 RUNS = int(os.environ.get("STANDIN_RUNS", "2000")) // 5
@@ -39,7 +39,7 @@ def freeze(seed: int, fenced: bool) -> Result:
     return outcome(seed, FrozenLeaders(seed, fenced=fenced), 12.0)
 
 
-def hasty(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
+def faulty_guard(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
     """A faulty guard: once there is a leader, it removes all unapplied records, even those that this server helped to
     commit.
     """
@@ -64,7 +64,7 @@ def test_rejoining_servers_rarely_diverge() -> None:
         "ended by its agent": 0.2,
         "started with a tail": 0.5,
     }
-    assert_faults_bite(results, wanted)
+    assert_enough_faults(results, wanted)
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_rejoining_servers_rarely_diverge() -> None:
     [
         ({"judge": None}, "state-machine safety", FEW // RARE + 1),
         ({"outlived": float("inf"), "fenced": False}, "state-machine safety", FEW // RARE + 1),
-        ({"judge": hasty}, "commit forgotten", 1),
+        ({"judge": faulty_guard}, "commit forgotten", 1),
     ],
     ids=["no guard", "a leader without quorum keeps running", "a guard that removes too much"],
 )
@@ -90,7 +90,7 @@ def test_frozen_leader_rejoins_safely() -> None:
     results = run_many(partial(freeze, fenced=True), RUNS // 10)
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {len(results)} runs broke a check; the first: {broken[0]}"
-    assert_faults_bite(results, {"pauses": 3, "fenced": 3, "ended by its agent": 3})
+    assert_enough_faults(results, {"pauses": 3, "fenced": 3, "ended by its agent": 3})
     without = run_many(partial(freeze, fenced=False), FEW // 4)
     assert any(result.violation for result in without)
 

@@ -1,4 +1,4 @@
-"""Each quirk in raft.Traps, enabled as recorded and disabled.
+"""Each quirk in raft.Quirks, enabled as recorded and disabled.
 
 Raft's own quirks are tested in the simulated network, and the others with oned and its database. Stale tails are
 covered in test_raft.py and simulated/, and colliding elections in simulated/.
@@ -13,18 +13,18 @@ from pathlib import Path
 
 import pytest
 
-from lab.standin.oned.raft import RECORDED, Raft, State, Timers, Traps
+from lab.standin.oned.raft import RECORDED, Quirks, Raft, State, Timers
 from lab.standin.tests.simulated.network import Core, Network, simulate
-from lab.standin.tests.zone import NUMBERS, PATIENCE, SESSION, Database, Oned, leader_of, server_text, wait_for
+from lab.standin.tests.zone import NUMBERS, SESSION, TIMEOUT_S, Database, Oned, leader_of, server_text, wait_for
 
 TIMERS = [Timers(timeout, 0.5, 0.0, 0.05) for timeout in (2.0, 3.0, 4.0, 5.0)]
 
 
-def without(trap: str) -> Traps:
-    return dataclasses.replace(RECORDED, **{trap: False})
+def without(quirk: str) -> Quirks:
+    return dataclasses.replace(RECORDED, **{quirk: False})
 
 
-def led(core: Callable[..., Raft], timers: Sequence[Timers] = TIMERS[:3]) -> tuple[Network, int]:
+def zone_with_leader(core: Callable[..., Raft], timers: Sequence[Timers] = TIMERS[:3]) -> tuple[Network, int]:
     """Return a zone that has had a leader for a while, and that leader."""
     network = Network(1, core, timers, call_timeout=0.5)
     network.run(10.0)
@@ -33,9 +33,9 @@ def led(core: Callable[..., Raft], timers: Sequence[Timers] = TIMERS[:3]) -> tup
     return network, leader
 
 
-@pytest.mark.parametrize(("traps", "state"), [(RECORDED, State.LEADER), (without("hanging_writes"), State.FOLLOWER)])
-def test_leader_without_quorum_stays_leader(traps: Traps, state: State) -> None:
-    network, leader = led(partial(Raft, traps=traps))
+@pytest.mark.parametrize(("quirks", "state"), [(RECORDED, State.LEADER), (without("hanging_writes"), State.FOLLOWER)])
+def test_leader_without_quorum_stays_leader(quirks: Quirks, state: State) -> None:
+    network, leader = zone_with_leader(partial(Raft, quirks=quirks))
     network.lose(leader, "cut")
     network.run(network.now + 3.0)
     server = network.servers[leader]
@@ -45,10 +45,10 @@ def test_leader_without_quorum_stays_leader(traps: Traps, state: State) -> None:
     assert network.disks[leader].last()[0] > server.commit
 
 
-@pytest.mark.parametrize(("traps", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
-def test_server_deleted_from_the_zone_keeps_raising_the_term(traps: Traps, least: int, most: int) -> None:
+@pytest.mark.parametrize(("quirks", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
+def test_server_deleted_from_the_zone_keeps_raising_the_term(quirks: Quirks, least: int, most: int) -> None:
     """On the real oned, the term rose from 53 to 66 in 27 s."""
-    network, leader = led(partial(Raft, traps=traps), TIMERS)
+    network, leader = zone_with_leader(partial(Raft, quirks=quirks), TIMERS)
     deleted = next(me for me in network.members if me != leader)
     for me, server in enumerate(network.servers):
         if server is not None and me != deleted:
@@ -61,7 +61,7 @@ def test_server_deleted_from_the_zone_keeps_raising_the_term(traps: Traps, least
 def test_duplicate_server_id_elects_leader_without_quorum() -> None:
     """The server with the duplicate ID requests a vote from its own endpoint, as if from a peer, and gets it."""
 
-    core: Core = partial(Raft, traps=without("stale_tail"))
+    core: Core = partial(Raft, quirks=without("stale_tail"))
 
     def doubled(me: int, *arguments: object) -> Raft:
         return core(1 if me == 2 else me, *arguments)
@@ -77,7 +77,7 @@ def test_wrong_server_id_prevents_startup_if_the_quirk_is_disabled(trio: list[On
     victim.without = "any_server_id"
     victim.spawn()
     assert victim.process is not None
-    assert victim.process.wait(PATIENCE) == 255
+    assert victim.process.wait(TIMEOUT_S) == 255
     assert "SERVER_ID is" in (victim.root / "var/oned.log").read_text()
     victim.without = ""
     victim.start()
@@ -161,11 +161,11 @@ def log(server: Oned) -> str:
 def test_peer_that_rejects_the_password_raises_the_term_to_the_maximum(trio: list[Oned]) -> None:
     """Observed on the real oned, after oneadmin's password changed and one_auth was not updated."""
 
-    def forgets_its_password(trap: str) -> Oned:
+    def forgets_its_password(quirk: str) -> Oned:
         for server in trio:
             server.kill()
             server.sign_as(SESSION)
-            server.without = trap
+            server.without = quirk
             server.spawn()
         leader: Oned = wait_for("a leader", lambda: leader_of(trio))
         leader.sign_as("oneadmin:wrong")
@@ -183,5 +183,5 @@ def test_unknown_quirk_name_prevents_startup(maria: Database, tmp_path: Path) ->
     server.without = "nonsense"
     server.spawn()
     assert server.process is not None
-    assert server.process.wait(PATIENCE) == 255
+    assert server.process.wait(TIMEOUT_S) == 255
     assert "names nonsense: the traps are stale_tail" in log(server)
