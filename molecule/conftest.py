@@ -71,7 +71,7 @@ def inventory() -> Path:
 
 @pytest.fixture(scope="session")
 def lab(inventory: Path) -> Lab:
-    """The hosts as the lab reads them, because testinfra does not render an inventory's templates."""
+    """The lab's hosts, read with the lab's code because testinfra does not render an inventory's templates."""
     return read_lab(inventory)
 
 
@@ -224,7 +224,7 @@ def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) 
 
 @pytest.fixture(scope="session")
 def backup_server(site: Site) -> Iterator[BackupServer]:
-    """Run the SFTP server that the inventory names, with the key that the cloud asks its operator to authorize."""
+    """Run the inventory's SFTP backup server, and authorize the SSH key that `nebula-backup check` prints."""
     with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
         refusal = site.shell("one1", "nebula-backup check 2>&1 | cat", site.timeout)
         if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):

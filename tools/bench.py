@@ -47,7 +47,7 @@ STEPS = {
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
 }
-# The profile that molecule deploys comes first. Each further one costs a run of site.yml.
+# The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
 OUTPUT = ROOT / "tests" / "output"
 # The baseline for `suite`. Its make test took 49 minutes on a fresh server with two cores.
@@ -84,7 +84,7 @@ def line(what: str, seconds: list[float]) -> str:
 
 
 def spread(values: Sequence[float | None]) -> str:
-    """Format min/median/max. None, an outage that never ended, counts as infinite."""
+    """Format the values as min/median/max. None is an outage that never ended, and counts as infinite."""
     numbers = sorted(float("inf") if value is None else value for value in values)
     shown = [numbers[0], statistics.median(numbers), numbers[-1]]
     return "/".join("never" if number == float("inf") else f"{number:.2f}" for number in shown)

@@ -134,7 +134,7 @@ class Bench:
         print(f"{self.layout}: {message}", flush=True)
 
     def measure(self) -> None:
-        """Print the timings of both commits. The progress is stored in the lab's directory, and so ends with it."""
+        """Print the timings of both commits. The progress is stored in the lab's directory, for resuming."""
         baseline, path = earlier.checkout(BASELINE_FORMAT), self.lab.folder / "bench.json"
         if path.exists():
             self.report(f"continuing on the lab {self.lab.name}")

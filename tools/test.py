@@ -109,14 +109,14 @@ def run_all(steps: list[Step], run: Callable[[Step], Outcome] = run) -> dict[str
     processors = os.cpu_count() or 1
     alone = [step for step in steps if step.alone]
     others = [step for step in steps if not (step.yields or step.alone)]
-    # A waiting step uses less than half a CPU but has time limits, so run only one more of them than there are CPUs.
+    # Steps that mostly wait use under half a CPU each, but have time limits: run only one more than there are CPUs.
     phases = [
         (processors, [step for step in others if not step.waits]),
         (processors + 1, [step for step in others if step.waits]),
         (1, alone),
     ]
     phases = [phase for phase in phases if phase[1]]
-    yields = iter([step for step in steps if step.yields])  # shared by the fillers
+    yields = iter([step for step in steps if step.yields])  # low-priority steps, shared by the fill() threads
 
     def fill() -> dict[str, Outcome]:
         return {step.name: run(step) for step in yields}

@@ -1,5 +1,5 @@
 ---
-# Under load, a web server and a node are added with one inventory line each, a front-end is drained and stopped, and they are removed.
+# Under load: add a web host and a node with one inventory line each, drain and stop a front-end, and remove the added hosts.
 scenario:
   test_sequence:
     - dependency

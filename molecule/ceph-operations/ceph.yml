@@ -1,5 +1,5 @@
 ---
-# The part of site.yml that concerns the disks.
+# The part of site.yml that manages Ceph's disks.
 - name: Check the inventory and the hosts
   ansible.builtin.import_playbook: nebula.ha.preflight
 

@@ -1,4 +1,4 @@
-"""The scenario has an inventory of its own."""
+"""Fixtures of the scenario `host-network`, which has its own inventory."""
 
 from pathlib import Path
 
@@ -7,5 +7,5 @@ import pytest
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """One node."""
+    """The inventory, which has one node."""
     return Path(__file__).resolve().parent / "inventory"

@@ -4,7 +4,7 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role host_network
+    - name: Configure bridges, bonds and VLANs
       ansible.builtin.import_role:
         name: nebula.ha.host_network
         rolespec_validate: false

@@ -11,13 +11,13 @@ from ansible.parsing.vault import VaultSecret
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """Three front-ends."""
+    """The inventory, which has three front-ends."""
     return Path(__file__).resolve().parent / "inventory"
 
 
 @pytest.fixture(scope="session")
 def session(inventory: Path) -> str:
-    """Oneadmin's future credentials, from the vault."""
+    """Oneadmin's credentials, read from the vault because no front-end is installed yet."""
     loader = DataLoader()
     loader.set_vault_secrets([("default", VaultSecret((inventory / ".vault-password").read_bytes().strip()))])
     secrets = loader.load_from_file(str(inventory / "group_vars/all/vault.yml"))

@@ -8,15 +8,15 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the role update_policy
+    - name: Configure automatic updates
       ansible.builtin.import_role:
         name: nebula.ha.update_policy
         rolespec_validate: false
-    - name: Run the role common
+    - name: Install the base packages and chrony
       ansible.builtin.import_role:
         name: nebula.ha.common
         rolespec_validate: false
-    - name: Run the role firewall
+    - name: Configure the firewall
       ansible.builtin.import_role:
         name: nebula.ha.firewall
         rolespec_validate: false

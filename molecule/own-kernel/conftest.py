@@ -21,7 +21,7 @@ def lab(inventory):
 
 @pytest.fixture(scope="session")
 def whole_site(request):
-    """Whether the node needs all of site.yml, with watchdog fencing. That is slow, and only soak tests need it."""
+    """Whether to run all of site.yml with watchdog fencing, which is slow and which only soak tests need."""
     return any(item.get_closest_marker("soak") for item in request.session.items)
 
 

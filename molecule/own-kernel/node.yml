@@ -4,7 +4,7 @@ nodes:
     node4:
       ansible_host: "{{ lab_subnet | ansible.utils.nthhost(44) }}"
       lab_kernel: own
-      # The defaults, without the exceptions that the containers need.
+      # Use libvirt's defaults, without the qemu.conf settings that containers need.
       kvm_node_qemu_conf: {}
       # An emulated host is ten times slower.
       ansible_timeout: 120

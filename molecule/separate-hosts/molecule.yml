@@ -1,5 +1,5 @@
 ---
-# What site.yml leaves on separate hosts: the firewall, TLS, the leader's services, declared resources and the web interface.
+# Verify a cloud on separate hosts: the firewall, TLS, the leader's services, declared resources and the web interface.
 scenario:
   test_sequence:
     - dependency

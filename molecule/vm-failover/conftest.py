@@ -1,4 +1,4 @@
-"""A cloud in `act` mode with a BMC for each node. Each test has new VMs, because their history limits restarts."""
+"""A cloud in `act` mode with a BMC for each node. Each test gets new VMs, with no earlier restarts."""
 
 import json
 import secrets

@@ -9,5 +9,5 @@ import pytest
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    """Balancers and fresh hosts."""
+    """The inventory, which has two balancers and five spare hosts."""
     return Path(__file__).resolve().parent / "inventory"

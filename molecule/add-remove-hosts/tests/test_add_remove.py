@@ -149,7 +149,9 @@ def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, f
     assert asking.wrong == []
 
 
-def test_the_drained_front_end_serves_again(drained: Any, endpoints: Mapping[str, str], session: str) -> None:
+def test_drained_front_end_serves_requests_again_after_its_reboot(
+    drained: Any, endpoints: Mapping[str, str], session: str
+) -> None:
     """The front-end is ready at the balancers, and a follower again."""
     assert DRAINED in drained[3].served()
     assert api.wait_until_whole(list(endpoints.values()), session, 90) == []
@@ -197,7 +199,9 @@ def test_removed_hosts_have_their_services_stopped_and_disabled(
             assert machines[name].run("systemctl is-enabled %s", unit).stdout.strip() != "enabled", (name, unit)
 
 
-def test_removed_hosts_leave_the_firewall_rules(removed: list[Step], lab: Lab, machines: Mapping[str, Machine]) -> None:
+def test_removed_hosts_are_deleted_from_the_firewall_rules(
+    removed: list[Step], lab: Lab, machines: Mapping[str, Machine]
+) -> None:
     """The other hosts' rules no longer have the removed addresses, and the removed hosts' table is deleted."""
 
     def named(name: str, rules: str) -> bool:

@@ -25,7 +25,7 @@ CEPH = "molecule/ceph-operations/ceph.yml"
 FIRST, SECOND = disks.path_of(1), disks.path_of(2)
 GROUP_INTERVAL_S = 90
 LIST_ALERTS = "promtool query instant http://127.0.0.1:2645 'ALERTS{severity=~\"fatal|warning\"}' | tr -d '\\n'"
-# Install a package, and offer its next version, so that there is an update however new the lab's image is.
+# Install a dummy package and publish its next version, so that an update is pending even on an up-to-date lab image.
 OFFER_UPDATE = """
 mkdir -p /var/tmp/lab-update/p/DEBIAN && cd /var/tmp/lab-update
 for version in 1 2; do
@@ -62,7 +62,7 @@ def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
     for host in site.lab.hosts:
         site.shell(host.name, OFFER_UPDATE)
     assert wait_for(lambda: site.shell("one1", LIST_ALERTS), "".__eq__, 600) == ""
-    # Alertmanager reports the end of earlier tests' alerts within its group interval.
+    # Ignore mail for one group interval, in which Alertmanager still reports earlier tests' alerts as resolved.
     began = time.monotonic() + GROUP_INTERVAL_S
     with contextlib.ExitStack() as stack:
         guests = hyperconverged.spread(site)
@@ -122,7 +122,7 @@ def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
 
 
 @pytest.mark.soak
-def test_a_disk_with_data_is_added_only_after_a_wipe(site: Site, inventory: Path) -> None:
+def test_disk_with_data_becomes_an_osd_only_if_a_wipe_is_requested(site: Site, inventory: Path) -> None:
     site.shell("one2", f"mkfs.ext4 -q -L photos {SECOND}")
     wipe = f"one_ceph_wipe=one2:{SECOND}"
     refusal = " ".join(name_disks(inventory, [FIRST, SECOND]).failures)
@@ -137,7 +137,7 @@ def test_a_disk_with_data_is_added_only_after_a_wipe(site: Site, inventory: Path
 
 
 def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inventory: Path) -> None:
-    """Both disks of one2 are swapped for blank ones, of which the inventory names one."""
+    """Both disks of one2 are replaced with blank ones. The inventory lists only the first."""
     host, old = site.lab.host("one2"), osds_by_host(site)["one2"]
     uuids = {osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["osd"] in old}
     assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"
@@ -147,13 +147,13 @@ def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inv
         file.unlink()
     disks.create(host)
     trial.heal(site)
-    # The host is back before it is fenced, so only Ceph can end its old CephFS session, which holds this file.
+    # The host reboots before it is fenced, so Ceph itself must evict its old CephFS session, which holds this file.
     stat = "timeout 5 stat /var/lib/one/datastores/.nebula-ha/one2.alive"
     assert wait_for(lambda: succeeds(site, "one2", stat), bool, 150), "Ceph kept the old CephFS session of one2"
     assert site.shell("one2", "find /var/lib/ceph/osd -name block") == "", "an old OSD can open a new disk"
     command = ["ansible-playbook", f"--inventory={inventory}", CEPH]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, start_new_session=True) as playbook:
-        # The module dies with ceph-volume while the disk has a label, but no complete OSD.
+        # Kill ceph-volume and the Ansible module once the disk has a BlueStore label but no complete OSD.
         wait = f"until head -c 9 {FIRST} | grep -q bluestore; do sleep 0.02; done"
         site.shell(
             "one2", f"{wait}; v=$(pgrep -f 'ceph-volume [r]aw'); kill -9 $(ps -o ppid= $v) $v $(pgrep -P $v)", 300
@@ -189,7 +189,7 @@ def test_a_host_that_lost_its_ceph_files_keeps_its_osd(site: Site, inventory: Pa
 
 
 @pytest.mark.soak
-def test_a_fourth_host_is_added_and_removed(site: Site, inventory: Path) -> None:
+def test_fourth_ceph_host_can_be_added_and_removed(site: Site, inventory: Path) -> None:
     addition = ROOT / "molecule/ceph-operations/fourth.yml"
     larger, option = read_lab(inventory, addition), f"--inventory={addition}"
     machines.create(larger, inventory)

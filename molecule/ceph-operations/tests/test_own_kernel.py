@@ -23,7 +23,7 @@ def test_an_osd_survives_a_power_loss_that_renames_its_disk(site: Site, inventor
     lab = read_lab(inventory, addition)
     site, host = dataclasses.replace(site, lab=lab), lab.host(NAME)
     machines.create(lab, inventory, [host])
-    # Moving data to an emulated host would take long, and shows nothing new.
+    # Give the new OSD no weight: backfilling an emulated host is slow and tests nothing new.
     site.shell("one1", "ceph config set osd osd_crush_initial_weight 0")
     join = ("molecule/ceph-operations/join.yml", inventory, f"--inventory={addition}")
     run(*join, seconds=1800).must_succeed()

@@ -13,7 +13,7 @@ from tests.support.drift.play import Run, run
 
 @pytest.fixture(scope="module")
 def before(frontends: dict[str, Host]) -> dict[str, dict[str, str]]:
-    """The fingerprints of the fresh hosts."""
+    """The files, packages and processes of each host before the run."""
     return {name: fingerprint(host) for name, host in frontends.items()}
 
 

@@ -39,7 +39,7 @@ def test_both_nodes_are_monitored(endpoints: Mapping[str, str], session: str) ->
 
 @pytest.mark.parametrize("port", [2633, 9869, 11211])
 def test_services_on_a_balancer_do_not_bind_all_addresses(machines: Mapping[str, Machine], port: int) -> None:
-    """On a front-end that is also a balancer, the VIP is left to HAProxy."""
+    """On a front-end that is also a balancer, only HAProxy may listen on the VIP."""
     for name in ("one1", "one2"):
         listening = machines[name].check_output("ss --listening --tcp --numeric --no-header 'sport = %s'", str(port))
         own = {line.split()[3].rsplit(":", 1)[0] for line in listening.splitlines()}
@@ -65,7 +65,7 @@ def test_cloud_survives_the_loss_of_the_vip_holder(
     tmp_path: Path,
     figures: list[str],
 ) -> None:
-    """The host dies together with its oned, its Sunstone and its cache."""
+    """The failed host also runs oned, Sunstone and a session cache."""
     holder = rpc.request("GET", cloud.web, 5, ca=cloud.ca).headers[rpc.BALANCED_BY]
     strike = kill_machine(lab, lab.host(holder))
     try:

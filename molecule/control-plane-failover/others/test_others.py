@@ -38,10 +38,10 @@ AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
 HEALS_WITHIN = 90.0
 # Seconds to observe after the fault. A call that was forwarded to a dead server may hang for ten seconds.
 WATCH, WATCH_BALANCER = 20.0, 12.0
-# The allowed outages in seconds. Each is the stated target, or well above the measurements (README, Figures).
+# The allowed outages in seconds: the documented target, or a value well above the measurements in docs/figures.md.
 BALANCER_LIMIT = 3.0
 BEHIND_LIMIT = 5.0  # until the balancers mark a backend as down and no request waits for it
-# HAProxy gives up a frozen FireEdge after at most 7.5 s: 1 s until its next check, and two checks of 3 s that are 0.5 s
+# HAProxy marks a frozen FireEdge down within 7.5 s: 1 s until its next check, and two checks of 3 s that are 0.5 s
 # apart. The checks are slow on purpose, because a busy FireEdge that is marked down loses its requests.
 FROZEN_FIREEDGE_LIMIT = 9.5
 SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold the VIP
@@ -49,7 +49,7 @@ SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold
 
 @dataclasses.dataclass
 class Struck(Site):
-    """The cloud, with the choice of each fault's target."""
+    """The cloud, with methods that select the host for each fault."""
 
     def cache_in_use(self) -> str:
         """Return the name of the cache that stores a login's session."""
@@ -175,7 +175,7 @@ def watched(name: str) -> float:
     return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
 
 
-def test_fault_took_effect_without_an_election(trial_of: Trial) -> None:
+def test_non_leader_fault_takes_effect_but_causes_no_election(trial_of: Trial) -> None:
     assert trial_of.proof
     new = leader(trial_of.during)
     assert new
@@ -184,8 +184,10 @@ def test_fault_took_effect_without_an_election(trial_of: Trial) -> None:
 
 
 @pytest.mark.parametrize("kind", ["write", "read", "page"])
-def test_service_recovers_within_the_limit(trial_of: Trial, kind: Any, series: Any, figures: list[str]) -> None:
-    """The limit also applies to any later outage."""
+def test_writes_reads_and_pages_resume_within_the_time_limit(
+    trial_of: Trial, kind: Any, series: Any, figures: list[str]
+) -> None:
+    """The time limit applies to the outage after the fault, and to any later gap."""
     bar = BALANCER_LIMIT if trial_of.name in AT_BALANCER else BEHIND_LIMIT
     if (trial_of.name, kind, series.web) == (FROZEN, "page", "fireedge"):
         bar = FROZEN_FIREEDGE_LIMIT

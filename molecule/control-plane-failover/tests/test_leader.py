@@ -33,9 +33,9 @@ from tests.support.zone.raft import leader
 CASES = drill.chosen()
 # The measurements of every trial, one per line, for `make bench`.
 RECORDS = ROOT / "tests" / "output" / "drill.jsonl"
-# The allowed seconds without a successful write, in the worst of ENOUGH trials.
+# The longest allowed write outage in seconds with the timing profile `fast`, by fault.
 FAST = {KILLED: 3.5, STOPPED: 3.5, CUT: 5.0, FROZEN: 5.0, HUNG: 5.0, ABORTS: 5.0}
-# Extra seconds for a single trial, in which the host may be busy or only the second candidate has the last record.
+# Extra seconds allowed with few trials: the lab server may be busy, or the first candidate may lack the last record.
 SPARE, READ_SPARE = 10.0, 4.0
 # The allowed median time without a successful write in make bench, in election timeouts.
 DEFAULT = {KILLED: 1.2, STOPPED: 1.2, CUT: 1.5, FROZEN: 1.5}
@@ -55,7 +55,7 @@ def many(case: drill.Case) -> bool:
 
 
 def spare(case: drill.Case, seconds: float = SPARE) -> float:
-    """Return the extra seconds allowed for a case with few trials."""
+    """Return the seconds to add to an outage limit if the case has too few trials for the strict one."""
     return 0.0 if many(case) else seconds
 
 
@@ -175,7 +175,7 @@ def test_fault_causes_a_leader_change(trial_of: Trial) -> None:
         assert trial_of.aborted.total() - trial_of.aborted["refused"] > 200, trial_of.aborted
 
 
-def test_writes_resume_within_the_limit(trial_of: Trial) -> None:
+def test_writes_resume_within_the_time_limit_after_a_leader_failure(trial_of: Trial) -> None:
     """There is only one outage: no second one when the failed server returns."""
     case = trial_of.case
     bars = {"fast": FAST[case.fault] + spare(case), "default": FAST[case.fault] + SLOWER + SPARE}
@@ -201,7 +201,7 @@ def test_reads_continue_during_the_election(trial_of: Trial) -> None:
     assert service.longest_gap <= READ_GAP + spare(trial_of.case, READ_SPARE), service
 
 
-def test_no_split_vote_or_second_election(trial_of: Trial) -> None:
+def test_leader_failure_causes_no_split_vote_or_second_election(trial_of: Trial) -> None:
     """The failed server's return must not cause another election."""
     assert term(trial_of.after) == term(trial_of.during)
     if trial_of.case.profile != COLLIDES:
@@ -210,7 +210,7 @@ def test_no_split_vote_or_second_election(trial_of: Trial) -> None:
         assert leader(trial_of.after) == trial_of.elected[0]
 
 
-def test_vip_stays_on_one_balancer(trial_of: Trial) -> None:
+def test_vip_does_not_move_when_the_leader_fails(trial_of: Trial) -> None:
     meanwhile, afterwards = trial_of.holders
     answered = [turn.balancer for turn in turns(trial_of.calls)]
     assert meanwhile == afterwards == answered, (meanwhile, afterwards, answered)
@@ -227,7 +227,7 @@ def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial) -> None:
     assert missing(trial_of) == set()
 
 
-def test_every_skipped_record_is_reported_and_counted(trial_of: Trial) -> None:
+def test_health_agents_report_every_raft_record_that_a_server_skipped(trial_of: Trial) -> None:
     """Every agent names the affected server, and that server's agent counts the records as its database does."""
     skipping = {name for name, records in trial_of.unapplied.items() if records}
     assert skipping <= {trial_of.struck}
@@ -238,7 +238,7 @@ def test_every_skipped_record_is_reported_and_counted(trial_of: Trial) -> None:
         assert (said["skipped"], said["skipped_count"]) == ([int(index) for index in records[:20]], len(records)), name
 
 
-def test_frozen_leader_skips_no_record(trial_of: Trial) -> None:
+def test_frozen_leader_skips_no_raft_record_when_it_rejoins(trial_of: Trial) -> None:
     """The frozen leader receives the new records after its oned has restarted, and so has the same data."""
     if trial_of.case.fault != FROZEN:
         pytest.skip("only for a frozen leader")
@@ -271,7 +271,7 @@ def test_no_surviving_oned_restarts(trial_of: Trial) -> None:
     }
 
 
-def test_services_follow_the_leader(trial_of: Trial) -> None:
+def test_leader_only_services_move_to_the_new_leader(trial_of: Trial) -> None:
     """Within 15 s of the election, the services run on the new leader and on no other reachable server."""
     assert trial_of.elected
     new, at = trial_of.elected

@@ -73,7 +73,7 @@ def test_a_write_on_each_server_reaches_all_databases(
         assert sorted(held) == sorted(names), f"the database of {name} has other documents"
 
 
-def test_databases_are_equal(frontends: Mapping[str, Host]) -> None:
+def test_databases_are_equal_on_all_front_ends(frontends: Mapping[str, Host]) -> None:
     """The databases are compared table by table, including the Raft log."""
     held = api.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
@@ -86,7 +86,7 @@ def test_databases_are_equal(frontends: Mapping[str, Host]) -> None:
 
 
 def test_no_database_dump_is_left_behind(frontends: Mapping[str, Host]) -> None:
-    """Killed runs have created dumps, which contain the zone's credentials."""
+    """A dump contains the zone's credentials, so even that of a killed run must be deleted."""
     assert not any(host.check_output(CLONES) for host in frontends.values())
 
 
@@ -105,7 +105,7 @@ class TestFrontend:
     """Checks of each single front-end."""
 
     def test_secret_files_have_restricted_permissions(self, frontends: Mapping[str, Host], name: str) -> None:
-        """This covers the credentials and oned.conf, which has the database password."""
+        """The secret files are oneadmin's credentials and oned.conf, which has the database password."""
         host = frontends[name]
         listing = host.check_output("find /var/lib/one/.one -type f -printf '%p %m %u:%g\\n'")
         assert [line for line in listing.splitlines() if not line.endswith(" 600 oneadmin:oneadmin")] == []
@@ -140,11 +140,11 @@ class TestFrontend:
     def test_raft_block_matches_the_inventory(
         self, files: Mapping[str, str], variables: Mapping[str, Any], name: str
     ) -> None:
-        """All six values are compared, including this server's own election timeout."""
+        """All six RAFT settings in oned.conf are compared, including this server's own election timeout."""
         assert raft_block(files[name]) == wanted(variables, list(files).index(name))
 
     def test_oned_started_after_oned_conf_was_written(self, frontends: Mapping[str, Host], name: str) -> None:
-        """Otherwise the file's contents would prove nothing about the running process."""
+        """The checks of oned.conf apply to the running oned only if it started after the file was written."""
         assert started_after_write(frontends[name], "opennebula", "/etc/one/oned.conf")
 
     def test_mariadb_isolation_level_survives_a_restart(self, frontends: Mapping[str, Host], name: str) -> None:
@@ -229,15 +229,15 @@ def test_etc_one_differs_only_in_per_host_values(
     assert len(ids) == 3
 
 
-def test_monitor_address_is_the_front_ends_own(lab: Lab, frontends: Mapping[str, Host]) -> None:
-    """Nodes must not report to an address that moves, or to whichever one the SSH connection came from."""
+def test_nodes_send_monitoring_data_to_each_front_ends_own_address(lab: Lab, frontends: Mapping[str, Host]) -> None:
+    """MONITOR_ADDRESS must be neither the VIP nor `auto`, which is the source address of the SSH connection."""
     for name, host in frontends.items():
         told = re.findall(r'^\s*MONITOR_ADDRESS\s*=\s*"(.*)"', host.file("/etc/one/monitord.conf").content_string, re.M)
         assert told == [str(lab.host(name).address)]
         assert started_after_write(host, "opennebula", "/etc/one/monitord.conf")
 
 
-def test_raft_has_no_hooks(files: Mapping[str, str]) -> None:
+def test_oned_conf_has_no_raft_hooks(files: Mapping[str, str]) -> None:
     """Raft hooks can make oned's stop hang."""
     for name, text in files.items():
         assert re.findall(r"^\s*RAFT_(?:LEADER|FOLLOWER)_HOOK\b", text, re.MULTILINE) == [], name
@@ -249,7 +249,7 @@ def test_onegate_endpoint_is_the_vip(files: Mapping[str, str], lab: Lab) -> None
         assert re.findall(r'^ONEGATE_ENDPOINT\s*=\s*"(.*)"', text, re.MULTILINE) == [f"http://{lab.floating}:5030"]
 
 
-def test_tagged_vlans_are_a_restricted_attribute(files: Mapping[str, str]) -> None:
+def test_vlan_tagged_id_is_a_restricted_vm_attribute(files: Mapping[str, str]) -> None:
     """OpenNebula's default restrictions are kept."""
     for text in files.values():
         assert {"NIC/VLAN_TAGGED_ID", "NIC/MAC"} <= set(
@@ -260,7 +260,7 @@ def test_tagged_vlans_are_a_restricted_attribute(files: Mapping[str, str]) -> No
 def test_zone_endpoint_passes_certificate_verification(
     endpoints: Mapping[str, str], session: str, lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """On every front-end and web host, with the verification that OpenNebula's clients use."""
+    """Every front-end and web host verifies the certificate with the system's CAs, as OpenNebula's clients do."""
     document = str(api.ask(next(iter(endpoints.values())), session, "one.zone.info", 0, False))
     assert f"https://{lab.floating}:2633/RPC2" in document
     for host in {*lab.of("frontends"), *lab.of("sunstones")}:

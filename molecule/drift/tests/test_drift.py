@@ -42,7 +42,7 @@ class Mended:
     still_damaged: tuple[bool, ...]
     touched: Mapping[str, object]
     made: Run
-    differs: Mapping[str, set[str]]  # by front-end, compared with its drifted state
+    differs: Mapping[str, set[str]]  # what the repair changed on each front-end
     argv: Watch
 
 
@@ -126,7 +126,7 @@ def test_flushed_firewall_rules_are_reported_as_drift(mended: Mended) -> None:
         assert ["nft_table" in change.action for change in told.of(FLUSHED)] == [True], told.of(FLUSHED)
 
 
-def test_unapplied_settings_are_reported(mended: Mended) -> None:
+def test_service_older_than_its_configuration_is_reported_as_drift(mended: Mended) -> None:
     """Both runs report the pending restart, although the file is correct."""
     for told in (mended.predicted, mended.made):
         assert any("unit_started" in change.action for change in told.of(BEHIND)), told.of(BEHIND)

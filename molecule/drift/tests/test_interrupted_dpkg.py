@@ -27,7 +27,7 @@ chmod +x dpkg-deb
 PATH=$PWD:$PATH dpkg --unpack jq_*.deb libjq1_*.deb
 """
 STATES = "dpkg-query --show --showformat='${db:Status-Status} ' jq libjq1"
-# The other leftovers of a killed update.
+# Create the marker file and the policy-rc.d that a killed run of maintain.yml leaves.
 KILLED_UPDATE = f"""
 touch /var/lib/nebula-ha-updating
 printf %s {shlex.quote(service_policy.SCRIPT)} | install /dev/stdin /{service_policy.PATH}

@@ -32,12 +32,12 @@ def test_each_skipped_tag_omits_only_its_step(machines: Mapping[str, Host], inve
     def contains(name: str, path: str, pattern: str) -> bool:
         return bool(machines[name].run_test("grep -qE %s %s", pattern, path).rc == 0)
 
-    # The edit stays, and memcached is restarted because its file is newer than its process.
+    # Without `configure`, the edit stays, and memcached is restarted because its file is newer than its process.
     edit_cache("cache1")
     assert restarted_by("--skip-tags=configure", "--limit=caches") == {"cache1"}
     assert contains("cache1", MEMCACHED, "^# edited")
 
-    # Both edits are reverted, and the restarts stay pending.
+    # Without `service`, both edits are reverted and the restarts stay pending.
     edited_timeout = r"XMLRPC_TIMEOUT_MS\s*=\s*777\b"
     machines["fe1"].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", ONED)
     assert contains("fe1", ONED, edited_timeout)
@@ -45,7 +45,7 @@ def test_each_skipped_tag_omits_only_its_step(machines: Mapping[str, Host], inve
     assert not contains("cache1", MEMCACHED, "^# edited")
     assert not contains("fe1", ONED, edited_timeout)
 
-    # apt would fail on this package. The pending restarts happen, and a new edit is reverted and applied.
+    # Without `install`, the nonexistent package is ignored. A new edit is reverted, and all pending restarts happen.
     edit_cache("cache2")
     packages = json.dumps({"memcached_packages": ["memcached", "nebula-ha-no-such-package"]})
     assert restarted_by("--skip-tags=install", LIMIT, "--extra-vars", packages) == {"fe1", "cache1", "cache2"}

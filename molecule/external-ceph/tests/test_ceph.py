@@ -15,9 +15,9 @@ from tests.support.guests.client import ask, parse
 from tests.support.guests.cloud import Guest, Site
 from tests.support.zone.api import wait_for
 
-# Nothing fences the node by power in these faults, so it could write as soon as it is back.
+# Without a BMC the node is not powered off, so only Ceph's blocklist keeps it from writing when it returns.
 FAULTS = bench.faults("ceph", trial.FAULTS)
-# As many emulated VMs as two CPUs can start within the limit.
+# The number of emulated VMs that two CPUs can restart within the failover time limit.
 MANY = 3
 # Seconds between two link changes: longer than one poll of the HA manager.
 APART_S = 3.0
@@ -43,12 +43,12 @@ def test_vm_survives_the_failure_of_its_node(site: Site, guest: Guest, fault: st
 
 
 def is_frozen(site: Site, guest: Guest) -> bool:
-    """Return whether the VM's qemu is stopped. Reads this machine's /proc, because the node is cut off."""
+    """Return whether the VM's qemu is stopped. Reads the lab server's /proc, as the node is cut off."""
     (process,) = qemu.processes(site, guest)
     return "State:\tT" in Path(f"/proc/{process.pid}/status").read_text()
 
 
-def test_two_of_four_unresponsive_nodes_are_only_reported(site: Site, guest: Guest) -> None:
+def test_two_unresponsive_nodes_of_four_are_reported_but_not_fenced(site: Site, guest: Guest) -> None:
     """Simulates a switch failure. The guard freezes the nodes' VMs during the outage and resumes them afterwards."""
     here = site.running(guest.name)
     other = next(node.name for node in site.lab.of(NODE) if node.name != here.node)

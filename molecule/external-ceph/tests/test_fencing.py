@@ -22,7 +22,7 @@ from tests.support.guests.cloud import boards_of
 from tests.support.zone.api import wait_for
 
 GUARD = "nebula-vm-guard"
-# Long enough for the guard to miss the front-ends (6 s) and for both of its Ceph queries to time out (18 s).
+# Long enough for the VM guard's pings to the front-ends (6 s) and both of its Ceph queries (18 s) to time out.
 OBSERVE_S = 30
 
 
@@ -81,7 +81,7 @@ def test_a_shared_iso_does_not_get_a_healthy_node_blocklisted(site, vm):
     healthy = next(node for node in site.lab.of(NODE) if node != failed)
     neighbour = site.move(site.start(f"neighbour-{secrets.token_hex(2)}"), healthy.name)
     assert watchers(site, images(site, vm)[1]) >= {str(failed.address), str(healthy.address)}
-    # These interfaces disappear with the node's power.
+    # These interfaces need no cleanup: they disappear when the node loses power.
     for name, address in {"storage0": "198.51.100.41", "virbr9": "192.168.129.1"}.items():
         shell(site, failed.name, f"ip link add {name} type bridge; ip address add {address}/24 dev {name}")
     leader = site.leader().name
@@ -123,7 +123,7 @@ def test_health_names_a_running_host_that_is_blocklisted(site, inventory, tmp_pa
 
 
 @pytest.mark.parametrize("fault", ["wrong pool", "wrong key", "slow Ceph"])
-def test_the_guard_does_not_freeze_a_healthy_node(site, vm, fault):
+def test_vm_guard_does_not_freeze_vms_if_its_ceph_query_fails(site, vm, fault):
     """The node also loses the front-ends' ping replies, so that the guard has to query Ceph."""
 
     def edit(path, script):
@@ -165,7 +165,7 @@ def test_isolated_node_freezes_its_vms_until_the_guard_is_stopped(site, vm):
     assert writes(vm, trial.BACK_WITHIN)
 
 
-def test_health_queries_every_bmc_and_only_warns(site, inventory, tmp_path):
+def test_health_warns_about_misconfigured_bmcs_without_failing(site, inventory, tmp_path):
     site.whole()
     password = secrets.token_hex(8)
     with (

@@ -75,7 +75,7 @@ def read_state(shell):
 
 
 def responds(host, seconds=1.0):
-    """Ping the host once. This machine may not have the program ping."""
+    """Ping the host once. The lab server may not have the ping command."""
     with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP) as raw:
         raw.connect((str(host.address), 0))
         raw.settimeout(seconds)
@@ -120,7 +120,7 @@ def test_check_mode_shows_the_plan_and_touches_nothing(play, shell):
     assert "nebula" not in shell("ls /var/lib /usr/local/lib")
 
 
-def test_one_bridge_moves_address_routes_and_mac_to_the_bridge(play, shell, lab, host):
+def test_declaring_a_bridge_moves_the_address_routes_and_mac_to_it(play, shell, lab, host):
     route = f"ip route add 192.0.2.0/24 via {lab.gateway} dev ens3"
     shell(f"{route} && echo '    up {route}' >> /etc/network/interfaces")
     mac = read_links(shell)["ens3"]["address"]
@@ -158,7 +158,7 @@ def test_a_tap_stays_attached_while_a_bond_is_put_under_the_bridge(play, shell):
 
 @pytest.mark.parametrize(("vlan", "answered"), [(20, True), (30, True), (21, False)])
 def test_the_host_responds_in_the_declared_vlans_only(lab, vlan, answered):
-    """This machine may lack the module 8021q, so the test sends a tagged ARP request itself."""
+    """The lab server may lack the module 8021q, so the test sends a tagged ARP request itself."""
     own, target = socket.inet_aton("198.51.100.1"), socket.inet_aton("198.51.100.11")
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL)) as raw:
         raw.bind((lab.bridge, 0))
@@ -185,7 +185,7 @@ def test_traffic_continues_when_the_bond_loses_its_active_link(shell, host, figu
 
 
 def set_link(host, nic, up):
-    """Unplug or plug a NIC's cable. The state of the tap device would not reach the host."""
+    """Set a NIC's carrier through QEMU. The host would not notice its tap device going down."""
     request = {"execute": "set_link", "arguments": {"name": f"nic{['ens3', 'ens4'].index(nic)}", "up": up}}
     with socket.socket(socket.AF_UNIX) as monitor:
         monitor.settimeout(30)
@@ -225,7 +225,7 @@ def test_interfaces_that_are_no_longer_declared_are_removed(play, shell, host):
     assert "dev ens3" in shell("ip route show 192.0.2.0/24")
 
 
-def test_networkd_builds_the_same_interfaces(play, shell, lab, host):
+def test_systemd_networkd_gets_the_same_interfaces_as_ifupdown(play, shell, lab, host):
     """Containers cannot test networkd's bonds and VLANs: the lab server's kernel may lack them."""
     settings = f"[Match]\nName=ens3\n[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}"
     shell("echo %s > /etc/systemd/network/10-ens3.network", settings)

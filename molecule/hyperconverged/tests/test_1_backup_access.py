@@ -79,7 +79,7 @@ def test_owner_restores_a_backup_as_an_image(restored: ET.Element) -> None:
     assert restored.findtext("STATE") == READY, restored.findtext("TEMPLATE/ERROR")
 
 
-def test_another_user_cannot_copy_the_backup(other: Site, restored: ET.Element) -> None:
+def test_user_cannot_create_an_image_from_another_users_backup(other: Site, restored: ET.Element) -> None:
     image = wait_for_copy(other, allocate_like(other, restored))
     assert (image.findtext("STATE"), image.findtext("SOURCE")) == (ERROR, "")
     assert "Use oneimage restore" in image.findtext("TEMPLATE/ERROR")

@@ -39,7 +39,7 @@ def test_ceph_crash_reporter_without_a_key_is_stopped(site: Site) -> None:
     assert site.shell("one1", "systemctl show --value --property ActiveState ceph-crash") == "inactive\n"
 
 
-def test_drivers_run_at_normal_priority(site: Site) -> None:
+def test_opennebula_drivers_run_at_normal_cpu_priority(site: Site) -> None:
     assert site.shell("one1", ". /etc/one/defaultrc; echo $PRIORITY") == "0\n"
 
 

@@ -103,7 +103,7 @@ def test_health_reports_a_stopped_monitoring_service(site: Site, inventory: Path
 
 
 @pytest.mark.soak
-def test_a_restarted_vm_is_reported(site: Site, mailbox: Mailbox) -> None:
+def test_restart_of_a_crashed_vm_is_reported_by_mail(site: Site, mailbox: Mailbox) -> None:
     guest = site.instantiate("crashes", node="one2")
     began = time.monotonic()
     os.kill(qemu.running(site, guest).pid, signal.SIGKILL)

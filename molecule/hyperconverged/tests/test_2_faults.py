@@ -20,7 +20,7 @@ from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import Outage, ceph, health
 from tests.support.zone.api import wait_for
 
-# Generous limits, which Ceph's default timers would still exceed. make bench measures the actual times.
+# Generous time limits, which Ceph's default timers would still exceed. make bench measures the actual times.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
@@ -50,7 +50,7 @@ def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) 
     """Inject a fault into one host, and require a brief outage and one prompt mail that reports the failover."""
 
     def inject(host: Host, fault: str) -> None:
-        # An Alertmanager that is cut off while a mail is due sends it late.
+        # Wait for the mails about earlier failures: an Alertmanager that is cut off while one is due sends it late.
         assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
         outage = strike([host], fault)
         assert outage.stall < STALL_S
@@ -70,7 +70,7 @@ def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) 
 
 
 def assert_virtual_ip_is_announced(site: Site) -> None:
-    """A node forwards packets, so a client with an outdated ARP entry would work until that node fails."""
+    """Check the ARP cache for the VIP. A stale entry could go unnoticed, because the nodes forward packets."""
     neighbor = subprocess.check_output(["ip", "neighbor", "show", str(site.lab.floating)], text=True)
     script = f"if ip address show br0 | grep -qw {site.lab.floating}; then cat /sys/class/net/br0/address; fi"
     (holder,) = filter(None, (site.shell(host.name, script).strip() for host in site.lab.of("balancers")))
@@ -78,7 +78,7 @@ def assert_virtual_ip_is_announced(site: Site) -> None:
 
 
 def drop_copies(mails: list[Mail]) -> list[Mail]:
-    """Drop each mail that a second Alertmanager sent before the first one's gossip could reach it."""
+    """Drop duplicates: mails that a second Alertmanager sent before the first one's gossip could reach it."""
     pairs = itertools.pairwise(mails)
     return mails[:1] + [new for old, new in pairs if new.subject != old.subject or new.at - old.at > GOSSIP_S]
 
@@ -128,7 +128,7 @@ def test_each_host_failure_sends_one_alert_and_one_resolved_mail(mailbox: Mailbo
     assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
     received = drop_quorum_reports(mailbox.since(mailbox.since(0, " has failed")[0].at))
     mails = drop_copies(received)
-    # Coinciding timers cause an occasional duplicate. Without Alertmanager's gossip, every mail would have some.
+    # Coinciding timers cause an occasional duplicate. Without gossip, every mail would be duplicated.
     assert len(received) - len(mails) <= 2
     resolved = [mail for mail in mails if "Resolved" in mail.subject]
     assert [mail.subject for mail in mails if not mail.subject.endswith(" has failed")] == []

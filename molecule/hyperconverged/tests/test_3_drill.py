@@ -31,7 +31,7 @@ def assert_nothing_is_left(site: Site) -> None:
     }
 
 
-def test_the_drill_needs_a_confirmation(inventory: Path) -> None:
+def test_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
     done = run("playbooks/drill.yml", inventory)
     assert "'yes' was not entered" in done.failures[0]
     assert not done.changes

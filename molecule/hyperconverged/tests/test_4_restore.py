@@ -52,7 +52,7 @@ def terminate(site: Site, guest: Guest) -> None:
 
 
 def assert_monitors_know_their_host(site: Site) -> None:
-    """With another host's ID, a monitor makes OpenNebula record running VMs as powered off."""
+    """Check the host ID of each monitoring agent. With a wrong ID, OpenNebula records running VMs as powered off."""
     for name, (number, *_state) in site.hosts().items():
         script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
         assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}

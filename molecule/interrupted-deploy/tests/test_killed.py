@@ -22,7 +22,7 @@ GIVEN = os.environ.get("KILLED_TRIAL", "")
 
 @pytest.fixture(scope="module")
 def stage(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Stage:
-    """The fresh hosts."""
+    """The hosts, which are reset to their initial state for each trial."""
     return Stage(lab, inventory, tmp_path_factory.mktemp("rehearsal"))
 
 

@@ -1,4 +1,4 @@
-"""An isolated leader with uncommitted writes returns, in any way, with the same database as the others."""
+"""An isolated leader with uncommitted writes rejoins, with or without a reboot, and its database does not diverge."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[st
 
 @pytest.mark.parametrize("number", range(TRIALS))
 @pytest.mark.parametrize("way", [reconnected, powered_off])
-def test_returned_leader_has_the_same_database_as_the_others(
+def test_rejoined_leader_has_the_same_database_as_the_other_servers(
     way: Callable[[Lab, Host], Callable[[], None]],
     number: int,
     lab: Lab,

@@ -1,4 +1,4 @@
-"""site.yml on a node as Debian's installer leaves it: the branches that containers skip."""
+"""The tasks of site.yml that containers skip, on a freshly installed Debian node with its own kernel."""
 
 import pytest
 
@@ -17,12 +17,12 @@ def vm(site):
     return started
 
 
-def test_chrony_replaces_timesyncd_and_knows_the_time_server(node, lab):
+def test_chrony_replaces_timesyncd_and_uses_the_declared_time_server(node, lab):
     assert not node.service("systemd-timesyncd").is_running
     assert str(lab.gateway) in checks.time_sources(node)
 
 
-def test_boot_waits_for_the_clock_before_oned(node):
+def test_oned_starts_after_clock_synchronization_at_boot(node):
     assert node.service("nebula-clock-wait").is_enabled
     assert "opennebula.service" in node.check_output("systemctl show --property Before --value nebula-clock-wait")
 

@@ -26,7 +26,7 @@ def resets(site):
 
 
 def lease(site):
-    """Return the words of the node's lease in the zone."""
+    """Return the fields of the node's watchdog lease, from its host attribute NEBULA_HA_WATCHDOG."""
     pool = ET.fromstring(site.call("one.hostpool.info"))
     return (pool.findtext(f"HOST[NAME='{NODE}']/TEMPLATE/NEBULA_HA_WATCHDOG") or "").split()
 
@@ -54,7 +54,7 @@ def wait_for_storage(site):
 
 @pytest.fixture
 def vm(site):
-    """A VM on the armed node. Without a VM, the node would not need its lease."""
+    """A VM on the node, whose watchdog is armed. Without a VM, the node would not need its lease."""
     found = site.running("visitor") if "visitor" in site.guests() else site.instantiate("visitor", node=NODE)
     found = site.move(found, NODE)
     wait_until_armed(site)
@@ -63,7 +63,7 @@ def vm(site):
 
 @pytest.fixture
 def undisturbed(site, vm):
-    """Require that the node and the VM's qemu are the same after the test, and that the watchdog is armed."""
+    """After the test, check that neither the node nor the VM has restarted, and that the watchdog is armed."""
     identity = f"cat /proc/sys/kernel/random/boot_id /run/libvirt/qemu/one-{vm.number}.pid"
     before = site.shell(NODE, identity)
     yield
@@ -72,7 +72,7 @@ def undisturbed(site, vm):
 
 
 @pytest.mark.usefixtures("undisturbed")
-def test_stopping_and_restarting_the_agent_resets_nothing(site):
+def test_watchdog_does_not_reset_the_node_when_its_agent_is_stopped(site):
     old = lease(site)
     try:
         site.shell(NODE, f"systemctl stop {trial.AGENT}", 120)
@@ -84,7 +84,7 @@ def test_stopping_and_restarting_the_agent_resets_nothing(site):
 
 
 @pytest.mark.usefixtures("undisturbed")
-def test_stopping_all_managers_resets_nothing(site):
+def test_watchdog_does_not_reset_the_node_when_all_ha_managers_are_stopped(site):
     frontends = [host.name for host in site.lab.of("frontends")]
     try:
         for name in frontends:
@@ -96,7 +96,7 @@ def test_stopping_all_managers_resets_nothing(site):
 
 
 @pytest.mark.usefixtures("undisturbed")
-def test_storage_outage_resets_nothing(site):
+def test_watchdog_does_not_reset_the_node_during_a_storage_outage(site):
     try:
         for server in site.lab.of(SHARE):
             network.switch(server, "down")
@@ -108,13 +108,13 @@ def test_storage_outage_resets_nothing(site):
 
 
 @pytest.mark.parametrize("fault", bench.faults("kernel", ["watchdog"]))
-def test_cut_off_node_is_reset_before_its_vm_starts_elsewhere(site, vm, figures, fault):
+def test_watchdog_resets_an_isolated_node_before_its_vm_starts_elsewhere(site, vm, figures, fault):
     host, before = site.lab.host(NODE), resets(site)
     reader = site.machines[site.lab.of("frontends")[0].name]
     network.switch(host, "down")
     cut = time.monotonic()
     try:
-        # Only the containers' processes are visible here.
+        # qemu.processes sees only containers, so it finds the VM only after its restart on another node.
         wait_for(lambda: resets(site) > before or qemu.processes(site, vm), bool, 2 * trial.BACK_WITHIN)
         reset = time.monotonic()
         assert resets(site) > before, f"not reset; the VM runs on {qemu.processes(site, vm)}; {site.waits()}"

@@ -28,7 +28,7 @@ Change = Callable[[int], Run]
 
 @pytest.fixture(scope="module")
 def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mapping[str, Change]]:
-    """The operator's changes by name. Each call sets a new value, and earlier changes stay declared."""
+    """The functions that apply each planned change, by name. Each call sets a new value and keeps earlier ones."""
     declared: dict[str, object] = {}
 
     def play(playbook: str, hosts: str, **values: object) -> Run:

@@ -54,15 +54,15 @@ def site(folder: Path, trap: Trap, groups: dict[str, dict[str, str]], variables:
     return run("playbooks/site.yml", inventory, *options, env=env)
 
 
-def test_valid_inventory_reaches_ssh(tmp_path: Path, trap: Trap) -> None:
-    """This is the control for the tests that expect no connection."""
+def test_valid_inventory_passes_validation_and_connects_by_ssh(tmp_path: Path, trap: Trap) -> None:
+    """A positive control: the fake ssh does record connections, of which the other tests expect none."""
     done = site(tmp_path, trap, FRONTENDS, GOOD)
     assert done.returncode != 0
     assert trap.sprung, done.failures or done.stderr
 
 
 def test_unreachable_hosts_are_all_reported_with_a_fix(tmp_path: Path, trap: Trap) -> None:
-    """A run without a node needs an explicit --limit, which the message shows. No other host is changed."""
+    """The message shows the --limit that skips an unreachable node. No host is changed."""
     done = site(tmp_path, trap, {**FRONTENDS, "nodes": {"node1": "10.213.95.31"}}, GOOD)
     told = " ".join(done.failures)
     assert done.returncode != 0
@@ -103,7 +103,7 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
 
 
 def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, trap: Trap) -> None:
-    """The plan for each front-end depends on all of them."""
+    """The plan for each front-end depends on the state of all front-ends."""
     done = site(tmp_path, trap, FRONTENDS, GOOD, "--limit", "!fe2")
     assert done.returncode != 0
     assert "--limit is without fe2" in " ".join(done.failures)
@@ -119,7 +119,7 @@ def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, tra
 
 
 def test_inventory_is_validated_despite_a_limit(tmp_path: Path, trap: Trap) -> None:
-    """The limit excludes the play on the controller."""
+    """--limit also excludes localhost, on which the inventory is normally validated."""
     done = site(tmp_path, trap, {**FRONTENDS, "sunstones": HOSTS}, GOOD, "--limit", "frontends")
     assert done.returncode != 0
     assert "group caches" in " ".join(done.failures)

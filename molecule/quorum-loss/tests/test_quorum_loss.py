@@ -84,7 +84,7 @@ def story(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Story:
     return Story(survivor, lost, plan, refused, recovered, old_leader, returned, again, ledger, wrong, differing)
 
 
-def test_check_mode_shows_what_would_be_lost(story: Story) -> None:
+def test_recover_in_check_mode_shows_which_writes_would_be_lost(story: Story) -> None:
     story.plan.must_succeed()
     said = " ".join(story.plan.said)
     assert f"Writes that reached only {' and '.join(sorted(story.lost))} would be lost" in said, said
@@ -92,15 +92,15 @@ def test_check_mode_shows_what_would_be_lost(story: Story) -> None:
     assert f"-e recover_survivor={story.survivor.name}" in said
 
 
-def test_recover_changes_nothing_without_recover_survivor(story: Story) -> None:
-    """The error message names the variable."""
+def test_recover_changes_nothing_unless_the_survivor_is_named(story: Story) -> None:
+    """The error message names the variable recover_survivor."""
     assert story.refused.returncode != 0
     assert f"-e recover_survivor={story.survivor.name}" in " ".join(story.refused.failures)
     assert not any(story.refused.changed.values()), story.refused.changes
 
 
 def test_zone_recovers_from_the_named_survivor(story: Story) -> None:
-    """The run also reports the remaining step."""
+    """The run also tells the operator to rejoin the lost hosts with site.yml."""
     story.recovered.must_succeed()
     assert "run nebula.ha.site to rejoin them" in " ".join(story.recovered.said)
 

@@ -1,4 +1,4 @@
-"""The README's deployment commands, typed in order into a fresh copy of the repository."""
+"""The README's deployment commands, run in order in a fresh copy of the repository."""
 
 import os
 import re

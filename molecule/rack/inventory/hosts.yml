@@ -1,5 +1,5 @@
 ---
-# The hardware alone. The test writes the cloud's inventory as a user does, from the README.
+# Only the lab reads this file, to create the hosts. The test writes the cloud's inventory as a user does, from the README.
 all:
   children:
     frontends:

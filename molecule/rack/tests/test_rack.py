@@ -73,7 +73,7 @@ def mounted(machine):
     return machine.run(f"findmnt --kernel --types nfs4 --mountpoint {DATASTORES}").succeeded
 
 
-def test_clocks_run_at_the_declared_rate(nas, dilation):
+def test_host_clocks_are_slowed_by_the_time_dilation_factor(nas, dilation):
     began = time.monotonic()
     nas.check_output("sleep 5")
     assert 0.9 < (time.monotonic() - began) / (5 * dilation) < 2
@@ -163,7 +163,7 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
     for machine in frontends.values():
         assert not mounted(machine)
         assert machine.run(f"runuser -u oneadmin -- touch {DATASTORES}/lost").failed
-    time.sleep(max(0, restored + NAS_DELAY_S * dilation - time.monotonic()))  # the fault itself
+    time.sleep(max(0, restored + NAS_DELAY_S * dilation - time.monotonic()))  # the NAS's late boot
     assert "has not mounted the shared storage" in site.waits()
     power.power_on(lab, lab.host("nas"))
     assert wait_for(lambda: all(map(mounted, frontends.values())), bool, 300 * dilation, every=2 * dilation)

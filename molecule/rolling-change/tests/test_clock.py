@@ -51,7 +51,7 @@ def test_next_run_applies_time_servers_that_a_killed_run_wrote(
     assert host.check_output("systemctl show --property MainPID chrony") == process
 
 
-def test_oned_does_not_wait_for_a_clock_that_the_site_manages(inventory, lab, machines):
+def test_oned_does_not_wait_for_the_clock_if_time_sync_is_disabled(inventory, lab, machines):
     declare(inventory, str(lab.host(NAME).address + 101))
     assert machines[NAME].service("nebula-clock-wait").is_enabled
     run("molecule/rolling-change/clock.yml", inventory, "--extra-vars", '{"common_time_sync": false}').must_succeed()

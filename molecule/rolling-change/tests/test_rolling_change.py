@@ -29,7 +29,7 @@ NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
 # The release that the inventory declares after the upgrade.
 DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
-# A renewal threshold above the remaining validity, and new certificates that exceed it.
+# Force one renewal: the threshold exceeds the current certificates' validity, but not that of the new ones.
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
 KEY = "/etc/haproxy/one.pem.key"
 BOOTED_WITHIN = 180.0
@@ -100,7 +100,7 @@ def test_a_new_certificate_drops_no_connection(certified: Certified, figures: li
 
 @pytest.mark.soak
 def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures: list[str]) -> None:
-    """First the leader, then a balancer. Without a terminal for the prompt, a second run returns each to service."""
+    """Maintain the leader, then a balancer. There is no terminal to prompt on, so a second run ends the maintenance."""
     led = zone.leads(NAMES).name
 
     def maintain(name: str, *more: str) -> Run:
@@ -128,7 +128,7 @@ def test_valid_certificate_is_not_renewed_again(certified: Certified, inventory:
 def test_certificate_that_does_not_match_its_key_is_replaced(
     certified: Certified, machines: Mapping[str, Host], inventory: Path
 ) -> None:
-    """A run that was killed after creating a key leaves this state. HAProxy would reject the pair at its next start."""
+    """A run that is killed after creating a key leaves such a pair, which HAProxy would reject at its next start."""
     balancer = machines["lb2"]
     balancer.check_output("rm %s", KEY)
     balancer.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out %s", KEY)
@@ -164,7 +164,7 @@ def rolled(zone: Zone, inventory: Path, declared: list[str]) -> Roll:
     return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
 
 
-def test_settings_roll_through_the_front_ends_with_one_election(rolled: Roll, figures: list[str]) -> None:
+def test_rolling_change_of_settings_causes_one_election(rolled: Roll, figures: list[str]) -> None:
     """The leader restarts last."""
     check(rolled.step, "settings of oned and MariaDB", figures)
     assert rolled.step.failed == []
@@ -187,7 +187,7 @@ def released(
 
 
 @pytest.mark.soak
-def test_opennebula_upgrade_rolls_through_the_zone(
+def test_rolling_opennebula_upgrade_causes_one_election_and_no_failed_write(
     released: Roll, machines: Mapping[str, Host], zone: Zone, figures: list[str]
 ) -> None:
     """The upgrade is a rolling change, and reaches every host with OpenNebula packages."""
@@ -238,7 +238,7 @@ def renewed(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Ite
         vault.write_bytes(kept)
 
 
-def test_passwords_change_while_users_write(renewed: Renewed, figures: list[str]) -> None:
+def test_password_change_fails_no_write(renewed: Renewed, figures: list[str]) -> None:
     """No call is refused during the change, in particular none between servers."""
     check(renewed.step, "passwords", figures)
     assert renewed.step.failed == []
@@ -246,7 +246,7 @@ def test_passwords_change_while_users_write(renewed: Renewed, figures: list[str]
 
 
 def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) -> None:
-    """The new password is accepted."""
+    """Every front-end accepts the new password instead."""
     assert renewed.old != renewed.new
     for endpoint in zone.endpoints(NAMES):
         assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (renewed.old,), 2.0).reason
@@ -254,6 +254,6 @@ def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) ->
 
 
 def test_site_changes_nothing_after_the_password_change(renewed: Renewed) -> None:
-    """This shows that the vault has the passwords that the cloud uses."""
+    """An unchanged run shows that the vault has the passwords that the cloud uses."""
     renewed.again.must_succeed()
     assert not any(renewed.again.changed.values()), renewed.again.changes

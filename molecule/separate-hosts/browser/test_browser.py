@@ -20,9 +20,7 @@ PHONE = 390  # pixels
 
 @pytest.fixture(scope="module")
 def page(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The HTML report of a healthy cloud. It is retried, because a running browser can make a slow host miss
-    a check.
-    """
+    """The HTML report of a healthy cloud. health.yml is retried, because a browser's load can make a check fail."""
     path = tmp_path_factory.mktemp("health") / "cloud.html"
     wait_for(
         lambda: run("playbooks/health.yml", inventory, "-e", f"health_report={path}"),
@@ -44,7 +42,7 @@ class TestWebInterface:
     """The login at the VIP."""
 
     def test_browser_without_the_ca_shows_a_warning(self, visit: Callable[[str | None], Visitor], cloud: Any) -> None:
-        """This shows that the other tests really verify the certificate."""
+        """A negative control: the browser of the other tests does verify the certificate."""
         stranger = visit(None)
         stranger.driver.get(cloud.web)
         assert stranger.driver.title == "Privacy error"

@@ -51,7 +51,7 @@ def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any]
     assert api.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
 
 
-def test_login_survives_the_loss_of_fireedge(
+def test_login_survives_the_loss_of_the_serving_fireedge(
     machines: Mapping[str, Machine], person: Person, figures: list[str]
 ) -> None:
     """The stopped FireEdge is the one that serves this client."""

@@ -99,7 +99,7 @@ class TestNodes:
         assert api.wait_for(lambda: api.states(pools("hostpool")), lambda found: found == wanted, 60) == wanted
 
     def test_oneadmin_ssh_works_between_front_ends_and_nodes(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """In both directions, by name, with a known host key, and over a new connection."""
+        """SSH is tested in both directions, by host name, with strict host key checking and without multiplexing."""
         fresh = "-n -o BatchMode=yes -o StrictHostKeyChecking=yes -o ControlPath=none -o ConnectTimeout=10"
         ways = [(one, other) for one in names(lab, "frontends") for other in names(lab, "nodes")]
         answers = {
@@ -123,7 +123,7 @@ class TestShare:
         assert {one.findtext("ID"): one.findtext("TM_MAD") for one in pool} == dict.fromkeys("012", "shared")
 
     def test_storage_is_mounted_and_owned_by_oneadmin(self, mounting: Mapping[str, Host], lab: Lab) -> None:
-        """The source is the one in the inventory."""
+        """Every front-end and node mounts the volume that the inventory names."""
         source = f"{lab.of('share_servers')[0].address}:/one"
         for name, host in mounting.items():
             mounted = host.check_output("findmnt --noheadings --output SOURCE,FSTYPE --mountpoint %s", DATASTORES)
@@ -141,7 +141,7 @@ class TestShare:
         finally:
             first.check_output("rm -f %s", probe)
 
-    def test_oneadmin_cannot_write_to_the_bare_mount_point(self, mounting: Mapping[str, Host]) -> None:
+    def test_oneadmin_cannot_write_to_the_mount_point_while_it_is_unmounted(self, mounting: Mapping[str, Host]) -> None:
         """The directory is reached through a bind mount of the root file system, in a private mount namespace."""
         beneath, probe = f"/mnt{DATASTORES}", f"/mnt{DATASTORES}/.probe-{uuid.uuid4()}"
         look = f"mount --bind / /mnt && ! mountpoint -q {beneath} && runuser -u oneadmin -- touch {probe}"
@@ -190,7 +190,7 @@ class TestAddress:
                 assert speak(context) == "TLSv1.2"
 
     def test_private_keys_are_readable_only_by_root(self, lab: Lab, machines: Mapping[str, Host]) -> None:
-        """This covers the keys under /etc, except those in the directories ssh and ssl."""
+        """All private keys under /etc are checked, except those in /etc/ssh and /etc/ssl."""
         for name in names(lab, "balancers"):
             command = "grep -rlF 'PRIVATE KEY' /etc --exclude-dir=ssh --exclude-dir=ssl | xargs -r stat -c '%a %U %n'"
             found = machines[name].check_output(command).splitlines()
@@ -207,7 +207,7 @@ class TestAddress:
         assert int(re.findall(r"max-age=(\d+)", policy)[0]) >= 180 * 24 * 3600
 
     def test_client_without_the_ca_fails_verification(self, cloud: Any) -> None:
-        """This shows that the tests' client really verifies the certificate."""
+        """A negative control: the client of the other tests does verify the certificate."""
         with pytest.raises(NotReachedError, match="CERTIFICATE_VERIFY_FAILED"):
             request("GET", cloud.web, 5, ca="/etc/ssl/certs/ca-certificates.crt")
 
@@ -284,10 +284,10 @@ class TestLeadersServices:
     """OneFlow and OneGate run on the leader."""
 
     @pytest.mark.parametrize("unit", LEADERS_OWN)
-    def test_service_runs_and_responds_only_on_the_leader(
+    def test_oneflow_and_onegate_run_and_respond_only_on_the_leader(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str, unit: str
     ) -> None:
-        """Two instances would act twice. The service listens on the address that the balancers use, not on all."""
+        """OneFlow and OneGate must each run once, and listen only on the address that the balancers use."""
         leading = leader(api.servers(list(endpoints.values()), session))
         where = {name: (endpoint == leading,) * 2 for name, endpoint in endpoints.items()}
         assert sum(runs for runs, _answers in where.values()) == 1

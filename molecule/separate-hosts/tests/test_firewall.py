@@ -82,7 +82,7 @@ def at(reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: i
         ("sunstones", 9869, {"balancers"}),
     ],
 )
-def test_port_admits_only_its_source_groups(
+def test_firewall_admits_only_a_ports_source_groups(
     reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: int, sources: set[str]
 ) -> None:
     """All other hosts are refused at once."""
@@ -93,7 +93,7 @@ def test_port_admits_only_its_source_groups(
         assert answer == wanted, f"{source} to {target}:{port}"
 
 
-def test_ssh_is_open_to_everybody(reached: Mapping[str, Mapping[Place, str]], lab: Lab) -> None:
+def test_firewall_admits_ssh_from_any_host(reached: Mapping[str, Mapping[Place, str]], lab: Lab) -> None:
     """The operator may connect from anywhere."""
     ways = [
         (source, answers[str(lab.host(name).address), 22])
@@ -118,7 +118,7 @@ def of_users(lab: Lab, name: str) -> set[Place]:
 def test_outside_host_reaches_only_the_public_ports(
     reached: Mapping[str, Mapping[Place, str]], lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """This covers every listening socket, whether it is in the port table or not."""
+    """Every listening socket is tested, whether it is in the port table or not."""
     open_to_all = {place for name in cloud_of(lab) for place in of_users(lab, name)}
     of_stranger = reached[stranger(lab)]
     wrong = {place: answer for place, answer in of_stranger.items() if (answer == "open") != (place in open_to_all)}
@@ -149,7 +149,7 @@ def test_every_group_reaches_the_ports_that_the_table_allows(
     assert ways >= 30
 
 
-def test_rules_survive_the_systems_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
+def test_firewall_rules_survive_restarts_of_the_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
     """nftables.service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
     cache = lab.of("caches")[-1]
     machine, place = machines[cache.name], (str(cache.address), 11211)

@@ -9,7 +9,7 @@ from lab.hosts.plan import Lab
 from tests.support.drift.play import run
 
 
-def test_report_without_front_ends_covers_only_the_checked_hosts(inventory: Path, lab: Lab) -> None:
+def test_health_report_with_a_limit_says_that_it_covers_only_some_hosts(inventory: Path, lab: Lab) -> None:
     asked = [host for host in lab.hosts if "balancers" in host.groups]
     done = run("playbooks/health.yml", inventory, "--limit", "balancers").must_succeed()
     assert f"covers only the {len(asked)} of " in " ".join(done.said)

@@ -82,7 +82,7 @@ def test_services_run_only_on_the_leader(
 
 
 @pytest.mark.parametrize("unit", [*UNITS, "opennebula-showback.service"])
-def test_manual_start_on_a_follower_has_no_effect(
+def test_leader_service_cannot_be_started_manually_on_a_follower(
     frontends: Mapping[str, Host], leading: Callable[[], str | None], unit: str
 ) -> None:
     """The command succeeds, but systemd reports that the unit's condition is not met."""
@@ -95,7 +95,7 @@ def test_manual_start_on_a_follower_has_no_effect(
 def test_restart_of_a_followers_oned_starts_no_leader_service(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """Oned's unit wants the hook manager and the timer, both at a restart and at boot."""
+    """oned's unit has Wants= for the hook manager and the showback timer, so systemd tries to start them."""
     name, follower = a_follower(frontends, leading)
     wants = frontends[follower].check_output("systemctl show --property Wants --value opennebula").split()
     assert {"opennebula-hem.service", "opennebula-showback.timer"} <= set(wants)
@@ -118,7 +118,7 @@ def test_leader_services_are_not_enabled_at_boot(frontends: Mapping[str, Host]) 
 def test_stopped_service_on_the_leader_is_restarted(
     frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """No event announces the stop, so the periodic run must notice it."""
+    """Stopping a unit triggers nothing, so the periodic run of leader_services must restart it."""
     name, _ = a_follower(frontends, leading)
     frontends[name].check_output("systemctl stop opennebula-hem opennebula-showback.timer")
     wanted = on(frontends, name)
@@ -130,7 +130,7 @@ def test_stopped_service_on_the_leader_is_restarted(
 def test_site_reports_a_crash_of_oneflow_with_its_journal(
     frontends: Mapping[str, Host], inventory: Path, where: Callable[[], Places], leading: Callable[[], str | None]
 ) -> None:
-    """The run restarts OneFlow because it corrects the listen address."""
+    """The test edits OneFlow's listen address, so that site.yml corrects it and restarts OneFlow."""
     name, _ = a_follower(frontends, leading)
     host = frontends[name]
     override_oneflow(host, "ExecStart=", "ExecStart=/usr/bin/python3 -m missing_library")

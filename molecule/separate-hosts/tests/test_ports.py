@@ -44,7 +44,7 @@ def test_every_listener_is_in_the_port_table(
 def test_every_port_in_the_table_has_a_listener(
     table: tuple[ports.Port, ...], lab: Lab, listeners: Mapping[str, set[Listener]], variables: Mapping[str, Any]
 ) -> None:
-    """Each row is open on at least one host: some services run on the leader only."""
+    """One listening host per port is enough, because some services run only on the leader."""
     rows: dict[tuple[str, str, int], bool] = {}
     for name, found in listeners.items():
         for claim in claimed(table, lab, name):

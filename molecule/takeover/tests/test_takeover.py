@@ -265,7 +265,7 @@ def test_check_mode_succeeds_and_changes_nothing(customized, machines, inventory
     assert not any(touched.values()), touched
 
 
-def test_no_write_is_lost(takeover: Takeover, figures: list[str]) -> None:
+def test_takeover_loses_no_write(takeover: Takeover, figures: list[str]) -> None:
     """Every write during the takeover is in all databases exactly once."""
     check(takeover.step, f"taken over in {takeover.ended - takeover.began:.0f} s", figures)
 
@@ -279,24 +279,24 @@ def test_vm_keeps_running_during_the_takeover(takeover: Takeover, guest_client: 
     assert len({answer.record.boot for answer in guest_client.answers}) == 1
 
 
-def test_opennebula_release_is_unchanged(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+def test_takeover_does_not_upgrade_opennebula(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
     """The inventory declares no release, and a later one is available."""
     assert packages(machines) == takeover.packages
 
 
 def test_user_settings_are_preserved(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """This covers the earlier release's variables, manual edits, and users' own files."""
+    """The settings are the earlier release's variables, manual edits, and users' own files."""
     assert takeover.lacked == set()
     assert lacking(machines["one1"]) == set()
 
 
 @pytest.mark.skipif(HYPERCONVERGED, reason="this cloud has its images in Ceph")
 def test_takeover_moves_no_image(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """Each image is on one front-end only, whichever leads now."""
+    """Without shared storage, each image file stays on the front-end that created it."""
     assert [content(machines[name], IMAGE.format(name)).strip() for name in NAMES] == list(NAMES)
 
 
-def test_vault_is_unchanged(takeover: Takeover, inventory: Path) -> None:
+def test_takeover_does_not_change_the_vault(takeover: Takeover, inventory: Path) -> None:
     """The current release needs no additional secrets."""
     assert (inventory / VAULT).read_bytes() == takeover.vault
 
@@ -345,7 +345,7 @@ class TestHyperconverged:
         assert {name for _, _, name in downtimes} == set(NAMES)
         assert all(first[1] < second[0] for first, second in pairwise(downtimes)), downtimes
 
-    def test_the_vm_has_the_same_qemu_process(self, before: Before, site: Site, guest: Guest) -> None:
+    def test_takeover_does_not_restart_the_vms_qemu_process(self, before: Before, site: Site, guest: Guest) -> None:
         assert qemu.running(site, guest) == before.process
 
     def test_ceph_keeps_its_identity_and_data(self, before: Before, site: Site, guest: Guest) -> None:
@@ -374,11 +374,15 @@ class TestHyperconverged:
         subjects = {mail.subject for mail in mailbox.since(began)}
         assert subjects >= {f"[OpenNebula] Test alert from {name}" for name in NAMES}
 
-    def test_the_earlier_backup_is_listed(self, takeover: Takeover, backup: Backup, site: Site, report) -> None:
+    def test_backup_made_by_the_earlier_release_is_listed(
+        self, takeover: Takeover, backup: Backup, site: Site, report
+    ) -> None:
         assert site.shell("one2", "nebula-backup list", 120) == backup.listing
         assert 0 < report["backups"]["saved"] < takeover.began
 
-    def test_the_earlier_backup_is_readable_after_a_new_one(self, backup: Backup, site: Site) -> None:
+    def test_backup_made_by_the_earlier_release_is_readable_after_a_new_backup(
+        self, backup: Backup, site: Site
+    ) -> None:
         assert set(backup.listing.splitlines()) < set(make_backup(site).splitlines())
         users = site.shell("one1", READ_BACKUP.format(backup.id), 300).split()
         assert {"earlier", "later"}.intersection(users) == {"earlier"}
@@ -390,7 +394,9 @@ class TestHyperconverged:
         assert ask(guest, "records").startswith(backup.records)
 
     @pytest.mark.usefixtures("real_opennebula")
-    def test_the_earlier_control_plane_is_restored(self, backup: Backup, site: Site, guest: Guest, inventory) -> None:
+    def test_earlier_control_plane_backup_is_restored(
+        self, backup: Backup, site: Site, guest: Guest, inventory
+    ) -> None:
         process = qemu.running(site, guest)
         restore(inventory, control_plane=True, backup=backup.id).must_succeed()
         site.whole()

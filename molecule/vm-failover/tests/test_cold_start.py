@@ -7,11 +7,11 @@ from lab.hosts.plan import SHARE
 from tests.support.guests import qemu, trial
 from tests.support.guests.scenario import IDLE, QUIET_S, responds, shut_down_inside
 
-# The storage has to start, and the nodes retry their mounts.
+# The time limit for the VMs' restart includes the storage's boot and the nodes' mount retries.
 STARTED_WITHIN_S = 240
 
 
-def test_running_vms_return_by_priority_and_stopped_vms_stay_off(site, figures):
+def test_cold_start_restarts_running_vms_by_priority_and_leaves_stopped_vms_off(site, figures):
     """The stopped VMs have the highest priority, so if they were wrongly started, they would start first."""
     ranked = [site.instantiate(f"rank-{rank}", f"{IDLE}NEBULA_HA_PRIORITY = {rank}", "node1") for rank in (0, 20, 10)]
     by_api = site.power_off(site.instantiate("by-api", f"{IDLE}NEBULA_HA_PRIORITY = 30", "node1"))

@@ -10,7 +10,7 @@ from tests.support.guests.scenario import IDLE, QUIET_S, RESTARTS, faults, shut_
 from tests.support.zone.api import wait_for
 
 DELAYS_S = (0, 10, 30, 60, 60, 60)
-# OpenNebula misses a domain after 30 s, but only after 210 s if the node's probes have to be restarted first.
+# OpenNebula detects a missing domain after 30 s, or after 210 s if the node's probes have to be restarted first.
 NOTICED_S = 240
 
 
@@ -27,14 +27,14 @@ def test_a_crashed_vm_is_restarted_on_its_node(site, fault, figures):
 
 
 @pytest.mark.soak
-def test_a_crash_loop_backs_off_then_moves_then_is_reported(site, play):
+def test_crash_looping_vm_is_restarted_with_backoff_then_relocated_then_reported(site, play):
     vm = site.instantiate("looping", IDLE, "node1")
     nodes = []
     for delay in DELAYS_S[: 2 * RESTARTS]:
         previous, killed = qemu.running(site, vm), time.monotonic()
         qemu.kill(site, vm)
         process = qemu.restarted(site, vm, killed, delay + 45)
-        # History times are whole seconds, and begin before the process does.
+        # Allow 5 s: the backoff counts from the VM's history record, which has whole seconds and predates the process.
         assert process.started - previous.started > delay - 5
         nodes.append(process.node)
     assert nodes == ["node1"] * RESTARTS + ["node2"] * RESTARTS
@@ -60,8 +60,8 @@ def test_vms_that_were_stopped_on_purpose_stay_off(site):
 
 
 @pytest.mark.soak
-def test_failed_restart_is_retried(site):
-    """OpenNebula records the failed resume under the VM's owner, not under the manager."""
+def test_failed_vm_restart_is_retried(site):
+    """OpenNebula records the failed resume under the VM's owner, not under the HA manager's user."""
     vm = site.instantiate("unreadable", IDLE, "node1")
     disk = f"/var/lib/one/datastores/0/{vm.number}/disk.0"
     site.shell("node1", f"mv {disk} {disk}.away")

@@ -39,7 +39,7 @@ def test_uefi_variables_and_tpm_state_survive_a_failover(site):
     assert not tpm_accepts(vm, READ_INDEX)
     assert tpm_accepts(vm, DEFINE_INDEX)
     assert client.ask(vm.address, "efivar?kept", REQUEST_S) == "kept"
-    # The agent copies the TPM's state within a second, and the client's steady phase is longer.
+    # Let the client run for a while, which gives the node agent the second it needs to copy the TPM's state.
     with client.Client(vm.address, trial.PATIENCE_S) as watcher:
         trial.served(watcher)
 

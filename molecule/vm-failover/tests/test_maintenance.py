@@ -27,7 +27,7 @@ def test_maintain_migrates_a_vm_live(site, play, figures):
 
 
 @pytest.mark.soak
-def test_vms_return_after_maintenance(site, play):
+def test_vms_migrate_back_to_their_node_after_maintenance(site, play):
     vm, other = site.start("returning", node="node1"), site.instantiate("staying", IDLE, "node2")
     seen = trial.watched(
         vm, lambda: play("maintain", "maintain_host=node1", "maintain_reboot=true", "maintain_return=true")
@@ -38,7 +38,7 @@ def test_vms_return_after_maintenance(site, play):
 
 
 @pytest.mark.soak
-def test_an_interrupted_update_is_finished(site, play):
+def test_interrupted_os_update_is_finished_by_the_next_run(site, play):
     """The run was killed after the last package: none is left to install, and the node is disabled."""
     update = ("maintain", "maintain_host=node1", "maintain_update=true")
     play(*update)
@@ -68,7 +68,7 @@ def test_paused_ha_neither_fences_nor_restarts_until_it_is_resumed(site, play):
 @real_only
 @pytest.mark.soak
 def test_snapshot_does_not_cancel_a_pending_vm_start(site):
-    """The snapshot overwrites the manager's poweroff in the history."""
+    """A disk snapshot overwrites the history record which shows that the HA manager powered the VM off."""
     vm, leader = site.start("waiting", node="node1"), site.leader().name
     began = time.monotonic()
     try:
@@ -81,7 +81,7 @@ def test_snapshot_does_not_cancel_a_pending_vm_start(site):
     assert qemu.restarted(site, vm, began, 60).node == "node1"
 
 
-def test_vms_return_after_a_graceful_shutdown_of_the_cloud(site, play):
+def test_running_vms_restart_after_a_graceful_shutdown_of_the_cloud(site, play):
     stopped = site.power_off(site.instantiate("stopped", IDLE, "node2"))
     vm = site.start("service", node="node1")
     began, hosts = time.monotonic(), (*site.lab.of("frontends"), *site.lab.of(NODE))

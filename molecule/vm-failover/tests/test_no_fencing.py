@@ -13,7 +13,7 @@ FAULT_S, OUTAGE_S = 40, 85
 ENABLE, OFFLINE = 0, 2
 LIBVIRT = "libvirtd.socket libvirtd-ro.socket libvirtd-admin.socket libvirtd.service"
 DROP = "table ip lab_fault { chain in { type filter hook input priority -10; icmp type echo-request drop; }; }"
-# The commands that inject a fault, confirm it at the end, and undo it.
+# For each fault, the commands that inject it, confirm that it is still active, and undo it.
 FAULTS = {
     "sshd": ("systemctl stop ssh", "! systemctl is-active ssh", "systemctl start ssh"),
     "libvirtd": (f"systemctl stop {LIBVIRT}", "! systemctl is-active libvirtd", f"systemctl start {LIBVIRT}"),
@@ -25,7 +25,7 @@ FAULTS = {
 @pytest.mark.parametrize(
     "fault", [pytest.param(fault, marks=() if fault == "pings" else pytest.mark.soak) for fault in FAULTS]
 )
-def test_a_node_whose_vms_run_is_not_fenced(site, fault):
+def test_partly_unresponsive_node_is_not_fenced_while_its_vms_run(site, fault):
     vm = site.instantiate("undisturbed", IDLE, "node1")
     before = qemu.running(site, vm)
     inject, confirm, undo = FAULTS[fault]
@@ -56,7 +56,7 @@ def test_storage_outage_on_all_nodes_fences_none(site):
     assert [qemu.running(site, vm) for vm in vms] == before
 
 
-def test_two_unresponsive_nodes_are_only_reported(site):
+def test_two_unresponsive_nodes_are_reported_but_not_fenced(site):
     """Simulates a switch failure."""
     nodes = site.lab.of(NODE)
 

@@ -12,7 +12,7 @@ from tests.support.zone.api import wait_for
 
 @pytest.mark.parametrize("fault", faults([*trial.FAULTS, *trial.PARTIAL], once=trial.PARTIAL))
 def test_vm_survives_its_nodes_failure(site, fault, figures):
-    """A VM that opts out stays off. It would survive a dead root disk, and so prevent the fencing."""
+    """A VM without failover stays off. For the disk fault it is stopped first: a running VM would prevent fencing."""
     left = site.instantiate("left", f'{IDLE}NEBULA_HA_FAILOVER = "NO"', "node1")
     if fault == "disk":
         site.power_off(left)

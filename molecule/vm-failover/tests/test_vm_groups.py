@@ -24,7 +24,7 @@ def longest_pause(address, during):
 
 @pytest.mark.soak
 def test_anti_affine_vms_share_the_surviving_node_and_are_separated_again(site, play, figures, tmp_path):
-    """The balancer is not timed while health runs, which starves the emulated guests."""
+    """Outages are not measured while health.yml runs, because it starves the emulated guests of CPU time."""
     first, second = site.start("web-1", MEMBER, "node1"), site.start("web-2", MEMBER, "node2")
 
     def fail_over():

@@ -87,13 +87,13 @@ def zone(bare: Members, by_hand_took: float) -> Members:
 
 
 def test_new_zone_starts_its_servers_in_parallel(first_start: float, by_hand_took: float, figures: list[str]) -> None:
-    """The manual procedure adds the servers one by one."""
+    """The baseline is the manual procedure, which adds the servers one by one."""
     figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {by_hand_took:.1f} s")
     assert first_start < 2 * by_hand_took
 
 
 def test_existing_zone_is_refused_without_one_adopt(zone: Members) -> None:
-    """Preflight's message names the variable."""
+    """Preflight's message tells the operator to set one_adopt."""
     refused = zone.play("preflight", THREE, one_adopt=False)
     assert refused.returncode != 0
     assert "set one_adopt: true to adopt the existing zone" in " ".join(refused.failures)
@@ -117,13 +117,13 @@ def test_a_second_run_after_the_adoption_changes_nothing(zone: Members, adopted:
 
 @pytest.fixture(scope="module")
 def foreign(zone: Members, adopted: Step) -> Frontend:
-    """A joining host that has been a separate cloud."""
+    """A joining host that ran its own solo oned, and has data of its own."""
     frontend = zone.frontends["fe5"]
     by_hand.make_alone(frontend, by_hand.secrets(zone.inventory), ALONE)
     return frontend
 
 
-def test_database_with_its_own_rows_is_not_replaced(zone: Members, foreign: Frontend) -> None:
+def test_joining_hosts_database_is_not_replaced_if_it_has_its_own_data(zone: Members, foreign: Frontend) -> None:
     """The error lists the rows and names the override, and the zone is unchanged."""
     refused = zone.play("site", FIVE)
     said = " ".join(refused.failures)
@@ -142,7 +142,7 @@ def grown(zone: Members, foreign: Frontend) -> Step:
     )
 
 
-def test_two_more_servers_join(grown: Step, figures: list[str]) -> None:
+def test_zone_grows_from_three_to_five_servers_under_writes(grown: Step, figures: list[str]) -> None:
     """The servers join one by one, while clients write."""
     check(grown, "3 to 5", figures)
 
@@ -289,7 +289,7 @@ def test_a_second_run_after_the_repair_changes_nothing(repaired: Repair) -> None
     assert not any(repaired.again.changed.values()), repaired.again.changes
 
 
-def test_solo_writes_of_a_follower_are_replaced_only_on_request(zone: Members, grown: Step) -> None:
+def test_database_written_in_solo_mode_is_replaced_only_on_request(zone: Members, grown: Step) -> None:
     """The replaced database is kept as a dump."""
     frontend = zone.follower(FIVE)
     name = f"{ALONE}-by-{frontend.name}"
@@ -327,7 +327,7 @@ def shrunk(zone: Members, grown: Step) -> Left:
     return Left(names, rest, step)
 
 
-def test_two_servers_are_removed(shrunk: Left, figures: list[str]) -> None:
+def test_zone_shrinks_from_five_to_three_servers_under_writes(shrunk: Left, figures: list[str]) -> None:
     """The leader is removed last, so that there is only one election."""
     check(shrunk.step, "5 to 3", figures)
 

@@ -10,7 +10,7 @@ lab_disks: 2
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
 one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
-# The tests query each oned from this machine.
+# The tests query each oned from the lab server.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
 # The tests declare a network and an image that the lab can serve.
@@ -21,16 +21,16 @@ one_templates: {}
 kvm_node_qemu_conf:
   cgroup_controllers: '[ "cpu" ]'
   security_driver: '"none"'
-# The hosts share the lab machine's disk, which may be fuller than Ceph likes.
+# The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 
-# The tests run the backup server on this machine, and start the backups themselves. The test double has no backup jobs.
+# The tests run the backup server on the lab server, and start the backups themselves. The test double has no backup jobs.
 one_backup_repository: "sftp://backup@{{ lab_subnet | ansible.utils.nthhost(1) }}:2222//srv/backups"
 lab_source_file: /var/lib/nebula-lab/{{ lab_name }}/source
 one_backup_schedule: "{{ (lookup('ansible.builtin.pipe', 'date -u +%-H -r ' ~ lab_source_file) | int + 12) % 24 }}:00"
 one_backup_vms: "{{ (lookup('ansible.builtin.file', lab_source_file) | from_json).kind != 'standin' }}"
 
-# The tests run the mail server on this machine.
+# The tests run the mail server on the lab server.
 one_alert_email: ops@lab.invalid
 one_smtp_server: "{{ lab_subnet | ansible.utils.nthhost(1) }}:2525"
 one_smtp_user: cloud@lab.invalid

@@ -10,7 +10,7 @@ balancer_timeout_s: 600
 database_max_connections: 190
 frontend_monitoring_interval_s: 60
 memcached_memory_mb: 96
-# The earlier release did not name guacd, which FireEdge only recommends. Its users had to add it.
+# The earlier release did not install guacd, which FireEdge only recommends, so its users had to add the package.
 fireedge_packages: [opennebula-fireedge, opennebula, opennebula-guacd]
 
 # The tests run the backup server and the mail server on the lab server.

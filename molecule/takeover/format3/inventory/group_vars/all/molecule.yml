@@ -14,7 +14,7 @@ one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 kvm_node_qemu_conf:
   cgroup_controllers: '[ "cpu" ]'
   security_driver: '"none"'
-# The hosts share the lab server's disk, which may be fuller than Ceph likes.
+# The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 
 # The tests start the backups, so the first scheduled one is twelve hours away. The test double has no backup jobs.
