@@ -122,7 +122,7 @@ def told(records: Iterable[Mapping[str, Any]]) -> Iterator[str]:
                 str(sum(one["collided"] for one in trials)),
                 str(sum(one["skipped"] for one in trials)),
                 f"{sum(one['missing'] for one in trials)} of {sum(one['acknowledged'] for one in trials)}",
-                *lost(trials),
+                *format_failed_writes(trials),
             ]
         )
     yield from aligned(rows)
@@ -135,7 +135,7 @@ def aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
         yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
 
 
-def lost(trials: Iterable[Mapping[str, Any]]) -> Iterator[str]:
+def format_failed_writes(trials: Iterable[Mapping[str, Any]]) -> Iterator[str]:
     """Yield the cells for the failed writes of the short-timeout and the long-timeout client."""
     found = list(trials)
     for client in ("impatient", "patient"):
@@ -148,24 +148,32 @@ def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool,
     if anew:
         lines.unlink(missing_ok=True)
     steps = [sys.executable, "tools/test.py", STEPS[name]]
-    held = subprocess.run(steps, cwd=ROOT, env={**os.environ, **more}, check=False).returncode == 0
+    passed = subprocess.run(steps, cwd=ROOT, env={**os.environ, **more}, check=False).returncode == 0
     if not lines.exists():
         sys.exit(f"No trial was recorded: see tests/output/{STEPS[name]}.log.")
-    return held, [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
+    return passed, [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
 
 
 def planned() -> bool:
     """Measure planned restarts as seen by a short-timeout and a long-timeout client."""
-    held, records = trials("planned", {"PLANNED_TRIALS": os.environ.get("PLANNED_TRIALS", "10")})
+    passed, records = trials("planned", {"PLANNED_TRIALS": os.environ.get("PLANNED_TRIALS", "10")})
     changes: dict[str, list[Mapping[str, Any]]] = {}
     for record in records:
         changes.setdefault(record["change"], []).append(record)
     rows = [["CHANGE", "TRIALS", "LONGEST PAUSE S", "FAILED", "FAILED, LONG TIMEOUT", "WRITES"]]
     for change, found in changes.items():
         writes = sum(one["acknowledged"] for one in found)
-        rows.append([change, str(len(found)), spread([one["pause"] for one in found]), *lost(found), str(writes)])
+        rows.append(
+            [
+                change,
+                str(len(found)),
+                spread([one["pause"] for one in found]),
+                *format_failed_writes(found),
+                str(writes),
+            ]
+        )
     print("\nPlanned restarts: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
-    return held
+    return passed
 
 
 def guests(scenario: str) -> bool:
@@ -173,7 +181,7 @@ def guests(scenario: str) -> bool:
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
     only = {"PYTEST_ADDOPTS": "-k 'survives_its_node or crashed_vm_is_restarted'"} if scenario == "guests" else {}
-    held, records = trials(scenario, {"GUESTS_TRIALS": wanted, **only}, anew=False)
+    passed, records = trials(scenario, {"GUESTS_TRIALS": wanted, **only}, anew=False)
     rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "VM RESPONDS AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]
@@ -181,9 +189,9 @@ def guests(scenario: str) -> bool:
         times = (spread([record[key] for record in found]) for key in ("qemu_seconds", "seconds"))
         rows.append([fault, str(len(found)), *times, *counts])
     print("\nThe VM or its node fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
-    if held:
+    if passed:
         (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
-    return held
+    return passed
 
 
 def hyperconverged() -> bool:
@@ -217,10 +225,10 @@ def scale() -> int:
 def drill() -> bool:
     """Measure repeated leader faults. Return whether all limits were met."""
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
-    held, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200"})
+    passed, records = trials("drill", {"DRILL_PROFILES": profiles, "COLUMNS": "200"})
     (OUTPUT / "bench-drill.json").write_text(json.dumps(records, indent=2) + "\n", encoding="utf-8")
     print("\nThe leader fails: min/median/max\n" + "\n".join(told(records)), flush=True)
-    return held
+    return passed
 
 
 def everything(rounds: int) -> None:

@@ -22,7 +22,7 @@ from tests.support.zone import api
 
 WEB, NODE = "web1", "node3"
 # Additional inventory files, each of which adds one host.
-WEB_LINE, NODE_LINE = (
+WEB_INVENTORY, NODE_INVENTORY = (
     f"--inventory={ROOT / 'molecule' / 'add-remove-hosts' / name}" for name in ("web.yml", "node.yml")
 )
 DRAINED = "fe3"
@@ -55,15 +55,15 @@ class Step:
     nodes: Mapping[str, str]
 
 
-def under_load(cloud: Any, per_second: int, play: Any, look: Any) -> Step:
+def under_load(cloud: Any, per_second: int, play: Any, read_nodes: Any) -> Step:
     """Run a playbook while clients send requests, and keep sending for a while afterwards."""
-    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, per_second) as asking:
+    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, per_second) as traffic:
         time.sleep(1)
         done = play().must_succeed()
         after = time.time()
-        enough = api.wait_for(lambda: [one for one in asking.asked if one.sent > after], lambda new: len(new) > 60, 30)
+        enough = api.wait_for(lambda: [one for one in traffic.asked if one.sent > after], lambda new: len(new) > 60, 30)
         assert len(enough) > 60
-    return Step(done, asking, asking.served(after), look())
+    return Step(done, traffic, traffic.served(after), read_nodes())
 
 
 @pytest.fixture(scope="module")
@@ -78,7 +78,7 @@ def added(before: Mapping[str, str], cloud: Any, inventory: Path, endpoints: Map
     return under_load(
         cloud,
         10,
-        lambda: run("playbooks/site.yml", inventory, WEB_LINE, NODE_LINE),
+        lambda: run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY),
         lambda: nodes(endpoints, session),
     )
 
@@ -104,7 +104,7 @@ def test_adding_hosts_restarts_no_service(
 
 @pytest.mark.soak
 def test_second_run_with_the_added_hosts_changes_nothing(added: Step, inventory: Path) -> None:
-    again = run("playbooks/site.yml", inventory, WEB_LINE, NODE_LINE).must_succeed()
+    again = run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
@@ -121,10 +121,10 @@ def drained(
 
     def state(wanted: str) -> None:
         variables = f'{{"balancer_drain_host": "{DRAINED}", "balancer_drain_state": "{wanted}"}}'
-        run(str(play), inventory, WEB_LINE, NODE_LINE, "--extra-vars", variables).must_succeed()
+        run(str(play), inventory, WEB_INVENTORY, NODE_INVENTORY, "--extra-vars", variables).must_succeed()
 
     host = lab.host(DRAINED)
-    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 50) as asking:
+    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 50) as traffic:
         time.sleep(1)
         state("drain")
         quiet = time.time()
@@ -136,17 +136,17 @@ def drained(
     state("ready")
     with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 20) as afterwards:
         api.wait_for(afterwards.served, lambda served: DRAINED in served, 60)
-    return asking, quiet, off, afterwards
+    return traffic, quiet, off, afterwards
 
 
 def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, figures: list[str]) -> None:
     """Clients send 50 requests per second, from before the drain until after the host is off."""
-    asking, quiet, off, _ = drained
-    figures.append(f"{DRAINED} drained and stopped: {len(asking.asked)} requests, {len(asking.wrong)} failed")
-    assert DRAINED in asking.served(), "the front-end served no request before the drain"
-    assert DRAINED not in asking.served(quiet)
-    assert len([one for one in asking.asked if one.sent > off]) > 100
-    assert asking.wrong == []
+    traffic, quiet, off, _ = drained
+    figures.append(f"{DRAINED} drained and stopped: {len(traffic.asked)} requests, {len(traffic.wrong)} failed")
+    assert DRAINED in traffic.served(), "the front-end served no request before the drain"
+    assert DRAINED not in traffic.served(quiet)
+    assert len([one for one in traffic.asked if one.sent > off]) > 100
+    assert traffic.wrong == []
 
 
 def test_drained_front_end_serves_requests_again_after_its_reboot(
@@ -170,7 +170,7 @@ def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, s
             lambda: nodes(endpoints, session),
         )
 
-    return [remove(WEB, WEB_LINE, NODE_LINE), remove(NODE, NODE_LINE)]
+    return [remove(WEB, WEB_INVENTORY, NODE_INVENTORY), remove(NODE, NODE_INVENTORY)]
 
 
 def test_removed_web_host_stops_serving_and_removed_node_is_deleted(removed: list[Step], figures: list[str]) -> None:

@@ -39,7 +39,7 @@ echo 'deb [trusted=yes] file:/var/tmp/lab-update ./' >/etc/apt/sources.list.d/la
 """
 
 
-def name_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
+def run_with_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
     """Run the Ceph part of site.yml with other disks for one2."""
     named = f"{{{{ {on_one2} if inventory_hostname == 'one2' else ['{FIRST}'] }}}}"
     return run(CEPH, inventory, "-e", f'{{"one_ceph_disks": "{named}"}}', *options, seconds=900)
@@ -125,15 +125,15 @@ def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
 def test_disk_with_data_becomes_an_osd_only_if_a_wipe_is_requested(site: Site, inventory: Path) -> None:
     site.shell("one2", f"mkfs.ext4 -q -L photos {SECOND}")
     wipe = f"one_ceph_wipe=one2:{SECOND}"
-    refusal = " ".join(name_disks(inventory, [FIRST, SECOND]).failures)
+    refusal = " ".join(run_with_disks(inventory, [FIRST, SECOND]).failures)
     assert f"it holds ext4 data labelled photos; to erase it, run once with -e {wipe}" in refusal
-    plan = name_disks(inventory, [FIRST, SECOND], "-e", wipe, "--check", "--diff").must_succeed()
+    plan = run_with_disks(inventory, [FIRST, SECOND], "-e", wipe, "--check", "--diff").must_succeed()
     assert f"one2: Create an OSD on {SECOND} (12 GiB), erasing ext4 data labelled photos" in plan.said
     assert "photos" in site.shell("one2", f"blkid --probe {SECOND}")
-    name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
+    run_with_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
     assert len(osds_by_host(site)["one2"]) == 2
     # one_ceph_wipe may stay set, because it never erases an OSD.
-    assert name_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed().changes == ()
+    assert run_with_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed().changes == ()
 
 
 def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inventory: Path) -> None:

@@ -48,7 +48,7 @@ SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold
 
 
 @dataclasses.dataclass
-class Struck(Site):
+class FaultSite(Site):
     """The cloud, with methods that select the host for each fault."""
 
     def cache_in_use(self) -> str:
@@ -68,8 +68,8 @@ class Struck(Site):
     def _count(self, address: str, counter: str) -> int:
         script = "import socket, sys; s = socket.create_connection((sys.argv[1], 11211), 2)\n"
         script += "s.sendall(b'stats\\r\\nquit\\r\\n'); print(s.makefile().read())"
-        told = self.machines[next(iter(self.endpoints))].check_output("python3 -c %s %s", script, address)
-        return int(next(line.split()[2] for line in told.splitlines() if line.startswith(f"STAT {counter} ")))
+        stats = self.machines[next(iter(self.endpoints))].check_output("python3 -c %s %s", script, address)
+        return int(next(line.split()[2] for line in stats.splitlines() if line.startswith(f"STAT {counter} ")))
 
     def strike(self, name: str, leading: str) -> tuple[str, Strike]:
         """Prepare the fault. Return the name of its target, and the fault."""
@@ -106,9 +106,11 @@ class Trial:
 
 
 @pytest.fixture(scope="module")
-def site(lab: Lab, cloud: Any, machines: Mapping[str, Machine], endpoints: Mapping[str, str], session: str) -> Struck:
+def site(
+    lab: Lab, cloud: Any, machines: Mapping[str, Machine], endpoints: Mapping[str, str], session: str
+) -> FaultSite:
     """The cloud of this scenario."""
-    return Struck(lab, cloud, machines, endpoints, session)
+    return FaultSite(lab, cloud, machines, endpoints, session)
 
 
 @pytest.fixture(
@@ -116,9 +118,9 @@ def site(lab: Lab, cloud: Any, machines: Mapping[str, Machine], endpoints: Mappi
     params=[pytest.param(fault, marks=() if fault in ONCE else pytest.mark.soak) for fault in FAULTS],
     ids=lambda text: text.replace(" ", "-").replace("'", ""),
 )
-def trial_of(
+def result(
     request: pytest.FixtureRequest,
-    site: Struck,
+    site: FaultSite,
     frontends: Mapping[str, Machine],
     auth_file: Path,
     write: Callable[[str, str], str],
@@ -175,43 +177,43 @@ def watched(name: str) -> float:
     return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
 
 
-def test_non_leader_fault_takes_effect_but_causes_no_election(trial_of: Trial) -> None:
-    assert trial_of.proof
-    new = leader(trial_of.during)
+def test_non_leader_fault_takes_effect_but_causes_no_election(result: Trial) -> None:
+    assert result.proof
+    new = leader(result.during)
     assert new
-    assert new == leader(trial_of.before)
-    assert term(trial_of.during) == term(trial_of.before)
+    assert new == leader(result.before)
+    assert term(result.during) == term(result.before)
 
 
 @pytest.mark.parametrize("kind", ["write", "read", "page"])
 def test_writes_reads_and_pages_resume_within_the_time_limit(
-    trial_of: Trial, kind: Any, series: Any, figures: list[str]
+    result: Trial, kind: Any, series: Any, figures: list[str]
 ) -> None:
     """The time limit applies to the outage after the fault, and to any later gap."""
-    bar = BALANCER_LIMIT if trial_of.name in AT_BALANCER else BEHIND_LIMIT
-    if (trial_of.name, kind, series.web) == (FROZEN, "page", "fireedge"):
-        bar = FROZEN_FIREEDGE_LIMIT
-    service = judge_service(trial_of.calls, kind, trial_of.fault)
+    limit = BALANCER_LIMIT if result.name in AT_BALANCER else BEHIND_LIMIT
+    if (result.name, kind, series.web) == (FROZEN, "page", "fireedge"):
+        limit = FROZEN_FIREEDGE_LIMIT
+    service = judge_service(result.calls, kind, result.fault)
     figures.append(
-        f"{trial_of.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {bar:g} s), "
+        f"{result.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {limit:g} s), "
         f"longest gap {service.longest_gap:.2f} s, {dict(service.counts)}"
     )
     assert service.before >= trial.WARM
-    assert service.watched >= watched(trial_of.name) - 2
+    assert service.watched >= watched(result.name) - 2
     assert service.outage is not None
-    assert service.outage <= bar
-    assert service.longest_gap <= bar
+    assert service.outage <= limit
+    assert service.longest_gap <= limit
 
 
-def test_sessions_survive_unless_sunstone_loses_its_cache(trial_of: Trial, series: Any, figures: list[str]) -> None:
+def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series: Any, figures: list[str]) -> None:
     """The Ruby Sunstone loses a session with its cache, and a new login then works within seconds.
 
     One login is enough, unless another web host serves a page before it has marked the cache as down too.
     """
-    sessions = judge_sessions(trial_of.calls, trial_of.fault)
-    if trial_of.name == CACHE and series.web == "sunstone":
+    sessions = judge_sessions(result.calls, result.fault)
+    if result.name == CACHE and series.web == "sunstone":
         figures.append(
-            f"{trial_of.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
+            f"{result.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
             f"(limit {BEHIND_LIMIT:g} s)"
         )
         assert sessions.lost > 0, "no session was lost, so the failed cache did not hold the session"
@@ -221,30 +223,30 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(trial_of: Trial, serie
         assert sessions.lost == 0
 
 
-def test_vip_moves_at_most_once(trial_of: Trial) -> None:
+def test_vip_moves_at_most_once(result: Trial) -> None:
     """The two balancers never alternate, and after recovery exactly one holds the VIP."""
-    balancers = [turn.balancer for turn in turns(trial_of.calls)]
-    assert len(balancers) == len(set(balancers)) <= (2 if trial_of.name in AT_BALANCER else 1)
-    if trial_of.name in (BALANCER, BALANCER_FROZEN):
-        assert balancers == [trial_of.victim, *(set(balancers) - {trial_of.victim})]
+    balancers = [turn.balancer for turn in turns(result.calls)]
+    assert len(balancers) == len(set(balancers)) <= (2 if result.name in AT_BALANCER else 1)
+    if result.name in (BALANCER, BALANCER_FROZEN):
+        assert balancers == [result.victim, *(set(balancers) - {result.victim})]
         assert len(balancers) == 2
-    assert len(trial_of.holders) == 1, trial_of.holders
+    assert len(result.holders) == 1, result.holders
 
 
-def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial, figures: list[str]) -> None:
+def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial, figures: list[str]) -> None:
     """Each write is in all three databases exactly once."""
-    ledger = judge_ledger(trial_of.calls, trial_of.held, trial_of.prefix)
+    ledger = judge_ledger(result.calls, result.held, result.prefix)
     figures.append(
-        f"{trial_of.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
+        f"{result.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
         f"{len(ledger.applied_unacknowledged)} applied without a response"
     )
-    assert len(ledger.acknowledged) > 3 * watched(trial_of.name)
-    assert len(trial_of.held) == 3
+    assert len(ledger.acknowledged) > 3 * watched(result.name)
+    assert len(result.held) == 3
     assert ledger.sound, ledger
 
 
-def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
+def test_zone_is_healthy_after_the_fault(result: Trial) -> None:
     """All three servers report the same state, and their databases have equal contents."""
-    assert trial_of.wrong_after == []
-    assert database.differing(trial_of.contents) == []
-    assert not any(trial_of.unapplied.values()), trial_of.unapplied
+    assert result.wrong_after == []
+    assert database.differing(result.contents) == []
+    assert not any(result.unapplied.values()), result.unapplied

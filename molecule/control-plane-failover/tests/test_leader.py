@@ -36,31 +36,31 @@ RECORDS = ROOT / "tests" / "output" / "drill.jsonl"
 # The longest allowed write outage in seconds with the timing profile `fast`, by fault.
 FAST = {KILLED: 3.5, STOPPED: 3.5, CUT: 5.0, FROZEN: 5.0, HUNG: 5.0, ABORTS: 5.0}
 # Extra seconds allowed with few trials: the lab server may be busy, or the first candidate may lack the last record.
-SPARE, READ_SPARE = 10.0, 4.0
+TOLERANCE_S, READ_TOLERANCE_S = 10.0, 4.0
 # The allowed median time without a successful write in make bench, in election timeouts.
 DEFAULT = {KILLED: 1.2, STOPPED: 1.2, CUT: 1.5, FROZEN: 1.5}
-OTHERWISE = 30.0
+OTHER_PROFILE_LIMIT = 30.0
 # Seconds by which the election timeout of the default profile exceeds that of `fast`.
 SLOWER = 2.0
 COLLIDES = "upstream"  # this profile's election timeouts are equal
-ENOUGH = 10  # trials needed for a worst case and a median
+MIN_TRIALS = 10  # trials needed for a worst case and a median
 TRIALS = Counter((case.profile, case.fault) for case in CASES)
 READ_GAP = 1.5
-STOPS_ITS_OWN = 10.0 + 3.0  # includes the time that the services need to stop
+SELF_STOP_LIMIT = 10.0 + 3.0  # includes the time that the services need to stop
 
 
-def many(case: drill.Case) -> bool:
+def has_enough_trials(case: drill.Case) -> bool:
     """Return whether a case has enough trials for the strict limits."""
-    return TRIALS[case.profile, case.fault] >= ENOUGH
+    return TRIALS[case.profile, case.fault] >= MIN_TRIALS
 
 
-def spare(case: drill.Case, seconds: float = SPARE) -> float:
+def tolerance(case: drill.Case, seconds: float = TOLERANCE_S) -> float:
     """Return the seconds to add to an outage limit if the case has too few trials for the strict one."""
-    return 0.0 if many(case) else seconds
+    return 0.0 if has_enough_trials(case) else seconds
 
 
 @pytest.fixture(scope="module")
-def the_drill(
+def leader_drill(
     lab: Lab,
     cloud: Any,
     machines: Mapping[str, Machine],
@@ -88,16 +88,16 @@ def records() -> list[evaluation.Record]:
     params=[pytest.param(case, marks=pytest.mark.soak if case.fault == ABORTS else ()) for case in CASES],
     ids=str,
 )
-def trial_of(
+def result(
     request: pytest.FixtureRequest,
-    the_drill: Drill,
+    leader_drill: Drill,
     records: list[evaluation.Record],
     figures: list[str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
     """Run one trial with its profile, and record its measurements even if assertions fail later."""
-    the_drill.switch(request.param.profile)
-    found = the_drill.trial(request.param, tmp_path_factory.mktemp("trial"))
+    leader_drill.switch(request.param.profile)
+    found = leader_drill.trial(request.param, tmp_path_factory.mktemp("trial"))
     record = recorded(found)
     records.append(record)
     with RECORDS.open("a") as lines:
@@ -164,168 +164,173 @@ def missing(found: Trial) -> set[str]:
     return {name for name, servers in lacking.items() if new in servers or 2 * len(servers) >= len(found.held)}
 
 
-def test_fault_causes_a_leader_change(trial_of: Trial) -> None:
+def test_fault_causes_a_leader_change(result: Trial) -> None:
     """The fault took effect, writes failed, and another server leads."""
-    assert trial_of.proof
-    assert judge_pause(trial_of.calls, "write", trial_of.fault).failed
-    new = leader({**trial_of.during, trial_of.struck: None})
+    assert result.proof
+    assert judge_pause(result.calls, "write", result.fault).failed
+    new = leader({**result.during, result.struck: None})
     assert new
-    assert new != trial_of.struck
-    if trial_of.case.fault == ABORTS:
-        assert trial_of.aborted.total() - trial_of.aborted["refused"] > 200, trial_of.aborted
+    assert new != result.struck
+    if result.case.fault == ABORTS:
+        assert result.aborted.total() - result.aborted["refused"] > 200, result.aborted
 
 
-def test_writes_resume_within_the_time_limit_after_a_leader_failure(trial_of: Trial) -> None:
+def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Trial) -> None:
     """There is only one outage: no second one when the failed server returns."""
-    case = trial_of.case
-    bars = {"fast": FAST[case.fault] + spare(case), "default": FAST[case.fault] + SLOWER + SPARE}
-    bar = bars.get(case.profile, OTHERWISE)
-    service = judge_service(trial_of.calls, "write", trial_of.fault)
-    found = pause(trial_of)
+    case = result.case
+    limits = {"fast": FAST[case.fault] + tolerance(case), "default": FAST[case.fault] + SLOWER + TOLERANCE_S}
+    limit = limits.get(case.profile, OTHER_PROFILE_LIMIT)
+    service = judge_service(result.calls, "write", result.fault)
+    found = pause(result)
     assert service.before >= trial.WARM
-    assert service.watched >= trial_of.healed - trial_of.fault.hit
+    assert service.watched >= result.healed - result.fault.hit
     assert found.failing is not None, "writes did not resume"
-    assert found.gap <= bar, found
+    assert found.gap <= limit, found
 
 
-def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(trial_of: Trial) -> None:
+def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(result: Trial) -> None:
     """All other calls wait for the next leader. A graceful stop loses no call."""
-    planned = trial_of.case.fault == STOPPED
-    assert judge_patience(trial_of.patient, None if planned else trial_of.fault) == []
+    planned = result.case.fault == STOPPED
+    assert judge_patience(result.patient, None if planned else result.fault) == []
 
 
-def test_reads_continue_during_the_election(trial_of: Trial) -> None:
+def test_reads_continue_during_the_election(result: Trial) -> None:
     """Reads use the read port, and also continue after the election."""
-    service = judge_service(trial_of.calls, "read", trial_of.fault)
+    service = judge_service(result.calls, "read", result.fault)
     assert service.before >= trial.WARM
-    assert service.longest_gap <= READ_GAP + spare(trial_of.case, READ_SPARE), service
+    assert service.longest_gap <= READ_GAP + tolerance(result.case, READ_TOLERANCE_S), service
 
 
-def test_leader_failure_causes_no_split_vote_or_second_election(trial_of: Trial) -> None:
+def test_leader_failure_causes_no_split_vote_or_second_election(result: Trial) -> None:
     """The failed server's return must not cause another election."""
-    assert term(trial_of.after) == term(trial_of.during)
-    if trial_of.case.profile != COLLIDES:
-        assert not evaluation.collided(trial_of.logs), trial_of.logs
-        assert trial_of.elected
-        assert leader(trial_of.after) == trial_of.elected[0]
+    assert term(result.after) == term(result.during)
+    if result.case.profile != COLLIDES:
+        assert not evaluation.collided(result.logs), result.logs
+        assert result.elected
+        assert leader(result.after) == result.elected[0]
 
 
-def test_vip_does_not_move_when_the_leader_fails(trial_of: Trial) -> None:
-    meanwhile, afterwards = trial_of.holders
-    answered = [turn.balancer for turn in turns(trial_of.calls)]
+def test_vip_does_not_move_when_the_leader_fails(result: Trial) -> None:
+    meanwhile, afterwards = result.holders
+    answered = [turn.balancer for turn in turns(result.calls)]
     assert meanwhile == afterwards == answered, (meanwhile, afterwards, answered)
     assert len(answered) == 1
 
 
-def test_no_acknowledged_write_is_lost_or_duplicated(trial_of: Trial) -> None:
+def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial) -> None:
     """Each write is in the databases of the leader and of a quorum, and in none twice."""
-    ledger = judge_ledger([*trial_of.calls, *trial_of.patient], trial_of.held, trial_of.prefix)
+    ledger = judge_ledger([*result.calls, *result.patient], result.held, result.prefix)
     assert len(ledger.acknowledged) > 60
-    assert len(trial_of.held) == 3
+    assert len(result.held) == 3
     assert not any(ledger.repeated.values()), ledger.repeated
     assert not any(ledger.foreign.values()), ledger.foreign
-    assert missing(trial_of) == set()
+    assert missing(result) == set()
 
 
-def test_health_agents_report_every_raft_record_that_a_server_skipped(trial_of: Trial) -> None:
+def test_health_agents_report_every_raft_record_that_a_server_skipped(result: Trial) -> None:
     """Every agent names the affected server, and that server's agent counts the records as its database does."""
-    skipping = {name for name, records in trial_of.unapplied.items() if records}
-    assert skipping <= {trial_of.struck}
-    assert trial_of.named == dict.fromkeys(trial_of.named, skipping)
-    assert len(trial_of.named) == 3
-    for name, records in trial_of.unapplied.items():
-        said = trial_of.said[name]
-        assert (said["skipped"], said["skipped_count"]) == ([int(index) for index in records[:20]], len(records)), name
+    skipping = {name for name, records in result.unapplied.items() if records}
+    assert skipping <= {result.struck}
+    assert result.named == dict.fromkeys(result.named, skipping)
+    assert len(result.named) == 3
+    for name, records in result.unapplied.items():
+        reported = result.said[name]
+        assert (reported["skipped"], reported["skipped_count"]) == (
+            [int(index) for index in records[:20]],
+            len(records),
+        ), name
 
 
-def test_frozen_leader_skips_no_raft_record_when_it_rejoins(trial_of: Trial) -> None:
+def test_frozen_leader_skips_no_raft_record_when_it_rejoins(result: Trial) -> None:
     """The frozen leader receives the new records after its oned has restarted, and so has the same data."""
-    if trial_of.case.fault != FROZEN:
+    if result.case.fault != FROZEN:
         pytest.skip("only for a frozen leader")
-    assert not any(trial_of.unapplied.values()), trial_of.unapplied
+    assert not any(result.unapplied.values()), result.unapplied
 
 
-def test_failed_leader_gets_no_traffic(trial_of: Trial) -> None:
+def test_failed_leader_gets_no_traffic(result: Trial) -> None:
     """After 2 s the failed leader's agent denies leadership, HAProxy marks it down, and it serves no write."""
-    since = trial_of.fault.hit + NO_TRAFFIC_AFTER
-    looks = [look for look in trial_of.balanced if look.at >= since]
-    assert len(looks) > 50
+    since = result.fault.hit + NO_TRAFFIC_AFTER
+    samples = [sample for sample in result.balanced if sample.at >= since]
+    assert len(samples) > 50
     for way in ("api", "flow", "gate"):
-        server = f"{way}/{trial_of.struck}"
-        assert evaluation.taken(trial_of.balanced[:1], server), f"{server} was not up before the fault"
-        assert evaluation.taken(looks, server) == []
-    answered = [call for call in trial_of.calls if call.kind == "write" and call.outcome == "acknowledged"]
-    assert [call for call in answered if call.served_by == trial_of.struck and call.sent >= since] == []
-    if trial_of.case.fault in (KILLED, STOPPED, CUT, HUNG):
-        said = [look.saw for look in trial_of.agent if since <= look.at <= trial_of.healed]
-        assert len(said) > 20
+        server = f"{way}/{result.struck}"
+        assert evaluation.taken(result.balanced[:1], server), f"{server} was not up before the fault"
+        assert evaluation.taken(samples, server) == []
+    answered = [call for call in result.calls if call.kind == "write" and call.outcome == "acknowledged"]
+    assert [call for call in answered if call.served_by == result.struck and call.sent >= since] == []
+    if result.case.fault in (KILLED, STOPPED, CUT, HUNG):
+        reported = [sample.saw for sample in result.agent if since <= sample.at <= result.healed]
+        assert len(reported) > 20
         # After a graceful stop of oned, the agent returns 404 for a while.
-        assert {status for status, _body in said} - ({404} if trial_of.case.fault == STOPPED else set()) == {503}, said
-        assert all(json.loads(body)["reason"] for _status, body in said)
+        assert {status for status, _body in reported} - ({404} if result.case.fault == STOPPED else set()) == {503}, (
+            reported
+        )
+        assert all(json.loads(body)["reason"] for _status, body in reported)
 
 
-def test_no_surviving_oned_restarts(trial_of: Trial) -> None:
+def test_no_surviving_oned_restarts(result: Trial) -> None:
     """Clients cannot crash oned. Only the failed leader's oned stops, through the fault or after losing quorum."""
-    assert {name: trial_of.processes[name] for name in trial_of.survivors} == {
-        name: trial_of.before.processes[name] for name in trial_of.survivors
+    assert {name: result.processes[name] for name in result.survivors} == {
+        name: result.before.processes[name] for name in result.survivors
     }
 
 
-def test_leader_only_services_move_to_the_new_leader(trial_of: Trial) -> None:
+def test_leader_only_services_move_to_the_new_leader(result: Trial) -> None:
     """Within 15 s of the election, the services run on the new leader and on no other reachable server."""
-    assert trial_of.elected
-    new, at = trial_of.elected
-    until = at + drill.SERVICES_WITHIN + spare(trial_of.case)
-    running = evaluation.holds_since(trial_of.units[new], evaluation.all_run)
-    assert running is not None and running <= until, trial_of.units[new][-1:]
-    for name in set(trial_of.reached) - {new}:
-        silent = evaluation.holds_since(trial_of.units[name], evaluation.none_runs)
-        assert silent is not None and silent <= until, (name, trial_of.units[name][-1:])
-    for name in set(trial_of.survivors) - {new}:
-        said = [look.saw for look in trial_of.units[name] if look.saw]
-        assert len(said) > 10
-        assert all(map(evaluation.none_runs, said)), f"{name} never led and ran services"
-    running_after = {name for name, units in trial_of.units_after.items() if not evaluation.none_runs(units)}
+    assert result.elected
+    new, at = result.elected
+    until = at + drill.SERVICES_WITHIN + tolerance(result.case)
+    running = evaluation.holds_since(result.units[new], evaluation.all_run)
+    assert running is not None and running <= until, result.units[new][-1:]
+    for name in set(result.reached) - {new}:
+        stopped_at = evaluation.holds_since(result.units[name], evaluation.none_runs)
+        assert stopped_at is not None and stopped_at <= until, (name, result.units[name][-1:])
+    for name in set(result.survivors) - {new}:
+        reported = [sample.saw for sample in result.units[name] if sample.saw]
+        assert len(reported) > 10
+        assert all(map(evaluation.none_runs, reported)), f"{name} never led and ran services"
+    running_after = {name for name, units in result.units_after.items() if not evaluation.none_runs(units)}
     assert running_after == {new}
-    assert evaluation.all_run(trial_of.units_after[new])
+    assert evaluation.all_run(result.units_after[new])
 
 
-def test_isolated_leader_stops_its_services(trial_of: Trial) -> None:
+def test_isolated_leader_stops_its_services(result: Trial) -> None:
     """An isolated leader cannot see the new leader, but can detect that it has lost quorum."""
-    if trial_of.case.fault != CUT:
+    if result.case.fault != CUT:
         pytest.skip("only for a partitioned leader")
-    looks = [look for look in trial_of.units[trial_of.struck] if look.at <= trial_of.healed]
-    silent = evaluation.holds_since(looks, evaluation.none_runs)
-    assert silent is not None, looks[-1:]
-    assert silent - trial_of.fault.hit <= STOPS_ITS_OWN + spare(trial_of.case)
+    samples = [sample for sample in result.units[result.struck] if sample.at <= result.healed]
+    stopped_at = evaluation.holds_since(samples, evaluation.none_runs)
+    assert stopped_at is not None, samples[-1:]
+    assert stopped_at - result.fault.hit <= SELF_STOP_LIMIT + tolerance(result.case)
 
 
-def test_failed_server_rejoins_by_itself(trial_of: Trial) -> None:
+def test_failed_server_rejoins_by_itself(result: Trial) -> None:
     """The server is a follower within 30 s of the end of the fault, whether or not its process survived."""
-    assert trial_of.followed is not None, trial_of.after
-    assert trial_of.followed <= drill.FOLLOWS_WITHIN + spare(trial_of.case)
+    assert result.followed is not None, result.after
+    assert result.followed <= drill.FOLLOWS_WITHIN + tolerance(result.case)
 
 
-def test_hooks_and_node_monitoring_work_under_the_new_leader(trial_of: Trial, figures: list[str]) -> None:
+def test_hooks_and_node_monitoring_work_under_the_new_leader(result: Trial, figures: list[str]) -> None:
     """The hook was created under the old leader. Each node has new monitoring data within 5 minutes."""
-    if not trial_of.case.thorough:
+    if not result.case.thorough:
         pytest.skip("checked in only one trial")
-    assert trial_of.elected
-    _new, at = trial_of.elected
-    assert [moment for moment in trial_of.ran if moment >= at]
-    assert len(trial_of.measured) == 2
-    assert min(trial_of.before.measured.values()) > 0
-    figures.append(f"nodes monitored again {max(trial_of.measured.values()) - at:.0f} s after the election")
-    assert all(at < stamp <= at + drill.MONITORED_WITHIN for stamp in trial_of.measured.values()), trial_of.measured
+    assert result.elected
+    _new, at = result.elected
+    assert [moment for moment in result.ran if moment >= at]
+    assert len(result.measured) == 2
+    assert min(result.before.measured.values()) > 0
+    figures.append(f"nodes monitored again {max(result.measured.values()) - at:.0f} s after the election")
+    assert all(at < stamp <= at + drill.MONITORED_WITHIN for stamp in result.measured.values()), result.measured
 
 
-def test_zone_is_healthy_after_the_fault(trial_of: Trial) -> None:
+def test_zone_is_healthy_after_the_fault(result: Trial) -> None:
     """All three servers agree, after any server that skipped a record has been rebuilt."""
-    assert trial_of.wrong == []
-    assert trial_of.differing == []
+    assert result.wrong == []
+    assert result.differing == []
 
 
-MEDIANS = {fault: bar for fault, bar in DEFAULT.items() if TRIALS["default", fault] >= ENOUGH}
+MEDIANS = {fault: limit for fault, limit in DEFAULT.items() if TRIALS["default", fault] >= MIN_TRIALS}
 if MEDIANS:
 
     def test_median_outage_with_default_timers_is_within_the_limit(records: list[evaluation.Record]) -> None:

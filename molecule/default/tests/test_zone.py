@@ -232,8 +232,10 @@ def test_etc_one_differs_only_in_per_host_values(
 def test_nodes_send_monitoring_data_to_each_front_ends_own_address(lab: Lab, frontends: Mapping[str, Host]) -> None:
     """MONITOR_ADDRESS must be neither the VIP nor `auto`, which is the source address of the SSH connection."""
     for name, host in frontends.items():
-        told = re.findall(r'^\s*MONITOR_ADDRESS\s*=\s*"(.*)"', host.file("/etc/one/monitord.conf").content_string, re.M)
-        assert told == [str(lab.host(name).address)]
+        addresses = re.findall(
+            r'^\s*MONITOR_ADDRESS\s*=\s*"(.*)"', host.file("/etc/one/monitord.conf").content_string, re.M
+        )
+        assert addresses == [str(lab.host(name).address)]
         assert started_after_write(host, "opennebula", "/etc/one/monitord.conf")
 
 

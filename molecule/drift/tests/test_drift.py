@@ -35,7 +35,7 @@ GRANTS = "SELECT COUNT(*) FROM mysql.db WHERE Db = 'opennebula' AND User = 'onea
 
 
 @dataclasses.dataclass
-class Mended:
+class Repair:
     """The results of the check-mode run and of the repairing run."""
 
     predicted: Run
@@ -46,7 +46,7 @@ class Mended:
     argv: Watch
 
 
-def damages(machines: Mapping[str, Host]) -> tuple[bool, ...]:
+def detect_drift(machines: Mapping[str, Host]) -> tuple[bool, ...]:
     """Return which drifts exist: edited file, stopped unit, dropped grant, flushed rules, unapplied settings."""
     return (
         bool(re.search(r"XMLRPC_TIMEOUT_MS\s*=\s*777\b", machines[EDITED].file(CONF).content_string)),
@@ -69,7 +69,7 @@ def repairs(made: Run) -> dict[str, set[str]]:
 
 
 @pytest.fixture(scope="module")
-def mended(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str) -> Mended:
+def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str) -> Repair:
     """Introduce drift on five hosts, run site.yml in check mode, and then run it for real."""
     frontends[EDITED].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", CONF)
     frontends[STOPPED].check_output("systemctl stop opennebula")
@@ -77,82 +77,82 @@ def mended(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     host.check_output("mariadb --execute %s", "REVOKE ALL PRIVILEGES ON opennebula.* FROM oneadmin@localhost")
     machines[FLUSHED].check_output("nft flush ruleset")
     machines[BEHIND].check_output("touch /etc/memcached.conf")
-    assert all(damages(machines))
+    assert all(detect_drift(machines))
     password = re.findall(r'^[^#\n]*PASSWD\s*=\s*"([^"]+)"', host.file(CONF).content_string, re.MULTILINE)[0]
     before = {name: fingerprint(host) for name, host in frontends.items()}
     # Check mode covers only the drifted hosts; the real run covers the whole cloud.
     damaged = f"frontends,{FLUSHED},{BEHIND}"
     predicted = run("playbooks/site.yml", inventory, "--check", "--diff", "--limit", damaged)
     touched = {name: differences(before[name], fingerprint(host)) for name, host in frontends.items()}
-    still_damaged = damages(machines)
+    still_damaged = detect_drift(machines)
     with Watch([session.partition(":")[2], password]) as watch:
         made = run("playbooks/site.yml", inventory, "--diff")
     differs = {name: set(differences(before[name], fingerprint(host))) for name, host in frontends.items()}
-    return Mended(predicted, still_damaged, touched, made, differs, watch)
+    return Repair(predicted, still_damaged, touched, made, differs, watch)
 
 
-def test_check_mode_repairs_nothing(mended: Mended) -> None:
+def test_check_mode_repairs_nothing(repair: Repair) -> None:
     """Files, modes, packages and processes are unchanged, and the run reports the stopped server."""
-    assert len(mended.predicted.failures) == 1, mended.predicted.failures
-    assert "degraded" in mended.predicted.failures[0]
-    assert STOPPED in mended.predicted.failures[0]
-    assert all(mended.still_damaged)
-    assert not any(mended.touched.values()), mended.touched
+    assert len(repair.predicted.failures) == 1, repair.predicted.failures
+    assert "degraded" in repair.predicted.failures[0]
+    assert STOPPED in repair.predicted.failures[0]
+    assert all(repair.still_damaged)
+    assert not any(repair.touched.values()), repair.touched
 
 
-def test_predicted_diff_matches_the_applied_diff(mended: Mended) -> None:
+def test_predicted_diff_matches_the_applied_diff(repair: Repair) -> None:
     """The diff shows the edited value."""
-    predicted = only(mended.predicted.of(EDITED), CONF)
-    made = only(mended.made.of(EDITED), CONF)
+    predicted = only(repair.predicted.of(EDITED), CONF)
+    made = only(repair.made.of(EDITED), CONF)
     assert predicted.diffs == made.diffs
     assert "777" in made.diffs[0]
 
 
-def test_stopped_unit_is_reported_as_drift(mended: Mended) -> None:
+def test_stopped_unit_is_reported_as_drift(repair: Repair) -> None:
     """Both check mode and the real run report the change."""
-    for told in (mended.predicted, mended.made):
-        assert any("unit_started" in change.action for change in told.of(STOPPED)), told.of(STOPPED)
+    for result in (repair.predicted, repair.made):
+        assert any("unit_started" in change.action for change in result.of(STOPPED)), result.of(STOPPED)
 
 
-def test_dropped_database_grant_is_reported_as_drift(mended: Mended) -> None:
+def test_dropped_database_grant_is_reported_as_drift(repair: Repair) -> None:
     """Both check mode and the real run report the change."""
-    for told in (mended.predicted, mended.made):
-        only(told.of(DROPPED), "mariadb_user")
+    for result in (repair.predicted, repair.made):
+        only(result.of(DROPPED), "mariadb_user")
 
 
-def test_flushed_firewall_rules_are_reported_as_drift(mended: Mended) -> None:
+def test_flushed_firewall_rules_are_reported_as_drift(repair: Repair) -> None:
     """Both runs compare the kernel's rules, because the file is unchanged."""
-    for told in (mended.predicted, mended.made):
-        assert ["nft_table" in change.action for change in told.of(FLUSHED)] == [True], told.of(FLUSHED)
+    for result in (repair.predicted, repair.made):
+        assert ["nft_table" in change.action for change in result.of(FLUSHED)] == [True], result.of(FLUSHED)
 
 
-def test_service_older_than_its_configuration_is_reported_as_drift(mended: Mended) -> None:
+def test_service_older_than_its_configuration_is_reported_as_drift(repair: Repair) -> None:
     """Both runs report the pending restart, although the file is correct."""
-    for told in (mended.predicted, mended.made):
-        assert any("unit_started" in change.action for change in told.of(BEHIND)), told.of(BEHIND)
+    for result in (repair.predicted, repair.made):
+        assert any("unit_started" in change.action for change in result.of(BEHIND)), result.of(BEHIND)
 
 
-def test_run_repairs_all_drift_and_nothing_else(mended: Mended, machines: Mapping[str, Host]) -> None:
+def test_run_repairs_all_drift_and_nothing_else(repair: Repair, machines: Mapping[str, Host]) -> None:
     """Each change belongs to its host's drift, and the other hosts report no change."""
-    mended.made.must_succeed()
-    assert not any(damages(machines))
-    assert repairs(mended.made) == REPAIRS, mended.made.changes
+    repair.made.must_succeed()
+    assert not any(detect_drift(machines))
+    assert repairs(repair.made) == REPAIRS, repair.made.changes
 
 
-def test_correct_files_and_processes_are_untouched(mended: Mended) -> None:
+def test_correct_files_and_processes_are_untouched(repair: Repair) -> None:
     """The edited file causes one restart, and the stopped unit one start. Packages and modes are unchanged."""
-    assert mended.differs == {
+    assert repair.differs == {
         EDITED: {f"content of {CONF}", "process of opennebula"},
         STOPPED: {"process of opennebula"},
         DROPPED: set(),
     }
 
 
-def test_no_password_appears_on_a_command_line(mended: Mended) -> None:
+def test_no_password_appears_on_a_command_line(repair: Repair) -> None:
     """The processes of the controller and of all hosts are polled dozens of times during the run."""
-    assert mended.argv.looks > 20
-    assert mended.argv.seen == set()
+    assert repair.argv.looks > 20
+    assert repair.argv.seen == set()
 
 
-def test_zone_is_healthy_after_the_repair(mended: Mended, endpoints: Mapping[str, str], session: str) -> None:
+def test_zone_is_healthy_after_the_repair(repair: Repair, endpoints: Mapping[str, str], session: str) -> None:
     assert api.wait_until_whole(list(endpoints.values()), session, 60) == []

@@ -73,8 +73,8 @@ def test_two_unresponsive_nodes_of_four_are_reported_but_not_fenced(site: Site, 
 
 def boot(guest: Guest) -> str:
     """Return the boot ID of the responding VM, or an empty string without a response."""
-    told = ask(guest.address, "record").strip()
-    return parse(told).boot if told else ""
+    response = ask(guest.address, "record").strip()
+    return parse(response).boot if response else ""
 
 
 def restarted(guest: Guest, before: str) -> bool:
@@ -99,10 +99,10 @@ def test_all_vms_of_a_failed_node_restart_within_the_limit(site: Site, guest: Gu
     here = site.running(guest.name)
     many = [here, *(site.move(site.start(f"many-{number}"), here.node) for number in range(1, MANY))]
     before = {one: wait_for(partial(boot, one), bool, 30) for one in many}
-    struck = time.monotonic()
+    failed_at = time.monotonic()
     trial.off(site.lab.host(here.node))
     assert [one.name for one in many if not restarted(one, before[one])] == []
-    seconds = time.monotonic() - struck
+    seconds = time.monotonic() - failed_at
     figures.append(f"Ceph, {MANY} VMs: the last is back after {seconds:.1f} s")
     trial.heal(site)
     assert seconds < trial.BACK_WITHIN

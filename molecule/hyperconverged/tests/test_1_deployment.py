@@ -74,13 +74,13 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
     address = str(site.lab.host("one1").address)
     site.shell("one2", f"python3 -c 'import socket; socket.create_connection((\"{address}\", {port}), 5)'")
     # The lab server's own address is trusted, so connect from another one.
-    stranger = str(site.lab.subnet[200])
-    run(["ip", "address", "add", f"{stranger}/32", "dev", site.lab.bridge])
+    outside_address = str(site.lab.subnet[200])
+    run(["ip", "address", "add", f"{outside_address}/32", "dev", site.lab.bridge])
     try:
         with pytest.raises(ConnectionRefusedError):
-            socket.create_connection((address, port), 5, (stranger, 0))
+            socket.create_connection((address, port), 5, (outside_address, 0))
     finally:
-        run(["ip", "address", "delete", f"{stranger}/32", "dev", site.lab.bridge])
+        run(["ip", "address", "delete", f"{outside_address}/32", "dev", site.lab.bridge])
 
 
 def test_every_listening_port_is_in_the_port_table(

@@ -26,11 +26,11 @@ MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
-Strike = Callable[[list[Host], str], Outage]
+FaultInjector = Callable[[list[Host], str], Outage]
 
 
 @pytest.fixture
-def strike(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures: list[str]) -> Strike:
+def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures: list[str]) -> FaultInjector:
     """Inject a fault, check that no write is lost, and wait until the cloud recovers by itself."""
 
     def inject(hosts: list[Host], fault: str) -> Outage:
@@ -46,13 +46,15 @@ def strike(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures
 
 
 @pytest.fixture
-def fail_host(site: Site, strike: Strike, mailbox: Mailbox, figures: list[str]) -> Callable[[Host, str], None]:
+def fail_host(
+    site: Site, inject_fault: FaultInjector, mailbox: Mailbox, figures: list[str]
+) -> Callable[[Host, str], None]:
     """Inject a fault into one host, and require a brief outage and one prompt mail that reports the failover."""
 
     def inject(host: Host, fault: str) -> None:
         # Wait for the mails about earlier failures: an Alertmanager that is cut off while one is due sends it late.
         assert wait_for(lambda: list_unresolved(mailbox), [].__eq__, RESOLVED_S) == []
-        outage = strike([host], fault)
+        outage = inject_fault([host], fault)
         assert outage.stall < STALL_S
         assert outage.back < BACK_S
         assert outage.api_pause < API_PAUSE_S
@@ -138,8 +140,8 @@ def test_each_host_failure_sends_one_alert_and_one_resolved_mail(mailbox: Mailbo
 
 
 @pytest.mark.soak
-def test_cloud_recovers_after_all_hosts_lose_power(site: Site, strike: Strike) -> None:
-    assert strike(list(site.lab.hosts), "power").back < hyperconverged.BACK_WITHIN_S
+def test_cloud_recovers_after_all_hosts_lose_power(site: Site, inject_fault: FaultInjector) -> None:
+    assert inject_fault(list(site.lab.hosts), "power").back < hyperconverged.BACK_WITHIN_S
 
 
 @pytest.mark.soak

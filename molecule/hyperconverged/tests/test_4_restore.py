@@ -51,7 +51,7 @@ def terminate(site: Site, guest: Guest) -> None:
     assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
 
 
-def assert_monitors_know_their_host(site: Site) -> None:
+def assert_monitoring_agents_have_their_host_id(site: Site) -> None:
     """Check the host ID of each monitoring agent. With a wrong ID, OpenNebula records running VMs as powered off."""
     for name, (number, *_state) in site.hosts().items():
         script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
@@ -201,7 +201,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     assert not restore(inventory, control_plane=True, backup=backup).must_succeed().changes
 
     site.whole()
-    assert_monitors_know_their_host(site)
+    assert_monitoring_agents_have_their_host_id(site)
     newest = site.instantiate("newest")
     assert newest.number > max(guest.number for guest in guests)
     assert newest.address not in {guest.address for guest in guests}
@@ -240,7 +240,7 @@ def test_whole_cloud_is_restored_onto_new_hosts(
     from_image = site.instantiate("from-the-image")
     assert ask(from_image, "record").split()[0] == "1"
     terminate(site, from_image)
-    assert_monitors_know_their_host(site)
+    assert_monitoring_agents_have_their_host_id(site)
     restore(inventory, confirm=True).must_succeed()
     back_up(inventory)
     assert {guest.state for guest in site.guests().values()} == {RUNNING}

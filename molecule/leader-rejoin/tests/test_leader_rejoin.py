@@ -22,7 +22,7 @@ from tests.support.zone.raft import Server, leader
 
 TRIALS = int(os.environ.get("RETURNS_TRIALS", "1"))
 PENDING = 4
-WHOLE_WITHIN = 90.0
+HEALTHY_WITHIN = 90.0
 # An isolated leader's oned is killed within seconds, and systemd restarts it 5 s later.
 HELD_WITHIN = 20.0
 FOLLOWS_WITHIN = 60.0
@@ -49,7 +49,7 @@ OUTLIVED = "/run/nebula-health-agent/outlived"
 TAIL = "SELECT COUNT(*) FROM logdb WHERE log_index > (SELECT MAX(log_index) FROM logdb WHERE applied = '1')"
 
 
-def within(host: Host, *command: str) -> str:
+def run_inside(host: Host, *command: str) -> str:
     """Return the output of a command in a host, without using the network."""
     return subprocess.run(inside(host, *command), capture_output=True, text=True, check=True, timeout=30).stdout.strip()
 
@@ -69,12 +69,12 @@ def powered_off(lab: Lab, host: Host) -> Callable[[], None]:
 def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[str, Server | None]]:
     """Provide a function that returns each server's Raft status, by name."""
 
-    def asked(but: str = "") -> dict[str, Server | None]:
+    def query(but: str = "") -> dict[str, Server | None]:
         names = [name for name in endpoints if name != but]
         answers = api.servers([endpoints[name] for name in names], session)
         return {name: answers[endpoints[name]] for name in names}
 
-    return asked
+    return query
 
 
 @pytest.mark.parametrize("number", range(TRIALS))
@@ -91,36 +91,36 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
     figures: list[str],
 ) -> None:
     """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
-    assert api.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, HEALTHY_WITHIN) == []
     before = servers()
-    struck = leader(before)
-    assert struck
-    host, prefix = lab.host(struck), f"pending-{way.__name__}-{number}-{time.time_ns()}-"
+    old_leader = leader(before)
+    assert old_leader
+    host, prefix = lab.host(old_leader), f"pending-{way.__name__}-{number}-{time.time_ns()}-"
     cut = cut_link(host)
     comes_back = cut.heal
     cut.do()
     try:
-        within(host, "python3", "-c", WRITES, endpoints[struck], prefix, str(PENDING))
-        assert int(within(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, (
+        run_inside(host, "python3", "-c", WRITES, endpoints[old_leader], prefix, str(PENDING))
+        assert int(run_inside(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, (
             "the isolated leader has no uncommitted record"
         )
-        held = api.wait_for(lambda: _held(host), bool, HELD_WITHIN)
+        held = api.wait_for(lambda: _read_start_delay(host), bool, HELD_WITHIN)
         assert held and held["awaited"] == "majority", f"after {HELD_WITHIN:g} s without a quorum: {held}"
-        assert _guard_outlives_the_end_of_its_leader(host), "a late kill request also killed the start guard"
-        new = api.wait_for(lambda: leader(servers(but=struck)), bool, WHOLE_WITHIN)
+        assert _guard_survives_late_kill(host), "a late kill request also killed the start guard"
+        new = api.wait_for(lambda: leader(servers(but=old_leader)), bool, HEALTHY_WITHIN)
         assert new
-        elected = term(servers(but=struck))
+        elected = term(servers(but=old_leader))
         # These records replace the uncommitted ones.
         written = [write(endpoints[new], "committed") for _ in range(PENDING + 2)]
         comes_back = way(lab, host)
     finally:
         comes_back()
     healed = time.monotonic()
-    follows = api.wait_for(lambda: servers()[struck], bool, FOLLOWS_WITHIN)
+    follows = api.wait_for(lambda: servers()[old_leader], bool, FOLLOWS_WITHIN)
     assert follows, "the former leader did not rejoin"
     figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
     written.append(write(endpoints[new], "settle"))
-    assert api.wait_until_whole(list(endpoints.values()), session, WHOLE_WITHIN) == []
+    assert api.wait_until_whole(list(endpoints.values()), session, HEALTHY_WITHIN) == []
     assert term(servers()) == elected, "the former leader's return caused an election"
     contents = api.wait_for(
         lambda: {name: database.contents(machine) for name, machine in frontends.items()},
@@ -134,24 +134,24 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
         assert database.documents(machine, prefix) == []
 
 
-def _guard_outlives_the_end_of_its_leader(host: Host) -> bool:
+def _guard_survives_late_kill(host: Host) -> bool:
     """Return whether the start guard survives a second, late request to kill the isolated leader."""
 
     def guard() -> str:
-        return within(host, "systemctl", "show", "--property", "ControlPID", "--value", "opennebula")
+        return run_inside(host, "systemctl", "show", "--property", "ControlPID", "--value", "opennebula")
 
     before = guard()
-    within(host, "touch", OUTLIVED)
+    run_inside(host, "touch", OUTLIVED)
     try:
-        within(host, "systemctl", "start", "nebula-outlived-leader.service")
+        run_inside(host, "systemctl", "start", "nebula-outlived-leader.service")
     finally:
-        within(host, "rm", OUTLIVED)
+        run_inside(host, "rm", OUTLIVED)
     return before == guard() != "0"
 
 
-def _held(host: Host) -> dict[str, str]:
+def _read_start_delay(host: Host) -> dict[str, str]:
     """Return why the start guard delays oned, as the host's agent reports it."""
     url = f"http://{host.address}:2640/status"
     text = f"import urllib.request as r; print(r.urlopen('{url}', timeout=3).read().decode())"
-    told: dict[str, str] = json.loads(within(host, "python3", "-c", text))["machine"]["held"] or {}
-    return told
+    reason: dict[str, str] = json.loads(run_inside(host, "python3", "-c", text))["machine"]["held"] or {}
+    return reason

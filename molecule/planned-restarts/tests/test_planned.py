@@ -21,7 +21,7 @@ TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "1")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")
 # The measurements of every trial, one per line.
 RECORDS = ROOT / "tests" / "output" / "planned.jsonl"
-GIVES_UP_S = 1.5
+SHORT_TIMEOUT_S = 1.5
 
 Change = Callable[[int], Run]
 
@@ -69,18 +69,18 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
     figures: list[str],
     tmp_path: Path,
 ) -> None:
-    hasty = trial.Asked(
-        user.cloud.api, user.auth_file, ca=user.cloud.ca, interval=0.1, read_interval=1.0, timeout=GIVES_UP_S
+    short_timeout = trial.Asked(
+        user.cloud.api, user.auth_file, ca=user.cloud.ca, interval=0.1, read_interval=1.0, timeout=SHORT_TIMEOUT_S
     )
     prefix = f"{change.replace(' ', '-')}-{number}-"
-    given_up = 0
+    timed_out = 0
 
     def play() -> Run:
         """Apply the change under the short-timeout client, which stops before the databases are compared."""
-        nonlocal given_up
-        with trial.client(tmp_path, f"hasty-{prefix}", hasty, 600) as running:
+        nonlocal timed_out
+        with trial.client(tmp_path, f"hasty-{prefix}", short_timeout, 600) as running:
             done = changes[change](number)
-            given_up = len(judge_patience(running.calls()))
+            timed_out = len(judge_patience(running.calls()))
         one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")
         zone.session = user.session = str(one_auth.content_string).strip()
         return done
@@ -91,10 +91,10 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
         "trial": number,
         "acknowledged": len(step.ledger.acknowledged),
         "pause": round(step.pause, 1),
-        "impatient": given_up,
+        "impatient": timed_out,
         "patient": len(step.failed),
     }
     with RECORDS.open("a") as lines:
         lines.write(json.dumps(record) + "\n")
-    check(step, f"{change} {number}, {given_up} failed of a client that gives up", figures)
+    check(step, f"{change} {number}, {timed_out} failed of a client that gives up", figures)
     assert step.failed == []

@@ -19,7 +19,7 @@ FRONTENDS = {"frontends": HOSTS}
 BALANCERS = {"lb1": "10.213.95.21", "lb2": "10.213.95.22"}
 
 
-class Trap:
+class FakeSsh:
     """A test double for ssh that records any attempt to connect to a host."""
 
     def __init__(self, folder: Path) -> None:
@@ -30,18 +30,20 @@ class Trap:
         self.program.chmod(stat.S_IRWXU)
 
     @property
-    def sprung(self) -> bool:
+    def was_called(self) -> bool:
         """Whether a connection was attempted."""
         return self.mark.exists()
 
 
 @pytest.fixture
-def trap(tmp_path: Path) -> Trap:
+def ssh(tmp_path: Path) -> FakeSsh:
     """A fake ssh that has not been called yet."""
-    return Trap(tmp_path)
+    return FakeSsh(tmp_path)
 
 
-def site(folder: Path, trap: Trap, groups: dict[str, dict[str, str]], variables: dict[str, Any], *options: str) -> Run:
+def site(
+    folder: Path, ssh: FakeSsh, groups: dict[str, dict[str, str]], variables: dict[str, Any], *options: str
+) -> Run:
     """Run site.yml with an inventory of these groups and variables."""
     inventory = folder / "inventory"
     inventory.mkdir()
@@ -50,30 +52,30 @@ def site(folder: Path, trap: Trap, groups: dict[str, dict[str, str]], variables:
         for group, hosts in groups.items()
     }
     (inventory / "hosts.yml").write_text(yaml.safe_dump({"all": {"vars": variables, "children": children}}))
-    env = {"ANSIBLE_SSH_EXECUTABLE": str(trap.program), "ANSIBLE_HOME": str(folder / "ansible")}
+    env = {"ANSIBLE_SSH_EXECUTABLE": str(ssh.program), "ANSIBLE_HOME": str(folder / "ansible")}
     return run("playbooks/site.yml", inventory, *options, env=env)
 
 
-def test_valid_inventory_passes_validation_and_connects_by_ssh(tmp_path: Path, trap: Trap) -> None:
+def test_valid_inventory_passes_validation_and_connects_by_ssh(tmp_path: Path, ssh: FakeSsh) -> None:
     """A positive control: the fake ssh does record connections, of which the other tests expect none."""
-    done = site(tmp_path, trap, FRONTENDS, GOOD)
+    done = site(tmp_path, ssh, FRONTENDS, GOOD)
     assert done.returncode != 0
-    assert trap.sprung, done.failures or done.stderr
+    assert ssh.was_called, done.failures or done.stderr
 
 
-def test_unreachable_hosts_are_all_reported_with_a_fix(tmp_path: Path, trap: Trap) -> None:
+def test_unreachable_hosts_are_all_reported_with_a_fix(tmp_path: Path, ssh: FakeSsh) -> None:
     """The message shows the --limit that skips an unreachable node. No host is changed."""
-    done = site(tmp_path, trap, {**FRONTENDS, "nodes": {"node1": "10.213.95.31"}}, GOOD)
-    told = " ".join(done.failures)
+    done = site(tmp_path, ssh, {**FRONTENDS, "nodes": {"node1": "10.213.95.31"}}, GOOD)
+    output = " ".join(done.failures)
     assert done.returncode != 0
     for host in (*HOSTS, "node1"):
-        assert f"{host}: ssh: the host is unreachable" in told, told
-    assert "--limit '!node1'" in told
-    assert "--limit '!fe" not in told
+        assert f"{host}: ssh: the host is unreachable" in output, output
+    assert "--limit '!node1'" in output
+    assert "--limit '!fe" not in output
     assert done.changes == ()
 
 
-def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, trap: Trap) -> None:
+def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, ssh: FakeSsh) -> None:
     """One report covers errors in every kind of host, an invalid name, a misspelt group and missing secrets."""
     groups = {
         "frontends": {"fe1": "10.213.95.11", "fe2": "10.213.95.11", "fe3": "192.0.2.7", "fe_4": "10.213.95.14"},
@@ -82,8 +84,8 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
         "node": {"node1": "10.213.95.31"},
     }
     variables = {key: value for key, value in GOOD.items() if key != "one_db_password"}
-    done = site(tmp_path, trap, groups, {**variables, "one_sunstone_port": 2633, "one_leaving": ["cache9"]})
-    told = " ".join(done.failures)
+    done = site(tmp_path, ssh, groups, {**variables, "one_sunstone_port": 2633, "one_leaving": ["cache9"]})
+    output = " ".join(done.failures)
     assert done.returncode != 0
     for word in (
         "(4)",
@@ -98,29 +100,29 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
         "cache9",
         "one_ca_key",
     ):
-        assert word in told, f"{word} is not in the output: {told}"
-    assert not trap.sprung
+        assert word in output, f"{word} is not in the output: {output}"
+    assert not ssh.was_called
 
 
-def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, trap: Trap) -> None:
+def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, ssh: FakeSsh) -> None:
     """The plan for each front-end depends on the state of all front-ends."""
-    done = site(tmp_path, trap, FRONTENDS, GOOD, "--limit", "!fe2")
+    done = site(tmp_path, ssh, FRONTENDS, GOOD, "--limit", "!fe2")
     assert done.returncode != 0
     assert "--limit is without fe2" in " ".join(done.failures)
-    assert not trap.sprung
+    assert not ssh.was_called
 
 
-def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, trap: Trap) -> None:
+def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, ssh: FakeSsh) -> None:
     """A run without any host must not succeed. The other single errors have unit tests."""
-    done = site(tmp_path, trap, {"others": HOSTS}, GOOD)
+    done = site(tmp_path, ssh, {"others": HOSTS}, GOOD)
     assert done.returncode != 0
     assert "frontends" in " ".join(done.failures)
-    assert not trap.sprung
+    assert not ssh.was_called
 
 
-def test_inventory_is_validated_despite_a_limit(tmp_path: Path, trap: Trap) -> None:
+def test_inventory_is_validated_despite_a_limit(tmp_path: Path, ssh: FakeSsh) -> None:
     """--limit also excludes localhost, on which the inventory is normally validated."""
-    done = site(tmp_path, trap, {**FRONTENDS, "sunstones": HOSTS}, GOOD, "--limit", "frontends")
+    done = site(tmp_path, ssh, {**FRONTENDS, "sunstones": HOSTS}, GOOD, "--limit", "frontends")
     assert done.returncode != 0
     assert "group caches" in " ".join(done.failures)
-    assert not trap.sprung
+    assert not ssh.was_called

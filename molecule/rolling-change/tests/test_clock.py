@@ -27,10 +27,10 @@ def declare(inventory: Path, server: str) -> Run:
     return run("molecule/rolling-change/clock.yml", inventory, "--extra-vars", declared).must_succeed()
 
 
-def asked(host: Host) -> set[str]:
+def time_sources(host: Host) -> set[str]:
     """Return the sources that chrony reports, without the distribution's."""
-    told = {line.split(",")[2] for line in host.check_output("chronyc -N -c sources -a").splitlines()}
-    return {name for name in told if not name.endswith(".org")}
+    sources = {line.split(",")[2] for line in host.check_output("chronyc -N -c sources -a").splitlines()}
+    return {name for name in sources if not name.endswith(".org")}
 
 
 def test_next_run_applies_time_servers_that_a_killed_run_wrote(
@@ -41,12 +41,12 @@ def test_next_run_applies_time_servers_that_a_killed_run_wrote(
     host.check_output(f"mkdir -p {CONTAINER.rpartition('/')[0]} && printf '{ADDITION}' > {CONTAINER}")
     first, second = (str(lab.host(NAME).address + further) for further in (100, 101))
     declare(inventory, first)
-    assert asked(host) == {first}
+    assert time_sources(host) == {first}
     process = host.check_output("systemctl show --property MainPID chrony")
     host.check_output(f"sed -i s/{first}/{second}/ {SOURCES}")
-    assert asked(host) == {first}
+    assert time_sources(host) == {first}
     assert declare(inventory, second).changed[NAME] == 1
-    assert asked(host) == {second}
+    assert time_sources(host) == {second}
     assert declare(inventory, second).changed[NAME] == 0
     assert host.check_output("systemctl show --property MainPID chrony") == process
 

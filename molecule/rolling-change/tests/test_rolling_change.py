@@ -37,10 +37,10 @@ BOOTED_WITHIN = 180.0
 
 def term(zone: Zone) -> int:
     """Return the leader's term."""
-    told = api.servers(zone.endpoints(NAMES), zone.session)
-    found = leader(told)
+    responses = api.servers(zone.endpoints(NAMES), zone.session)
+    found = leader(responses)
     assert found
-    server = told[found]
+    server = responses[found]
     assert server
     return server.term
 
@@ -63,39 +63,39 @@ def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[
 
 
 @dataclasses.dataclass
-class Certified:
+class CertificateRenewal:
     """A certificate renewal, and its effect on open connections."""
 
     step: Step
     certificates: list[str]
     terms: list[int]
-    told: Counter[str]
+    responses: Counter[str]
 
 
 @pytest.fixture(scope="module")
-def certified(zone: Zone, inventory: Path) -> Certified:
+def renewal(zone: Zone, inventory: Path) -> CertificateRenewal:
     """Renew the balancers' certificates, as a run does when too few days of validity remain."""
     assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     address = (zone.cloud.address, 443)
     certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
-    with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as told:
+    with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as responses:
         step = under_writes(zone, "certified-", NAMES, lambda: run("playbooks/site.yml", inventory, *LONGER))
     certificates.append(ssl.get_server_certificate(address))
     terms.append(term(zone))
-    return Certified(step, certificates, terms, told)
+    return CertificateRenewal(step, certificates, terms, responses)
 
 
 @pytest.mark.soak
-def test_a_new_certificate_drops_no_connection(certified: Certified, figures: list[str]) -> None:
+def test_a_new_certificate_drops_no_connection(renewal: CertificateRenewal, figures: list[str]) -> None:
     """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
-    check(certified.step, "certificates", figures)
-    assert certified.step.failed == []
-    assert certified.certificates[0] != certified.certificates[1]
-    assert set(certified.told) == {"page: 200", "call: 200"}, certified.told
-    assert min(certified.told.values()) >= 10
+    check(renewal.step, "certificates", figures)
+    assert renewal.step.failed == []
+    assert renewal.certificates[0] != renewal.certificates[1]
+    assert set(renewal.responses) == {"page: 200", "call: 200"}, renewal.responses
+    assert min(renewal.responses.values()) >= 10
     # The VIP did not move, and no oned was restarted.
-    assert len({call.balanced_by for call in certified.step.calls if call.balanced_by}) == 1
-    assert certified.terms[0] == certified.terms[1]
+    assert len({call.balanced_by for call in renewal.step.calls if call.balanced_by}) == 1
+    assert renewal.terms[0] == renewal.terms[1]
 
 
 @pytest.mark.soak
@@ -119,26 +119,26 @@ def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures:
 
 
 @pytest.mark.soak
-def test_valid_certificate_is_not_renewed_again(certified: Certified, inventory: Path) -> None:
+def test_valid_certificate_is_not_renewed_again(renewal: CertificateRenewal, inventory: Path) -> None:
     again = run("playbooks/site.yml", inventory, *LONGER).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
 @pytest.mark.soak
 def test_certificate_that_does_not_match_its_key_is_replaced(
-    certified: Certified, machines: Mapping[str, Host], inventory: Path
+    renewal: CertificateRenewal, machines: Mapping[str, Host], inventory: Path
 ) -> None:
     """A run that is killed after creating a key leaves such a pair, which HAProxy would reject at its next start."""
     balancer = machines["lb2"]
     balancer.check_output("rm %s", KEY)
     balancer.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out %s", KEY)
-    mended = run("playbooks/site.yml", inventory, *LONGER, "--limit", "balancers").must_succeed()
-    assert {change.host for change in mended.changes} == {"lb2"}, mended.changes
+    repaired = run("playbooks/site.yml", inventory, *LONGER, "--limit", "balancers").must_succeed()
+    assert {change.host for change in repaired.changes} == {"lb2"}, repaired.changes
     balancer.check_output("haproxy -c -f /etc/haproxy/haproxy.cfg")
 
 
 @dataclasses.dataclass
-class Roll:
+class RollingChange:
     """A change of settings, and the Raft terms before and after it."""
 
     step: Step
@@ -154,17 +154,17 @@ def declared() -> list[str]:
 
 
 @pytest.fixture(scope="module")
-def rolled(zone: Zone, inventory: Path, declared: list[str]) -> Roll:
+def rolled(zone: Zone, inventory: Path, declared: list[str]) -> RollingChange:
     """Change settings that oned and MariaDB read only at startup."""
     assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
     changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
     declared[:] = changed
     before = term(zone)
     step = under_writes(zone, "rolled-", NAMES, lambda: run("playbooks/site.yml", inventory, *changed))
-    return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
+    return RollingChange(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
 
 
-def test_rolling_change_of_settings_causes_one_election(rolled: Roll, figures: list[str]) -> None:
+def test_rolling_change_of_settings_causes_one_election(rolled: RollingChange, figures: list[str]) -> None:
     """The leader restarts last."""
     check(rolled.step, "settings of oned and MariaDB", figures)
     assert rolled.step.failed == []
@@ -174,28 +174,33 @@ def test_rolling_change_of_settings_causes_one_election(rolled: Roll, figures: l
 
 
 @pytest.fixture(scope="module")
-def released(
-    zone: Zone, rolled: Roll, lab: Lab, inventory: Path, declared: list[str], tmp_path_factory: pytest.TempPathFactory
-) -> Roll:
+def upgrade(
+    zone: Zone,
+    rolled: RollingChange,
+    lab: Lab,
+    inventory: Path,
+    declared: list[str],
+    tmp_path_factory: pytest.TempPathFactory,
+) -> RollingChange:
     """Publish a later release of the series, and declare it."""
     packages = releases.build(NEXT_RELEASE, tmp_path_factory.mktemp("release"))
     publish_folder(packages, lab.repository, origin="a later release")
     declared[:] = DECLARED
     before = term(zone)
     step = under_writes(zone, "released-", NAMES, lambda: run("playbooks/site.yml", inventory, *DECLARED))
-    return Roll(step, before, term(zone), run("playbooks/site.yml", inventory, *DECLARED))
+    return RollingChange(step, before, term(zone), run("playbooks/site.yml", inventory, *DECLARED))
 
 
 @pytest.mark.soak
 def test_rolling_opennebula_upgrade_causes_one_election_and_no_failed_write(
-    released: Roll, machines: Mapping[str, Host], zone: Zone, figures: list[str]
+    upgrade: RollingChange, machines: Mapping[str, Host], zone: Zone, figures: list[str]
 ) -> None:
     """The upgrade is a rolling change, and reaches every host with OpenNebula packages."""
-    check(released.step, "a later release", figures)
-    assert released.step.failed == []
-    assert released.after == released.before + 1
-    released.again.must_succeed()
-    assert not any(released.again.changed.values()), released.again.changes
+    check(upgrade.step, "a later release", figures)
+    assert upgrade.step.failed == []
+    assert upgrade.after == upgrade.before + 1
+    upgrade.again.must_succeed()
+    assert not any(upgrade.again.changed.values()), upgrade.again.changes
     for name in (*NAMES, "node1"):
         versions = machines[name].check_output("dpkg-query --show --showformat '${Version}\\n' 'opennebula*'")
         assert {version.split("-")[0] for version in versions.split()} == {NEXT_RELEASE}, name
@@ -204,7 +209,7 @@ def test_rolling_opennebula_upgrade_causes_one_election_and_no_failed_write(
 
 
 @dataclasses.dataclass
-class Renewed:
+class PasswordChange:
     """The passwords before and after their change."""
 
     step: Step
@@ -215,7 +220,7 @@ class Renewed:
 
 
 @pytest.fixture(scope="module")
-def renewed(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Iterator[Renewed]:
+def password_change(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Iterator[PasswordChange]:
     """Change both passwords. Restore the vault afterwards, because the shared snapshot has the old ones."""
     vault = inventory / "group_vars/all/vault.yml"
     kept = vault.read_bytes()
@@ -233,27 +238,29 @@ def renewed(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Ite
     try:
         step = under_writes(user, "renewed-", NAMES, play)
         named = run("playbooks/preflight.yml", inventory, *declared)
-        yield Renewed(step, old, known[0], " ".join(named.failures), run("playbooks/site.yml", inventory, *declared))
+        yield PasswordChange(
+            step, old, known[0], " ".join(named.failures), run("playbooks/site.yml", inventory, *declared)
+        )
     finally:
         vault.write_bytes(kept)
 
 
-def test_password_change_fails_no_write(renewed: Renewed, figures: list[str]) -> None:
+def test_password_change_fails_no_write(password_change: PasswordChange, figures: list[str]) -> None:
     """No call is refused during the change, in particular none between servers."""
-    check(renewed.step, "passwords", figures)
-    assert renewed.step.failed == []
-    assert renewed.unsettled == ""
+    check(password_change.step, "passwords", figures)
+    assert password_change.step.failed == []
+    assert password_change.unsettled == ""
 
 
-def test_the_old_password_is_refused_everywhere(renewed: Renewed, zone: Zone) -> None:
+def test_the_old_password_is_refused_everywhere(password_change: PasswordChange, zone: Zone) -> None:
     """Every front-end accepts the new password instead."""
-    assert renewed.old != renewed.new
+    assert password_change.old != password_change.new
     for endpoint in zone.endpoints(NAMES):
-        assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (renewed.old,), 2.0).reason
-        api.ask(endpoint, renewed.new, "one.zone.raftstatus")
+        assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (password_change.old,), 2.0).reason
+        api.ask(endpoint, password_change.new, "one.zone.raftstatus")
 
 
-def test_site_changes_nothing_after_the_password_change(renewed: Renewed) -> None:
+def test_site_changes_nothing_after_the_password_change(password_change: PasswordChange) -> None:
     """An unchanged run shows that the vault has the passwords that the cloud uses."""
-    renewed.again.must_succeed()
-    assert not any(renewed.again.changed.values()), renewed.again.changes
+    password_change.again.must_succeed()
+    assert not any(password_change.again.changed.values()), password_change.again.changes

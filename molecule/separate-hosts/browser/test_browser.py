@@ -24,7 +24,7 @@ def page(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     path = tmp_path_factory.mktemp("health") / "cloud.html"
     wait_for(
         lambda: run("playbooks/health.yml", inventory, "-e", f"health_report={path}"),
-        lambda told: not told.returncode,
+        lambda result: not result.returncode,
         90,
     ).must_succeed()
     return path
@@ -43,10 +43,10 @@ class TestWebInterface:
 
     def test_browser_without_the_ca_shows_a_warning(self, visit: Callable[[str | None], Visitor], cloud: Any) -> None:
         """A negative control: the browser of the other tests does verify the certificate."""
-        stranger = visit(None)
-        stranger.driver.get(cloud.web)
-        assert stranger.driver.title == "Privacy error"
-        assert stranger.driver.find_elements(*FINDS_LOGIN) == []
+        untrusting = visit(None)
+        untrusting.driver.get(cloud.web)
+        assert untrusting.driver.title == "Privacy error"
+        assert untrusting.driver.find_elements(*FINDS_LOGIN) == []
 
     def test_wrong_password_shows_an_error_and_grants_no_access(
         self, visitor: Visitor, cloud: Any, session: str
@@ -91,7 +91,7 @@ class TestHealthPage:
         groups = {"frontends", "sunstones", "balancers", "caches", "nodes"}
         wanted = {host.name: "healthy" for host in lab.hosts if host.groups & groups}
         assert len(wanted) == 9
-        assert verdicts(reader) == wanted
+        assert read_statuses(reader) == wanted
         drawn = reader.driver.find_element(By.CSS_SELECTOR, "figure svg").text.split()
         assert set(wanted) - set(drawn) == set()
 
@@ -104,15 +104,15 @@ class TestHealthPage:
 
     def test_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
         """The report needs no horizontal scrolling, and shows the same statuses."""
-        before = verdicts(reader)
+        before = read_statuses(reader)
         screen: Mapping[str, object] = {"width": PHONE, "height": 844, "deviceScaleFactor": 2, "mobile": False}
         reader.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", dict(screen))
         sizes = "const page = document.documentElement; return [innerWidth, page.scrollWidth - page.clientWidth]"
         assert reader.driver.execute_script(sizes) == [PHONE, 0]
-        assert verdicts(reader) == before
+        assert read_statuses(reader) == before
 
 
-def verdicts(reader: Visitor) -> dict[str, str]:
+def read_statuses(reader: Visitor) -> dict[str, str]:
     """Return each host's status from the visible text of the table."""
     rows = reader.driver.find_elements(By.CSS_SELECTOR, "tr:has(td[data-is=Host])")
     return {

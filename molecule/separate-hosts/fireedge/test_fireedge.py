@@ -31,7 +31,7 @@ def person(cloud: Any, session: str) -> Person:
     return found
 
 
-def inside(person: Person) -> int | None:
+def request_status(person: Person) -> int | None:
     """Return the HTTP status of an authenticated request, or None without a response."""
     try:
         return person.look(1)
@@ -39,7 +39,7 @@ def inside(person: Person) -> int | None:
         return None
 
 
-def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
+def direct_clients(lab: Lab, port: int, person: Person) -> Iterator[Person]:
     """Yield a client for each web host, with the same login cookie."""
     for host in lab.of("sunstones"):
         yield Person(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
@@ -47,36 +47,38 @@ def directly(lab: Lab, port: int, person: Person) -> Iterator[Person]:
 
 def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
     """A login reaches the other hosts in about half a second."""
-    machines = list(directly(lab, variables["one_sunstone_port"], person))
-    assert api.wait_for(lambda: [one.look() for one in machines], lambda told: set(told) == {200}, 1) == [200] * 3
+    machines = list(direct_clients(lab, variables["one_sunstone_port"], person))
+    assert (
+        api.wait_for(lambda: [one.look() for one in machines], lambda statuses: set(statuses) == {200}, 1) == [200] * 3
+    )
 
 
 def test_login_survives_the_loss_of_the_serving_fireedge(
     machines: Mapping[str, Machine], person: Person, figures: list[str]
 ) -> None:
     """The stopped FireEdge is the one that serves this client."""
-    struck = person.served_by
-    strike = stop_unit(machines[struck], FIREEDGE)
+    serving_host = person.served_by
+    fault = stop_unit(machines[serving_host], FIREEDGE)
     try:
         begun = time.monotonic()
-        strike.do()
-        told = api.wait_for(lambda: inside(person), lambda status: status is not None and status != 503, 10)
+        fault.do()
+        statuses = api.wait_for(lambda: request_status(person), lambda status: status is not None and status != 503, 10)
         pause = time.monotonic() - begun
-        assert (told, person.served_by != struck) == (200, True)
+        assert (statuses, person.served_by != serving_host) == (200, True)
         figures.append(f"web host failed: the session worked again after {pause:.1f} s")
         assert pause < BACK_WITHIN
     finally:
-        strike.heal()
+        fault.heal()
 
 
 def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, Machine], person: Person) -> None:
     """No request waits for the cache."""
-    strike = stop_unit(machines[lab.of("caches")[0].name], "memcached")
-    strike.do()
+    fault = stop_unit(machines[lab.of("caches")[0].name], "memcached")
+    fault.do()
     try:
         assert [person.look(1) for _ in range(20)] == [200] * 20
     finally:
-        strike.heal()
+        fault.heal()
 
 
 def test_logout_applies_on_every_web_host(
@@ -86,9 +88,9 @@ def test_logout_applies_on_every_web_host(
     second = Person(cloud.web, cloud.ca)
     assert second.login(session) == 200
     assert person.logout() == 200
-    machines = list(directly(lab, variables["one_sunstone_port"], person))
-    told = api.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
-    assert told == [401] * 3
+    machines = list(direct_clients(lab, variables["one_sunstone_port"], person))
+    statuses = api.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
+    assert statuses == [401] * 3
 
 
 def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> None:
@@ -105,8 +107,8 @@ def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) 
         machine.check_output("echo %s | runuser -u oneadmin -- tee /var/log/one/990001.log", line)
     command = "cat /var/log/one/vms/990001.log"
     for name, machine in frontends.items():
-        said = api.wait_for(lambda machine=machine: machine.run(command).stdout.splitlines(), lines.__eq__, 30)
-        assert said == lines, name
+        merged = api.wait_for(lambda machine=machine: machine.run(command).stdout.splitlines(), lines.__eq__, 30)
+        assert merged == lines, name
 
 
 def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:

@@ -24,7 +24,7 @@ from tests.support.zone.raft import leader
 DATASTORES = "/var/lib/one/datastores"
 ONEADMIN = 9869
 SUNSTONE, MEMCACHED, STATISTICS, SESSIONS_TABLE, AGENT = 9869, 11211, 8404, 11212, 2640
-LEADERS_OWN = {"opennebula-flow": 2474, "opennebula-gate": 5030}
+LEADER_SERVICES = {"opennebula-flow": 2474, "opennebula-gate": 5030}
 # Prints the HTTP status of a service at a port and address, or the name of the connection error.
 HTTP_STATUS = """
 import http.client, sys
@@ -115,7 +115,7 @@ class TestNodes:
         } == {}
 
 
-class TestShare:
+class TestSharedStorage:
     """Images are stored only on the shared storage."""
 
     def test_datastores_use_the_shared_driver(self, pools: Any) -> None:
@@ -144,13 +144,13 @@ class TestShare:
     def test_oneadmin_cannot_write_to_the_mount_point_while_it_is_unmounted(self, mounting: Mapping[str, Host]) -> None:
         """The directory is reached through a bind mount of the root file system, in a private mount namespace."""
         beneath, probe = f"/mnt{DATASTORES}", f"/mnt{DATASTORES}/.probe-{uuid.uuid4()}"
-        look = f"mount --bind / /mnt && ! mountpoint -q {beneath} && runuser -u oneadmin -- touch {probe}"
+        script = f"mount --bind / /mnt && ! mountpoint -q {beneath} && runuser -u oneadmin -- touch {probe}"
         for name, host in mounting.items():
-            tried = host.run("unshare --mount sh -c %s", f"{look}; status=$?; rm -f {probe}; exit $status")
+            tried = host.run("unshare --mount sh -c %s", f"{script}; status=$?; rm -f {probe}; exit $status")
             assert tried.rc != 0 and "Permission denied" in tried.stderr, f"{name}: {tried.stderr}"
 
 
-class TestAddress:
+class TestVirtualIp:
     """The services at the VIP."""
 
     def test_exactly_one_balancer_holds_the_vip(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
@@ -168,16 +168,16 @@ class TestAddress:
     def test_tls_is_1_2_or_later_and_signed_by_the_ca(self, cloud: Any, port: int) -> None:
         """The certificate must be valid for the VIP, and the server itself must reject older protocol versions."""
 
-        def speak(context: ssl.SSLContext) -> str | None:
+        def handshake(context: ssl.SSLContext) -> str | None:
             with (
                 socket.create_connection((cloud.address, port), timeout=5) as wire,
                 context.wrap_socket(wire, server_hostname=cloud.address) as secure,
             ):
                 return secure.version()
 
-        assert speak(ssl.create_default_context(cafile=cloud.ca)) == "TLSv1.3"
+        assert handshake(ssl.create_default_context(cafile=cloud.ca)) == "TLSv1.3"
         with pytest.raises(ssl.SSLCertVerificationError):
-            speak(ssl.create_default_context())
+            handshake(ssl.create_default_context())
         for version, refusal in ((ssl.TLSVersion.TLSv1_1, "ALERT_PROTOCOL_VERSION"), (ssl.TLSVersion.TLSv1_2, None)):
             context = ssl.create_default_context(cafile=cloud.ca)
             context.set_ciphers("ALL:@SECLEVEL=0")
@@ -185,9 +185,9 @@ class TestAddress:
             context.maximum_version = version
             if refusal:
                 with pytest.raises(ssl.SSLError, match=refusal):
-                    speak(context)
+                    handshake(context)
             else:
-                assert speak(context) == "TLSv1.2"
+                assert handshake(context) == "TLSv1.2"
 
     def test_private_keys_are_readable_only_by_root(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """All private keys under /etc are checked, except those in /etc/ssh and /etc/ssl."""
@@ -217,17 +217,17 @@ class TestSessions:
 
     def numbers(self, host: Host, address: object) -> dict[str, int]:
         """Return a cache's counters, queried from a web host."""
-        told = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
-        return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", told)}
+        stats = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
+        return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", stats)}
 
     def test_login_is_stored_as_one_item_in_one_cache(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
     ) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
-        asker = next(iter(frontends.values()))
+        web_host = next(iter(frontends.values()))
 
         def counts() -> dict[str, dict[str, int]]:
-            return {host.name: self.numbers(asker, host.address) for host in lab.of("caches")}
+            return {host.name: self.numbers(web_host, host.address) for host in lab.of("caches")}
 
         # A new user: FireEdge reuses the token of one who has logged in before.
         name, password = f"user-{uuid.uuid4().hex}", uuid.uuid4().hex
@@ -283,7 +283,7 @@ class TestListeners:
 class TestLeadersServices:
     """OneFlow and OneGate run on the leader."""
 
-    @pytest.mark.parametrize("unit", LEADERS_OWN)
+    @pytest.mark.parametrize("unit", LEADER_SERVICES)
     def test_oneflow_and_onegate_run_and_respond_only_on_the_leader(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str, unit: str
     ) -> None:
@@ -294,11 +294,11 @@ class TestLeadersServices:
 
         def found() -> dict[str, tuple[bool, bool]]:
             return {
-                name: (host.service(unit).is_running, answers(host, LEADERS_OWN[unit], lab.host(name).address))
+                name: (host.service(unit).is_running, answers(host, LEADER_SERVICES[unit], lab.host(name).address))
                 for name, host in frontends.items()
             }
 
         assert api.wait_for(found, lambda seen: seen == where, 60) == where
         name = next(name for name, (runs, _answers) in where.items() if runs)
-        assert str(lab.host(name).address) in listening(frontends[name], LEADERS_OWN[unit])
-        assert not listening(frontends[name], LEADERS_OWN[unit]) & {"0.0.0.0", "*", "[::]"}  # noqa: S104
+        assert str(lab.host(name).address) in listening(frontends[name], LEADER_SERVICES[unit])
+        assert not listening(frontends[name], LEADER_SERVICES[unit]) & {"0.0.0.0", "*", "[::]"}  # noqa: S104

@@ -15,7 +15,7 @@ from plugins.module_utils._network import ports
 from tests.support.listeners import list_listeners
 
 # Connects to all targets in parallel and prints each result. A refusal is immediate; the timeout is for busy hosts.
-ASK = """
+PROBE = """
 import json, socket, sys
 from concurrent.futures import ThreadPoolExecutor
 def ask(place):
@@ -28,23 +28,23 @@ places = json.loads(sys.argv[1])
 with ThreadPoolExecutor(64) as lanes:
     print(json.dumps(list(lanes.map(ask, places))))
 """
-Place = tuple[str, int]
+Endpoint = tuple[str, int]
 
 
-def asked(host: Host, places: Iterable[Place]) -> dict[Place, str]:
+def probe_from(host: Host, targets: Iterable[Endpoint]) -> dict[Endpoint, str]:
     """Connect from a host to each address and port, and return the results."""
-    wanted = sorted(set(places))
-    answers = json.loads(host.check_output("python3 -c %s %s", ASK, json.dumps(wanted)))
+    wanted = sorted(set(targets))
+    answers = json.loads(host.check_output("python3 -c %s %s", PROBE, json.dumps(wanted)))
     return dict(zip(wanted, answers, strict=True))
 
 
 @pytest.fixture(scope="module")
-def reached(lab: Lab, machines: Mapping[str, Host]) -> dict[str, dict[Place, str]]:
+def reached(lab: Lab, machines: Mapping[str, Host]) -> dict[str, dict[Endpoint, str]]:
     """By source host, the result of a connection to each listening socket in the cloud."""
-    places = {place for name in cloud_of(lab) for place in listened(lab, machines[name], name)}
-    names = [*cloud_of(lab), stranger(lab)]
-    with ThreadPoolExecutor(len(names)) as lanes:
-        return dict(zip(names, lanes.map(lambda name: asked(machines[name], places), names), strict=True))
+    targets = {endpoint for name in cloud_of(lab) for endpoint in list_endpoints(lab, machines[name], name)}
+    names = [*cloud_of(lab), outside_host(lab)]
+    with ThreadPoolExecutor(len(names)) as pool:
+        return dict(zip(names, pool.map(lambda name: probe_from(machines[name], targets), names), strict=True))
 
 
 def cloud_of(lab: Lab) -> list[str]:
@@ -52,19 +52,19 @@ def cloud_of(lab: Lab) -> list[str]:
     return [host.name for host in lab.hosts if host.groups & set(ports.GROUPS)]
 
 
-def stranger(lab: Lab) -> str:
+def outside_host(lab: Lab) -> str:
     """Return a host on the same network that is in none of the collection's groups."""
     return next(host.name for host in lab.hosts if not host.groups & set(ports.GROUPS))
 
 
-def listened(lab: Lab, host: Host, name: str) -> set[Place]:
+def list_endpoints(lab: Lab, host: Host, name: str) -> set[Endpoint]:
     """Return a host's TCP listeners on its own address and on the VIP."""
     own = str(lab.host(name).address)
     found = {(item.address or own, item.port) for item in list_listeners(host) if item.protocol == "tcp"}
-    return {place for place in found if place[0] in (own, str(lab.floating))}
+    return {endpoint for endpoint in found if endpoint[0] in (own, str(lab.floating))}
 
 
-def at(reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: int) -> dict[tuple[str, str], str]:
+def at(reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, group: str, port: int) -> dict[tuple[str, str], str]:
     """Return each host's connection result for this port on every other host of a group."""
     return {
         (name, host.name): answers[str(host.address), port]
@@ -83,7 +83,7 @@ def at(reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: i
     ],
 )
 def test_firewall_admits_only_a_ports_source_groups(
-    reached: Mapping[str, Mapping[Place, str]], lab: Lab, group: str, port: int, sources: set[str]
+    reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, group: str, port: int, sources: set[str]
 ) -> None:
     """All other hosts are refused at once."""
     found = at(reached, lab, group, port)
@@ -93,7 +93,7 @@ def test_firewall_admits_only_a_ports_source_groups(
         assert answer == wanted, f"{source} to {target}:{port}"
 
 
-def test_firewall_admits_ssh_from_any_host(reached: Mapping[str, Mapping[Place, str]], lab: Lab) -> None:
+def test_firewall_admits_ssh_from_any_host(reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab) -> None:
     """The operator may connect from anywhere."""
     ways = [
         (source, answers[str(lab.host(name).address), 22])
@@ -104,7 +104,7 @@ def test_firewall_admits_ssh_from_any_host(reached: Mapping[str, Mapping[Place, 
     assert [way for way in ways if way[1] != "open"] == []
 
 
-def of_users(lab: Lab, name: str) -> set[Place]:
+def public_endpoints(lab: Lab, name: str) -> set[Endpoint]:
     """Return a host's sockets that the port table opens to users, including SSH."""
     host = lab.host(name)
     own, floating = str(host.address), str(lab.floating or "")
@@ -116,20 +116,22 @@ def of_users(lab: Lab, name: str) -> set[Place]:
 
 
 def test_outside_host_reaches_only_the_public_ports(
-    reached: Mapping[str, Mapping[Place, str]], lab: Lab, machines: Mapping[str, Host]
+    reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, machines: Mapping[str, Host]
 ) -> None:
     """Every listening socket is tested, whether it is in the port table or not."""
-    open_to_all = {place for name in cloud_of(lab) for place in of_users(lab, name)}
-    of_stranger = reached[stranger(lab)]
-    wrong = {place: answer for place, answer in of_stranger.items() if (answer == "open") != (place in open_to_all)}
+    open_to_all = {endpoint for name in cloud_of(lab) for endpoint in public_endpoints(lab, name)}
+    from_outside = reached[outside_host(lab)]
+    wrong = {
+        endpoint: answer for endpoint, answer in from_outside.items() if (answer == "open") != (endpoint in open_to_all)
+    }
     assert wrong == {}
-    assert len(of_stranger) > len(cloud_of(lab))
-    assert {"open", "ConnectionRefusedError"} == set(of_stranger.values())
+    assert len(from_outside) > len(cloud_of(lab))
+    assert {"open", "ConnectionRefusedError"} == set(from_outside.values())
 
 
 def test_every_group_reaches_the_ports_that_the_table_allows(
     table: tuple[ports.Port, ...],
-    reached: Mapping[str, Mapping[Place, str]],
+    reached: Mapping[str, Mapping[Endpoint, str]],
     lab: Lab,
     machines: Mapping[str, Host],
 ) -> None:
@@ -137,14 +139,14 @@ def test_every_group_reaches_the_ports_that_the_table_allows(
     ways = 0
     for name in cloud_of(lab):
         host = lab.host(name)
-        there = listened(lab, machines[name], name)
+        there = list_endpoints(lab, machines[name], name)
         for claim in ports.claims(table, host.groups, str(host.address), str(lab.floating or ""), {}):
-            place = (claim.address or str(host.address), claim.number)
-            if "tcp" not in claim.port.protocols or place not in there:
+            endpoint = (claim.address or str(host.address), claim.number)
+            if "tcp" not in claim.port.protocols or endpoint not in there:
                 continue
             sources = {other.name for group in claim.port.sources for other in lab.of(group)} - {name}
-            answers = {source: reached[source].get(place) for source in sources}
-            assert set(answers.values()) <= {"open"}, (name, place, answers)
+            answers = {source: reached[source].get(endpoint) for source in sources}
+            assert set(answers.values()) <= {"open"}, (name, endpoint, answers)
             ways += len(answers)
     assert ways >= 30
 
@@ -152,14 +154,14 @@ def test_every_group_reaches_the_ports_that_the_table_allows(
 def test_firewall_rules_survive_restarts_of_the_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
     """nftables.service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
     cache = lab.of("caches")[-1]
-    machine, place = machines[cache.name], (str(cache.address), 11211)
+    machine, endpoint = machines[cache.name], (str(cache.address), 11211)
 
     def closed() -> Any:
         machine.check_output(
             "for n in $(seq 50); do systemctl is-active --quiet nebula-firewall"
             " && nft list table inet nebula_ha_firewall >/dev/null 2>&1 && exit; sleep 0.1; done; exit 1"
         )
-        return asked(machines[stranger(lab)], [place])[place]
+        return probe_from(machines[outside_host(lab)], [endpoint])[endpoint]
 
     try:
         for verb in ("start", "reload", "restart", "stop nftables; systemctl start"):

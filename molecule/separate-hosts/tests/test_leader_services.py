@@ -21,17 +21,17 @@ FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a stricter limi
 STOP_WITHIN = 12.0
 DROP_INS = "/run/systemd/system/opennebula-flow.service.d"
 # Long enough for two periodic runs of the program that starts and stops the units.
-TWO_LOOKS = 60.0
+TWO_POLLS_S = 60.0
 
 # The running units, by host.
-Places = Mapping[str, frozenset[str]]
+UnitsByHost = Mapping[str, frozenset[str]]
 
 
 @pytest.fixture
-def where(frontends: Mapping[str, Host]) -> Callable[[], dict[str, frozenset[str]]]:
+def running_units(frontends: Mapping[str, Host]) -> Callable[[], dict[str, frozenset[str]]]:
     """Provide a function that returns each host's running units, including those that are starting or stopping."""
 
-    def look() -> dict[str, frozenset[str]]:
+    def read_units() -> dict[str, frozenset[str]]:
         command = "systemctl show --property ActiveState --value " + " ".join(UNITS)
         found = {name: host.check_output(command).split() for name, host in frontends.items()}
         return {
@@ -39,7 +39,7 @@ def where(frontends: Mapping[str, Host]) -> Callable[[], dict[str, frozenset[str
             for name, states in found.items()
         }
 
-    return look
+    return read_units
 
 
 @pytest.fixture
@@ -53,12 +53,12 @@ def leading(endpoints: Mapping[str, str], session: str) -> Callable[[], str | No
     return name
 
 
-def on(frontends: Mapping[str, Host], leader_is: str) -> dict[str, frozenset[str]]:
+def expected_units(frontends: Mapping[str, Host], leader_is: str) -> dict[str, frozenset[str]]:
     """Return the expected running units for this leader."""
     return {name: frozenset(UNITS if name == leader_is else ()) for name in frontends}
 
 
-def a_follower(frontends: Mapping[str, Host], leading: Callable[[], str | None]) -> tuple[str, str]:
+def leader_and_follower(frontends: Mapping[str, Host], leading: Callable[[], str | None]) -> tuple[str, str]:
     """Return the names of the leader and of one follower."""
     name = leading()
     assert name
@@ -72,12 +72,12 @@ def override_oneflow(host: Host, *settings: str) -> None:
 
 
 def test_services_run_only_on_the_leader(
-    frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
+    frontends: Mapping[str, Host], running_units: Callable[[], UnitsByHost], leading: Callable[[], str | None]
 ) -> None:
     """The agent's leader marker also exists only on the leader."""
-    name, _ = a_follower(frontends, leading)
-    wanted = on(frontends, name)
-    assert api.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
+    name, _ = leader_and_follower(frontends, leading)
+    wanted = expected_units(frontends, name)
+    assert api.wait_for(running_units, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
     assert [other for other, host in frontends.items() if host.file(LEADS).exists] == [name]
 
 
@@ -86,24 +86,24 @@ def test_leader_service_cannot_be_started_manually_on_a_follower(
     frontends: Mapping[str, Host], leading: Callable[[], str | None], unit: str
 ) -> None:
     """The command succeeds, but systemd reports that the unit's condition is not met."""
-    _, follower = a_follower(frontends, leading)
+    _, follower = leader_and_follower(frontends, leading)
     frontends[follower].check_output("systemctl start %s", unit)
-    told = frontends[follower].check_output("systemctl show --property ActiveState,ConditionResult %s", unit)
-    assert sorted(told.split()) == ["ActiveState=inactive", "ConditionResult=no"]
+    state = frontends[follower].check_output("systemctl show --property ActiveState,ConditionResult %s", unit)
+    assert sorted(state.split()) == ["ActiveState=inactive", "ConditionResult=no"]
 
 
 def test_restart_of_a_followers_oned_starts_no_leader_service(
-    frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
+    frontends: Mapping[str, Host], running_units: Callable[[], UnitsByHost], leading: Callable[[], str | None]
 ) -> None:
     """oned's unit has Wants= for the hook manager and the showback timer, so systemd tries to start them."""
-    name, follower = a_follower(frontends, leading)
+    name, follower = leader_and_follower(frontends, leading)
     wants = frontends[follower].check_output("systemctl show --property Wants --value opennebula").split()
     assert {"opennebula-hem.service", "opennebula-showback.timer"} <= set(wants)
     frontends[follower].check_output("systemctl restart opennebula")
     seen: set[str] = set()
     end = time.monotonic() + 5
     while time.monotonic() < end:
-        seen |= where()[follower]
+        seen |= running_units()[follower]
     assert seen == set()
     assert leading() == name
 
@@ -116,22 +116,25 @@ def test_leader_services_are_not_enabled_at_boot(frontends: Mapping[str, Host]) 
 
 
 def test_stopped_service_on_the_leader_is_restarted(
-    frontends: Mapping[str, Host], where: Callable[[], Places], leading: Callable[[], str | None]
+    frontends: Mapping[str, Host], running_units: Callable[[], UnitsByHost], leading: Callable[[], str | None]
 ) -> None:
     """Stopping a unit triggers nothing, so the periodic run of leader_services must restart it."""
-    name, _ = a_follower(frontends, leading)
+    name, _ = leader_and_follower(frontends, leading)
     frontends[name].check_output("systemctl stop opennebula-hem opennebula-showback.timer")
-    wanted = on(frontends, name)
-    assert where() != wanted
-    assert api.wait_for(where, lambda found: found == wanted, TWO_LOOKS) == wanted
+    wanted = expected_units(frontends, name)
+    assert running_units() != wanted
+    assert api.wait_for(running_units, lambda found: found == wanted, TWO_POLLS_S) == wanted
 
 
 @pytest.mark.soak
 def test_site_reports_a_crash_of_oneflow_with_its_journal(
-    frontends: Mapping[str, Host], inventory: Path, where: Callable[[], Places], leading: Callable[[], str | None]
+    frontends: Mapping[str, Host],
+    inventory: Path,
+    running_units: Callable[[], UnitsByHost],
+    leading: Callable[[], str | None],
 ) -> None:
     """The test edits OneFlow's listen address, so that site.yml corrects it and restarts OneFlow."""
-    name, _ = a_follower(frontends, leading)
+    name, _ = leader_and_follower(frontends, leading)
     host = frontends[name]
     override_oneflow(host, "ExecStart=", "ExecStart=/usr/bin/python3 -m missing_library")
     host.check_output("sed -i 's/^:host: .*/:host: 127.0.0.1/' /etc/one/oneflow-server.conf")
@@ -142,19 +145,19 @@ def test_site_reports_a_crash_of_oneflow_with_its_journal(
     assert "crashes at start" in failures
     assert "No module named missing_library" in failures
     run("playbooks/site.yml", inventory).must_succeed()
-    assert where() == on(frontends, name)
+    assert running_units() == expected_units(frontends, name)
 
 
 def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
     frontends: Mapping[str, Host],
     endpoints: Mapping[str, str],
     session: str,
-    where: Callable[[], Places],
+    running_units: Callable[[], UnitsByHost],
     leading: Callable[[], str | None],
     figures: list[str],
 ) -> None:
     """The leader's oned is stopped while its OneFlow ignores the stop signal."""
-    old, _ = a_follower(frontends, leading)
+    old, _ = leader_and_follower(frontends, leading)
     override_oneflow(frontends[old], "KillSignal=SIGCONT")
     try:
         begin = time.monotonic()
@@ -163,8 +166,8 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
         new = api.wait_for(leading, lambda name: name not in {None, old}, 60)
         assert new
         elected = time.monotonic()
-        wanted = on(frontends, new)
-        assert api.wait_for(where, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
+        wanted = expected_units(frontends, new)
+        assert api.wait_for(running_units, lambda found: found == wanted, FOLLOW_WITHIN) == wanted
         followed = time.monotonic() - elected
     finally:
         frontends[old].check_output(f"rm -r {DROP_INS} && systemctl daemon-reload && systemctl start opennebula")
@@ -174,4 +177,4 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
     )
     assert took <= STOP_WITHIN
     assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
-    assert where() == wanted
+    assert running_units() == wanted

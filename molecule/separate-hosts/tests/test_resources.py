@@ -54,8 +54,8 @@ def test_declared_resources_are_created_once_and_updated(
     api.wait_until_whole(list(endpoints.values()), session, 30)
     for endpoint in endpoints.values():
         (network,) = ET.fromstring(str(api.ask(endpoint, session, "one.vnpool.info", -2, -1, -1)))
-        told = [network.findtext(name) for name in ("NAME", "TEMPLATE/BRIDGE", "PERMISSIONS/OTHER_U")]
-        assert told == ["lan", "br1", "1"]
+        values = [network.findtext(name) for name in ("NAME", "TEMPLATE/BRIDGE", "PERMISSIONS/OTHER_U")]
+        assert values == ["lan", "br1", "1"]
         assert [item.text for item in network.findall("AR_POOL/AR/IP")] == ["192.0.2.100", "192.0.2.200"]
         assert len(ET.fromstring(str(api.ask(endpoint, session, "one.imagepool.info", -2, -1, -1)))) == 1
         (small,) = ET.fromstring(str(api.ask(endpoint, session, "one.templatepool.info", -2, -1, -1)))

@@ -53,14 +53,14 @@ for (let at = 0; at < bytes.length; at += 4) lit += bytes[at] + bytes[at + 1] + 
 return lit;
 """
 TEXT = 200  # the pixels of a few words
-LOOK = """
+REQUEST_STATUS = """
 const done = arguments[0];
 const signal = AbortSignal.timeout(5000);
 fetch("/fireedge/api/user/info", {signal}).then((answer) => done(answer.status), () => done(0));
 """
 
 
-class Desk:
+class WebSession:
     """A user's browser, and direct access to the zone to verify the results."""
 
     def __init__(self, visitor: Visitor, web: str, endpoint: str, session: str) -> None:
@@ -85,7 +85,7 @@ class Desk:
 
     def status(self) -> int:
         """Return the HTTP status of an authenticated request from the page, or 0 without a response."""
-        return int(self.driver.execute_async_script(LOOK))
+        return int(self.driver.execute_async_script(REQUEST_STATUS))
 
     def console(self, machine: str) -> int:
         """Open a VM's console, and return the number of lit pixels."""
@@ -98,12 +98,12 @@ class Desk:
 
 
 @pytest.fixture(scope="module")
-def desk(visitor: Visitor, cloud: Any, session: str, endpoints: Mapping[str, str]) -> Desk:
+def browser(visitor: Visitor, cloud: Any, session: str, endpoints: Mapping[str, str]) -> WebSession:
     """A browser that is logged in."""
     visitor.driver.get(cloud.web)
     visitor.log_in(*session.split(":", 1))
     visitor.wait_until("(document.getElementById('hosts')?.textContent ?? '') !== ''")
-    return Desk(visitor, cloud.web, next(iter(endpoints.values())), session)
+    return WebSession(visitor, cloud.web, next(iter(endpoints.values())), session)
 
 
 @pytest.fixture(scope="module")
@@ -119,84 +119,84 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 
 @pytest.fixture(scope="module")
-def image(desk: Desk, file: Path) -> str:
+def image(browser: WebSession, file: Path) -> str:
     """The ID of the uploaded image, once it is ready."""
-    desk.fill(image=NAME, file=str(file))
-    number = desk.press("upload")
-    assert api.wait_for(lambda: desk.object("image", number).findtext("STATE"), READY.__eq__, 60) == READY
+    browser.fill(image=NAME, file=str(file))
+    number = browser.press("upload")
+    assert api.wait_for(lambda: browser.object("image", number).findtext("STATE"), READY.__eq__, 60) == READY
     return number
 
 
 @pytest.fixture(scope="module")
-def guest(desk: Desk, image: str, lab: Lab) -> Iterator[str]:
+def guest(browser: WebSession, image: str, lab: Lab) -> Iterator[str]:
     """The ID of a running VM that uses the uploaded image."""
     provide(lab)
-    desk.fill(template=TEMPLATE)
-    number = desk.press("create")
+    browser.fill(template=TEMPLATE)
+    number = browser.press("create")
 
     def state() -> tuple[str | None, ...]:
-        found = desk.object("vm", number)
+        found = browser.object("vm", number)
         return found.findtext("STATE"), found.findtext("LCM_STATE")
 
     assert api.wait_for(state, RUNNING.__eq__, 60) == RUNNING
     yield number
-    api.ask(desk.endpoint, desk.session, "one.vm.action", "terminate-hard", int(number))
+    api.ask(browser.endpoint, browser.session, "one.vm.action", "terminate-hard", int(number))
 
 
 def test_uploaded_image_is_intact_in_the_datastore(
-    desk: Desk, image: str, file: Path, frontends: Mapping[str, Machine]
+    browser: WebSession, image: str, file: Path, frontends: Mapping[str, Machine]
 ) -> None:
-    source = desk.object("image", image).findtext("SOURCE")
+    source = browser.object("image", image).findtext("SOURCE")
     wanted = hashlib.sha256(file.read_bytes()).hexdigest()
     for name, machine in frontends.items():
         assert machine.check_output("sha256sum %s", source).split()[0] == wanted, name
 
 
 def test_login_survives_the_loss_of_the_web_host(
-    desk: Desk, guest: str, lab: Lab, cloud: Any, endpoints: Mapping[str, str], figures: list[str]
+    browser: WebSession, guest: str, lab: Lab, cloud: Any, endpoints: Mapping[str, str], figures: list[str]
 ) -> None:
     """The console works again after a reload."""
-    assert desk.console(guest) > TEXT
-    person = Person(cloud.web, cloud.ca, {one["name"]: one["value"] for one in desk.driver.get_cookies()})
+    assert browser.console(guest) > TEXT
+    person = Person(cloud.web, cloud.ca, {one["name"]: one["value"] for one in browser.driver.get_cookies()})
     assert person.look() == 200
-    struck = lab.host(person.served_by)
+    serving_host = lab.host(person.served_by)
     begun = time.monotonic()
-    trial.off(struck)
+    trial.off(serving_host)
     try:
-        assert api.wait_for(desk.status, (200).__eq__, 30) == 200
+        assert api.wait_for(browser.status, (200).__eq__, 30) == 200
         pause = time.monotonic() - begun
         figures.append(f"Chromium, its web host failed: logged in {pause:.1f} s later")
-        desk.driver.refresh()
-        assert desk.seen() > TEXT
+        browser.driver.refresh()
+        assert browser.seen() > TEXT
         assert pause < BACK_WITHIN
     finally:
-        lab_machines.power_on(lab, struck)
-        assert api.wait_until_whole(list(endpoints.values()), desk.session, 120) == []
+        lab_machines.power_on(lab, serving_host)
+        assert api.wait_until_whole(list(endpoints.values()), browser.session, 120) == []
 
 
-def test_login_survives_the_loss_of_a_cache(desk: Desk, machines: Mapping[str, Machine]) -> None:
+def test_login_survives_the_loss_of_a_cache(browser: WebSession, machines: Mapping[str, Machine]) -> None:
     """Two caches are stopped in turn, since either may hold the logins."""
     for holder in ("fe1", "fe2"):
-        strike = stop_unit(machines[holder], "memcached")
-        strike.do()
+        fault = stop_unit(machines[holder], "memcached")
+        fault.do()
         try:
-            assert [desk.status() for _ in range(10)] == [200] * 10
+            assert [browser.status() for _ in range(10)] == [200] * 10
         finally:
-            strike.heal()
+            fault.heal()
 
 
 def test_logout_invalidates_the_cookie_on_every_web_host(
-    desk: Desk, lab: Lab, variables: Mapping[str, Any], figures: list[str]
+    browser: WebSession, lab: Lab, variables: Mapping[str, Any], figures: list[str]
 ) -> None:
-    cookies = {LOGIN: desk.driver.get_cookie(LOGIN)["value"]}
-    asked = [
+    cookies = {LOGIN: browser.driver.get_cookie(LOGIN)["value"]}
+    clients = [
         Person(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies) for web in lab.of("sunstones")
     ]
-    desk.driver.get(desk.web)
-    assert [one.look() for one in asked] == [200] * 3
-    desk.visitor.wait_for(By.ID, "logout").click()
+    browser.driver.get(browser.web)
+    assert [one.look() for one in clients] == [200] * 3
+    browser.visitor.wait_for(By.ID, "logout").click()
     begun = time.monotonic()
-    told = api.wait_for(lambda: [one.look() for one in asked], lambda all_of: set(all_of) == {401}, 10)
+    statuses = api.wait_for(lambda: [one.look() for one in clients], lambda all_of: set(all_of) == {401}, 10)
     pause = time.monotonic() - begun
     figures.append(f"Chromium: logged out everywhere after {pause:.1f} s")
-    assert (told, pause < ENDS_WITHIN) == ([401] * 3, True)
+    assert (statuses, pause < ENDS_WITHIN) == ([401] * 3, True)

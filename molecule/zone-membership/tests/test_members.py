@@ -25,7 +25,7 @@ from tests.support.zone import api, database
 THREE, FIVE = ("fe1", "fe2", "fe3"), ("fe1", "fe2", "fe3", "fe4", "fe5")
 ADOPT = {"one_adopt": True}
 ALONE = "written-alone"
-OUTRUN_WITHIN = 300.0
+PURGED_WITHIN = 300.0
 
 
 @dataclasses.dataclass
@@ -75,21 +75,21 @@ def first_start(bare: Members, lab: Lab) -> float:
 
 
 @pytest.fixture(scope="module")
-def by_hand_took(bare: Members, first_start: float) -> float:
+def manual_seconds(bare: Members, first_start: float) -> float:
     """Seconds that the manual, sequential procedure needs for three servers."""
     return by_hand.make_zone([bare.frontends[name] for name in THREE], by_hand.secrets(bare.inventory))
 
 
 @pytest.fixture(scope="module")
-def zone(bare: Members, by_hand_took: float) -> Members:
+def zone(bare: Members, manual_seconds: float) -> Members:
     """A manually built zone on three of the five hosts."""
     return bare
 
 
-def test_new_zone_starts_its_servers_in_parallel(first_start: float, by_hand_took: float, figures: list[str]) -> None:
+def test_new_zone_starts_its_servers_in_parallel(first_start: float, manual_seconds: float, figures: list[str]) -> None:
     """The baseline is the manual procedure, which adds the servers one by one."""
-    figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {by_hand_took:.1f} s")
-    assert first_start < 2 * by_hand_took
+    figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {manual_seconds:.1f} s")
+    assert first_start < 2 * manual_seconds
 
 
 def test_existing_zone_is_refused_without_one_adopt(zone: Members) -> None:
@@ -147,7 +147,7 @@ def test_zone_grows_from_three_to_five_servers_under_writes(grown: Step, figures
     check(grown, "3 to 5", figures)
 
 
-def kept(frontend: Frontend, name: str) -> bool:
+def dump_contains(frontend: Frontend, name: str) -> bool:
     """Return whether a dump in the host's root-only backup directory contains a document of this name."""
     folder = "/var/backups/nebula-ha"
     assert frontend.machine.check_output("stat --format '%%a %%U' %s", folder) == "700 root"
@@ -155,7 +155,7 @@ def kept(frontend: Frontend, name: str) -> bool:
 
 
 def test_replaced_database_is_kept_as_a_dump(grown: Step, foreign: Frontend) -> None:
-    assert kept(foreign, ALONE)
+    assert dump_contains(foreign, ALONE)
 
 
 def reinstall(zone: Members, lab: Lab) -> Frontend:
@@ -174,13 +174,13 @@ def drop(zone: Members, _lab: Lab) -> Frontend:
     return frontend
 
 
-def outrun(zone: Members, _lab: Lab) -> Frontend:
+def fall_behind_the_log(zone: Members, _lab: Lab) -> Frontend:
     """Stop a follower until the leader has purged the records that it lacks."""
     frontend = zone.follower(FIVE)
     frontend.run("systemctl stop opennebula")
     leading = zone.leads([name for name in FIVE if name != frontend.name])
     last = int(database.query(frontend.machine, "SELECT MAX(log_index) FROM logdb")[0][0])
-    deadline = time.monotonic() + OUTRUN_WITHIN
+    deadline = time.monotonic() + PURGED_WITHIN
     while int(database.query(leading.machine, "SELECT MIN(log_index) FROM logdb WHERE log_index > 0")[0][0]) <= last:
         assert time.monotonic() < deadline, "the leader has not purged the records that the follower lacks"
         for _ in range(100):
@@ -223,7 +223,7 @@ def skip_leading(zone: Members, _lab: Lab) -> Frontend:
     raise AssertionError(f"{frontend.name} did not become the leader after ten leader restarts")
 
 
-def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
+def use_duplicate_id(zone: Members, _lab: Lab) -> Frontend:
     """Give a follower another server's ID."""
     frontend = zone.follower(FIVE)
     own = api.server(frontend.endpoint, zone.session)
@@ -232,7 +232,7 @@ def take_the_id_of_another(zone: Members, _lab: Lab) -> Frontend:
     return frontend
 
 
-def take_an_id_that_nobody_has(zone: Members, _lab: Lab) -> Frontend:
+def use_unknown_id(zone: Members, _lab: Lab) -> Frontend:
     """Give a follower an ID that is not in the zone."""
     frontend = zone.follower(FIVE)
     frontend.restart_as(99)
@@ -250,11 +250,11 @@ def run_solo(zone: Members, _lab: Lab) -> Frontend:
 BROKEN = {
     "reinstalled": reinstall,
     "without its database": drop,
-    "out of the leader's log": outrun,
+    "out of the leader's log": fall_behind_the_log,
     "a follower that skipped a record": skip_following,
     "a leader that skipped a record": skip_leading,
-    "with the id of another": take_the_id_of_another,
-    "with an id that nobody has": take_an_id_that_nobody_has,
+    "with the id of another": use_duplicate_id,
+    "with an id that nobody has": use_unknown_id,
     "solo": run_solo,
 }
 
@@ -303,11 +303,11 @@ def test_database_written_in_solo_mode_is_replaced_only_on_request(zone: Members
         zone, "said-", FIVE, lambda: zone.play("site", FIVE, frontend_replace_databases=[frontend.name])
     )
     check(step, "solo with writes of its own", [])
-    assert kept(frontend, name)
+    assert dump_contains(frontend, name)
 
 
 @dataclasses.dataclass
-class Left:
+class Removal:
     """The removed and the remaining servers, and the results of the removal."""
 
     names: tuple[str, ...]
@@ -316,7 +316,7 @@ class Left:
 
 
 @pytest.fixture(scope="module")
-def shrunk(zone: Members, grown: Step) -> Left:
+def shrunk(zone: Members, grown: Step) -> Removal:
     """Remove the leader and one follower."""
     leading = zone.leads(FIVE).name
     names = (leading, next(name for name in reversed(FIVE) if name != leading))
@@ -324,15 +324,15 @@ def shrunk(zone: Members, grown: Step) -> Left:
     step = under_writes(
         zone, "shrunk-", rest, lambda: zone.play("remove", FIVE, remove_host=",".join(names), remove_confirmed=True)
     )
-    return Left(names, rest, step)
+    return Removal(names, rest, step)
 
 
-def test_zone_shrinks_from_five_to_three_servers_under_writes(shrunk: Left, figures: list[str]) -> None:
+def test_zone_shrinks_from_five_to_three_servers_under_writes(shrunk: Removal, figures: list[str]) -> None:
     """The leader is removed last, so that there is only one election."""
     check(shrunk.step, "5 to 3", figures)
 
 
-def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, shrunk: Left) -> None:
+def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, shrunk: Removal) -> None:
     """A deleted server that kept running would request votes forever."""
     for name in shrunk.names:
         enabled = zone.frontends[name].machine.run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'")
@@ -340,18 +340,18 @@ def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, sh
         for unit in ("opennebula", "mariadb", "nebula-health-agent"):
             assert zone.frontends[name].machine.run("systemctl is-active %s", unit).stdout.strip() != "active"
             assert zone.frontends[name].machine.run("systemctl is-enabled %s", unit).stdout.strip() != "enabled"
-    told = api.server(zone.leads(shrunk.rest).endpoint, zone.session)
-    assert told
-    assert set(told.ids) == set(zone.endpoints(shrunk.rest))
+    status = api.server(zone.leads(shrunk.rest).endpoint, zone.session)
+    assert status
+    assert set(status.ids) == set(zone.endpoints(shrunk.rest))
 
 
-def test_site_converges_after_the_removal(zone: Members, shrunk: Left) -> None:
+def test_site_converges_after_the_removal(zone: Members, shrunk: Removal) -> None:
     """The first run shortens the election timeouts of servers whose rank has changed; the second changes nothing."""
     zone.play("site", shrunk.rest).must_succeed()
     again = zone.play("site", shrunk.rest).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_removed_servers_rejoin_without_confirmation(zone: Members, shrunk: Left, figures: list[str]) -> None:
+def test_removed_servers_rejoin_without_confirmation(zone: Members, shrunk: Removal, figures: list[str]) -> None:
     """The removed servers' databases are only outdated copies of the zone's."""
     check(under_writes(zone, "back-", FIVE, lambda: zone.play("site", FIVE)), "two come back", figures)
