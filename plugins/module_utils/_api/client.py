@@ -562,13 +562,3 @@ def poll_again(first: Poll, session: str, timeout: float, zone_id: int = 0) -> P
         tuple(answer for key, answer in responded.items() if key in repeated),
         first.started,
     )
-
-
-# Former names, kept for code outside this collection.
-EVERYBODY = ALL_OWNERS
-Look = Poll
-look_again = poll_again
-ask = poll_server
-ask_agent = poll_agent
-look = poll_zone
-survey = poll_servers

@@ -99,7 +99,3 @@ def run_task(module: Module, task: Callable[[Client], None], fault: str = "") ->
             msg=f"Cannot query the zone: {error}. Run this on a front-end where oned is running, or start oned: "
             "systemctl start opennebula"
         )
-
-
-# Former names, kept for code outside this collection.
-parameter_fault = validate_connection

@@ -60,11 +60,3 @@ def read_response(receive: Callable[[], bytes], max_bytes: float = math.inf) -> 
         chunks.append(receive())
         missing -= len(chunks[-1])
     return HttpResponse(int(status), reason, headers.get("connection", "").lower() == "close", b"".join(chunks))
-
-
-# Former names, kept for code outside this collection.
-LARGEST_HEAD = MAX_HEAD_BYTES
-LARGEST_PIECE = MAX_CHUNK_BYTES
-HttpAnswer = HttpResponse
-next_piece = receive_chunk
-read_answer = read_response

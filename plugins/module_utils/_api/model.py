@@ -697,14 +697,3 @@ def _number(value: str, tag: str, parent: str) -> int:
         return int(value)
     except ValueError:
         raise DocumentError(f"<{tag}> of <{parent}> is '{value}', which is not a number") from None
-
-
-# Former names, kept for code outside this collection.
-DISK_ROOM = DISK_MIN_FREE
-DISK_PART = DISK_MIN_FREE_DIVISOR
-Answer = ServerResponse
-Held = StartDelay
-MachineFacts = HostFacts
-answer_dict = response_dict
-parse_machine = parse_host_facts
-machine_dict = host_facts_dict

@@ -87,7 +87,3 @@ def _call_once(what: str, call: Callable[[], None], deadline: float) -> str:
             if not cause_of(error.failure).passing or time.monotonic() >= deadline:
                 raise ChangeError(f"The zone refused {what}: {error.failure.detail}.") from None
         time.sleep(PAUSE)
-
-
-# Former names, kept for code outside this collection.
-first_look = retry_read

@@ -152,13 +152,3 @@ def extract_literals(command: bytes) -> Iterator[bytes]:
 def unescape(text: bytes) -> bytes:
     """Reverse the backslash escaping applied by the MariaDB client or by oned."""
     return re.sub(rb"\\(.)", lambda found: ESCAPES.get(found.group(1), found.group(1)), text, flags=re.DOTALL)
-
-
-# Former names, kept for code outside this collection.
-NOT_MADE = AUTOMATIC_TABLES
-NAMED = MAX_LISTED_IDS
-difference = find_difference
-statement = decode_statement
-changed_table = find_changed_table
-texts = extract_literals
-unescaped = unescape

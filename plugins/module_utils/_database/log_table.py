@@ -74,8 +74,6 @@ class LogTable:
             )
         self._connection.commit()
 
-    pass_over = skip_records  # former name
-
     def _waiting(self, last: int, count: int) -> Sequence[Sequence[Any]]:
         return self._rows(
             f"SELECT log_index, sqlcmd FROM logdb WHERE log_index > {self.applied()} AND log_index <= {last} "

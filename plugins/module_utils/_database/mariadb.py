@@ -60,8 +60,3 @@ def open_offline(module: Any, driver: Any) -> Iterator[Any]:
             yield connection
     except driver.MySQLError as error:
         module.fail_json(msg=f"Cannot access the database {name}: {error}; see 'systemctl status mariadb'.")
-
-
-# Former names, kept for code outside this collection.
-name_fault = validate_name
-standing_still = open_offline

@@ -122,8 +122,3 @@ def stream_lines(command: List[str], input_text: str, seconds: float, where: str
             process.kill()
             stdout.close()
             process.wait()
-
-
-# Former names, kept for code outside this collection.
-last_words = tail_stderr
-lines = stream_lines

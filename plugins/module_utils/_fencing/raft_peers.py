@@ -127,9 +127,3 @@ class Snapshot:
         here = (self.own, *(peer.raft for peer in self._available(held)))
         electing = [raft.term for raft in here if raft is not None]
         return max(leading + (electing if len(electing) >= self.quorum else []), default=0)
-
-
-# Former names, kept for code outside this collection.
-Sight = PeerState
-never_silent_since = responsive_since
-Look = Snapshot

@@ -238,18 +238,3 @@ def _in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     return tuple(
         sorted(problems, key=lambda problem: (weights.index(problem.kind.severity), codes.index(problem.code)))
     )
-
-
-# Former names, kept for code outside this collection.
-# pylint: disable=unused-import
-from .checks.balancer import BACKENDS, LEADERS  # noqa: F401
-from .checks.certificate import AGING as CERTIFICATE_AGING  # noqa: F401
-from .checks.certificate import DAY, names_host  # noqa: F401
-from .checks.certificate import SOON as CERTIFICATE_SOON  # noqa: F401
-from .checks.storage import FULL as SHARE_FULL  # noqa: F401
-from .checks.web import CODES as LOGIN_CODES  # noqa: F401
-
-Verdict = CloudHealth
-judge = evaluate_cloud
-MachineHealth = HostHealth
-DOES = STATE_SUMMARIES

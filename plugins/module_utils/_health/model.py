@@ -51,8 +51,6 @@ class Host:
         """Return a probe's result, or None if the probe did not run."""
         return self.looks.get(name)
 
-    look = get_result  # former name
-
     def failed(self, look: str) -> str | None:
         """Return a probe's error, or None if it succeeded or did not run."""
         found = self.looks.get(look)
@@ -122,9 +120,3 @@ def build_host(name: str, address: str, groups: Iterable[str], result: Mapping[s
             for key, value in looks.items()
         },
     )
-
-
-# Former names, kept for code outside this collection.
-Machine = Host
-machine_from = build_host
-Look = ProbeResult

@@ -230,13 +230,3 @@ def http_request(
         raise ProbeError(f"the response is not HTTP ({type(error).__name__})") from None
     finally:
         connection.close()
-
-
-# Former names, kept for code outside this collection.
-ask_all = run_probes
-Answer = ProbeValues
-Questions = Probes
-REST = CHUNK_TIMEOUT
-Question = Probe
-LookError = ProbeError
-http_answer = http_request

@@ -357,9 +357,3 @@ def listed(names: Sequence[str]) -> str:
 def plural(names: Sequence[object], one: str, several: str) -> str:
     """Choose the singular or plural form to match the number of names."""
     return one if len(names) == 1 else several
-
-
-# Former names, kept for code outside this collection.
-gravest = summarize
-F, W, A = FATAL, WARNING, ADVICE
-in_order = sort_problems

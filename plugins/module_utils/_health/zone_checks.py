@@ -473,11 +473,3 @@ CHECKS = (
     check_hosts,
     credentials,
 )
-
-
-# Former names, kept for code outside this collection.
-NAMED_RECORDS = MAX_LISTED_RECORDS
-pace = replication_lag
-machines = check_hosts
-machine_problems = find_host_problems
-held_back = describe_start_delay

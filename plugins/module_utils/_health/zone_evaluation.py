@@ -318,12 +318,3 @@ def _no_zone(
         servers=tuple(rows),
         problems=ordered,
     )
-
-
-# Former names, kept for code outside this collection.
-# pylint: disable=unused-import
-from .zone_checks import MAX_LISTED_RECORDS as NAMED_RECORDS  # noqa: F401
-
-NOBODYS = UNATTRIBUTED
-Verdict = ZoneHealth
-judge = evaluate_zone

@@ -13,7 +13,3 @@ class InvalidValueError(ValueError):
         super().__init__(f"{problem}; {fix}")
         self.problem = problem
         self.fix = fix
-
-
-# Former names, kept for code outside this collection.
-Unfit = InvalidValueError

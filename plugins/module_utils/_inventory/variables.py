@@ -505,10 +505,3 @@ class Setting:
         if self.choices and found not in self.choices:
             raise InvalidValueError("it is not a valid choice", f"choose one of {', '.join(self.choices)}")
         return found
-
-
-# Former names, kept for code outside this collection.
-as_it_is = keep_unchanged
-LONGEST_NAME = MAX_NAME_LENGTH
-LAST_PORT = MAX_PORT
-tidy = trim

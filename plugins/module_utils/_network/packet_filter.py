@@ -306,7 +306,3 @@ def _contains_address(value: str, source: str) -> bool:
 def _contains_port(value: str, port: int) -> bool:
     first, _dash, last = value.partition("-")
     return first.isdigit() and int(first) <= port <= int(last or first)
-
-
-# Former names, kept for code outside this collection.
-OURS = OWN_TABLE_PREFIX

@@ -337,8 +337,3 @@ def collisions(all_claims: List[Claim]) -> List[Tuple[Claim, Claim]]:
         for other in all_claims[index + 1 :]
         if one.meets(other) and not (one.port.service == other.port.service and one.port.service in SYSTEM)
     ]
-
-
-# Former names, kept for code outside this collection.
-machines = map_host_groups
-FLOATING = VIRTUAL_IP

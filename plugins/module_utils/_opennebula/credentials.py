@@ -22,8 +22,3 @@ def list_shared_files(home: str) -> List[str]:
             if stat.S_ISREG(os.lstat(os.path.join(path, name)).st_mode):
                 found.append(f"{directory}/{name}")
     return found
-
-
-# Former names, kept for code outside this collection.
-FOLDERS = DIRECTORIES
-shared_files = list_shared_files

@@ -589,7 +589,3 @@ def secret_values(settings: Mapping[str, Any]) -> list[Any]:
         elif _SECRET.search(str(name)):
             found.append(value)
     return found
-
-
-# Former names, kept for code outside this collection.
-faults = find_errors

@@ -161,9 +161,3 @@ _REASONS: Dict[str, str] = {
 def reason_kind(text: str) -> str:
     """Classify an apt error as proxy, login, absent, key, certificate or unreachable."""
     return next((kind for kind, words in _REASONS.items() if re.search(words, text, re.IGNORECASE)), "unreachable")
-
-
-# Former names, kept for code outside this collection.
-Machine = PackageHost
-folders = list_directories
-questions = select_hosts_to_query

@@ -259,8 +259,3 @@ def write_settings(
     if after != before and not module.check_mode:
         replace_text(module, path, after)
     return lines, make_diff(path, before, after)
-
-
-# Former names, kept for code outside this collection.
-spell = format_value
-put_settings = write_settings

@@ -37,7 +37,3 @@ def with_endpoints(zone: str, endpoints: Mapping[str, str]) -> str:
         if place is not None and name in endpoints:
             place.text = endpoints[name]
     return ElementTree.tostring(root, encoding="unicode")
-
-
-# Former names, kept for code outside this collection.
-away = find_moved_servers

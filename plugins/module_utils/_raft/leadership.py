@@ -355,9 +355,3 @@ def leaderless(views: Sequence[Observation], now: float, seconds: float) -> bool
         and view.within(now, seconds)
         for view in views
     )
-
-
-# Former names, kept for code outside this collection.
-CATCHES_UP = CATCH_UP_SECONDS
-Standing = Role
-least_room = min_free_bytes

@@ -166,7 +166,3 @@ def _records(first: int, last: int) -> str:
 
 def _listed(names: Sequence[str]) -> str:
     return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]]))
-
-
-# Former names, kept for code outside this collection.
-PATIENCE = WAIT_TIMEOUT

@@ -115,7 +115,3 @@ def member_from(found: Mapping[str, Any]) -> Member:
         closed=bool(found.get("closed")),
         credentials={str(name): str(digest) for name, digest in (found.get("credentials") or {}).items()},
     )
-
-
-# Former names, kept for code outside this collection.
-Own = LocalRows

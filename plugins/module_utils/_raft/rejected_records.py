@@ -123,9 +123,3 @@ def _quote_name(text: str) -> str:
     if len(plain) > MAX_NAME_LENGTH:
         plain = plain[:MAX_NAME_LENGTH] + "..."
     return "'" + "".join(sign if sign.isprintable() else repr(sign)[1:-1] for sign in plain) + "'"
-
-
-# Former names, kept for code outside this collection.
-MENDED = FIXED_IN
-THINGS = OBJECT_NAMES
-LONGEST = MAX_NAME_LENGTH

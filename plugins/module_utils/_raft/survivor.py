@@ -72,11 +72,3 @@ def _set(root: ElementTree.Element, tag: str, value: str) -> None:
     if element is None:
         element = ElementTree.SubElement(root, tag)
     element.text = value
-
-
-# Former names, kept for code outside this collection.
-# pylint: disable=unused-import
-from .rejected_records import packed  # noqa: F401
-
-Founding = RecoveryChanges
-found = reduce_zone

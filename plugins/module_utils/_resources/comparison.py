@@ -213,7 +213,3 @@ def _resource(item: ElementTree.Element) -> Resource:
 def bits(permissions: str) -> Tuple[int, ...]:
     """Convert a mode to the nine arguments of a chmod call."""
     return tuple(int(bit) for bit in f"{int(permissions, 8):09b}")
-
-
-# Former names, kept for code outside this collection.
-lacking = select_updates

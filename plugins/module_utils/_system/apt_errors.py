@@ -44,9 +44,3 @@ def find_lock_message(result: Mapping[str, Any]) -> str:
         if found:
             return found[0].rstrip(".")
     return ""
-
-
-# Former names, kept for code outside this collection.
-lists_old = needs_cache_update
-on_hold = is_on_hold
-lock_held = find_lock_message

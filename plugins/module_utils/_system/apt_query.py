@@ -267,12 +267,3 @@ def find_last_error(output: str) -> str:
     errors = [line[3:] for line in output.splitlines() if line.startswith(("E: ", "W: "))]
     errors = [line for line in errors if "Download Failed" not in line and "Some index files" not in line]
     return re.sub(r"\s+", " ", errors[-1]) if errors else ""
-
-
-# Former names, kept for code outside this collection.
-BARE = NO_CERTIFICATES
-Answer = QueryResult
-login = format_auth_line
-ask = query_versions
-offered = parse_madison
-last_words = find_last_error

@@ -87,8 +87,3 @@ def can_write(path: str, uid: int, timeout: float) -> Optional[bool]:
 def collect_facts(root: str) -> Dict[str, Any]:
     """Return the host key, virtualization and SSH port facts."""
     return {**host_keys(root), **virtualization("systemd-detect-virt"), "ssh_port": ssh_port()}
-
-
-# Former names, kept for code outside this collection.
-machine_facts = collect_facts
-DEEPEST = MAX_ANCESTORS

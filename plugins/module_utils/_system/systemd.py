@@ -192,8 +192,3 @@ def stop_unit(module: Module, name: str, unit: Mapping[str, str]) -> bool:
         return changed
     run_systemctl(module, "stop", name)
     return True
-
-
-# Former names, kept for code outside this collection.
-known_units = expand_patterns
-order = run_systemctl

@@ -182,15 +182,3 @@ def replace_block(text: str, begin: str, end: str, block: str) -> str:
     else:
         return text
     return "".join(line + "\n" for line in lines)
-
-
-# Former names, kept for code outside this collection.
-FOLDER_MODE = DIRECTORY_MODE
-difference = make_diff
-put_texts = write_files
-check_text = validate_text
-held = read_or_empty
-as_wanted = is_up_to_date
-mode_of = choose_mode
-make_folder = make_directory
-with_block = replace_block

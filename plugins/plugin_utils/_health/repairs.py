@@ -28,7 +28,3 @@ def repair_lines(verdict: Mapping[str, Any]) -> list[str]:
     for problem in manual:
         lines += [f"  {problem['sentence']}", f"    {problem['next_step']}"]
     return lines
-
-
-# Former names, kept for code outside this collection.
-LEFT = MANUAL

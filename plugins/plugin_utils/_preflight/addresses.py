@@ -147,9 +147,3 @@ def parse_address(value: Any) -> Any:
         return netaddr.IPAddress(value, flags=netaddr.INET_PTON)
     except (netaddr.AddrFormatError, ValueError):
         return None
-
-
-# Former names, kept for code outside this collection.
-WIDEST = MIN_TRUSTED_PREFIX
-address_faults = check_addresses
-as_address = parse_address

@@ -152,10 +152,3 @@ def get_subject_names(certificate: bytes) -> List[str]:
         return []
     addresses = [str(address) for address in found.value.get_values_for_type(x509.IPAddress)]
     return [*found.value.get_values_for_type(x509.DNSName), *addresses]
-
-
-# Former names, kept for code outside this collection.
-AGAIN = RERUN_SECRETS
-certificate_faults = check_certificate
-pair_problem = validate_key_pair
-names_in = get_subject_names

@@ -267,14 +267,3 @@ def warn_about_topology(cloud: Cloud) -> List[str]:
     if cloud.staying("sunstones") and not cloud.staying("balancers"):
         found.append("The web interface has no load balancer to provide TLS: passwords are sent unencrypted.")
     return found
-
-
-# Former names, kept for code outside this collection.
-ALIKE = TYPO_SIMILARITY
-SOFT = SOFT_MOUNT_OPTIONS
-MEANT = FSTYPE_ALIASES
-BELIEVED = PRIVATE_NETWORKS
-group_faults = check_group_names
-nearly = find_intended_group
-cloud_faults = check_topology
-advice = warn_about_topology

@@ -89,10 +89,3 @@ def report(faults: Sequence[Finding], where: str) -> str:
     return "\n".join(
         [f"Preflight found {count} {where}."] + [f"{n}. {finding.sentence}" for n, finding in enumerate(faults, 1)]
     )
-
-
-# Former names, kept for code outside this collection.
-Fault = Finding
-Misread = InvalidSetting
-Broken = Unrenderable
-shown = format_value

@@ -536,10 +536,3 @@ def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> Li
             fix = "synchronize both hosts with the same NTP servers (one_ntp_servers)"
             findings.append(Finding("clock", "", name, problem, fix))
     return findings
-
-
-# Former names, kept for code outside this collection.
-machine_faults = check_hosts
-machine_advice = collect_host_warnings
-share_problem = describe_storage_error
-clock_faults = check_clocks

@@ -306,14 +306,3 @@ def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Finding]:
             fix = "use at most 32 letters, digits and underscores"
             findings.append(Finding(variable, format_value("", value), None, "it is not a valid MariaDB name", fix))
     return findings
-
-
-# Former names, kept for code outside this collection.
-OF_A_MACHINE = PER_HOST_VARIABLES
-SECRET_LENGTH = MIN_SECRET_LENGTH
-TEXTS = ONED_CONF_STRINGS
-cloud_of = build_cloud
-inventory_faults = check_inventory
-inventory_advice = collect_inventory_warnings
-host_name_fault = validate_host_name
-secret_problem = validate_secret

@@ -28,7 +28,3 @@ def check_limit(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> Lis
         fix = f"add them to the run, as in --limit '{','.join([*nodes, 'frontends'])}'"
         return [Finding("--limit", f"{', '.join(nodes)} without the front-ends", None, problem, fix)]
     return []
-
-
-# Former names, kept for code outside this collection.
-limit_faults = check_limit

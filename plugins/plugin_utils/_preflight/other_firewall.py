@@ -125,7 +125,3 @@ _FOLLOW_UP = {
     "iptables": "and make the change persistent, for example with `sudo netfilter-persistent save`",
     "nftables": "and add the same rules to the persistent ruleset, such as /etc/nftables.conf",
 }
-
-
-# Former names, kept for code outside this collection.
-firewall_faults = check_firewalls

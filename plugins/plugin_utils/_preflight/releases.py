@@ -330,12 +330,3 @@ def _merge_hosts(findings: Sequence[Finding]) -> List[Finding]:
     for finding in findings:
         hosts.setdefault(replace(finding, host=None), []).append(finding.host or "")
     return [replace(finding, host=", ".join(names)) for finding, names in hosts.items()]
-
-
-# Former names, kept for code outside this collection.
-Wanted = PackageSettings
-packaged_machines = select_package_hosts
-asked_folders = plan_queries
-source_advice = warn_about_source
-release_faults = check_release_settings
-judge_releases = select_release

@@ -62,9 +62,3 @@ def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -
         problem = f"{left} front-ends would remain, which tolerate no more failures than {left - 1}"
         fix = "remove one more, as in -e remove_host=fe4,fe5"
     return [Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix)]
-
-
-# Former names, kept for code outside this collection.
-removal_faults = check_removal
-NEEDED = CONSEQUENCES
-FEWEST = MIN_FRONTENDS

@@ -68,9 +68,3 @@ def warn_about_groups(groups: Mapping[str, Sequence[str]]) -> List[str]:
                     f"did you mean {ours}?"
                 )
     return found
-
-
-# Former names, kept for code outside this collection.
-KNOWN_AS = GROUP_SYNONYMS
-variable_advice = warn_about_variables
-group_advice = warn_about_groups

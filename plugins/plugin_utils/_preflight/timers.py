@@ -118,8 +118,3 @@ def _check_heartbeats(values: Mapping[str, Optional[int]], own: Mapping[str, int
 def _round_up(number: int) -> int:
     """Round milliseconds up to a whole second."""
     return -(-number // WHOLE_MS) * WHOLE_MS
-
-
-# Former names, kept for code outside this collection.
-timer_faults = check_timers
-timer_advice = warn_about_timers

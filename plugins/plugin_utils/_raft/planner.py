@@ -186,8 +186,3 @@ class _StepPlanner:
             missing=[other for other in [*later, *self.absent] if other != member.endpoint],
             **listed,
         )
-
-
-# Former names, kept for code outside this collection.
-# pylint: disable=unused-import
-from ansible_collections.nebula.ha.plugins.module_utils._raft.member import LEADER, SOLO, Own, Running  # noqa: F401

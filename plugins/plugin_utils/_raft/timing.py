@@ -96,8 +96,3 @@ def timers(name: str, rank: int = 0, own: Optional[Mapping[str, Any]] = None) ->
     """Return the timers of the server with the given rank."""
     profile = profile_with(name, own or {})
     return {**asdict(profile), "election_timeout_ms": profile.election(rank), "outlived_ms": profile.outlived_ms}
-
-
-# Former names, kept for code outside this collection.
-whole = parse_integer
-given = is_set

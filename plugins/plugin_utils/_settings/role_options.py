@@ -82,8 +82,3 @@ def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, 
     faults += check_ranges(host, numbers, {name: option.get("default") for name, option in options().items()})
     invalid = {fault.variable for fault in faults}
     return {name: number for name, number in numbers.items() if name not in invalid}, faults
-
-
-# Former names, kept for code outside this collection.
-WRITE = FIX_BY_TYPE
-role_faults = check_role_variables

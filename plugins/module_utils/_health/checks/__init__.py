@@ -69,7 +69,3 @@ def probes(params: Mapping[str, Any]) -> Probes:
             # Allow a little extra time, because a probe's own timeout error is more specific than being killed.
             asked[probe.name] = (ask, seconds + 0.5)
     return asked
-
-
-# Former names, kept for code outside this collection.
-questions = probes

@@ -270,11 +270,3 @@ CHECKS = Checks(
     ),
     does={"balancers": summarize_state},
 )
-
-
-# Former names, kept for code outside this collection.
-LEADERS = LEADER_BACKENDS
-INSIDE = INTERNAL_BACKENDS
-ask_haproxy = probe_haproxy
-ask_units = probe_units
-does = summarize_state

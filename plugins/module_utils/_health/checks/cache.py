@@ -74,8 +74,3 @@ CHECKS = Checks(
     probes=(probes.Probe("cache", probe_cache, of="cache", confirm=True),),
     does={"caches": lambda _view, _machine: "stores sessions"},
 )
-
-
-# Former names, kept for code outside this collection.
-ask_cache = probe_cache
-keeps = verify_memcached

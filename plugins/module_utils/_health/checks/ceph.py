@@ -90,7 +90,3 @@ CHECKS = Checks(
     problems=(blocklisted, ceph),
     probes=(probes.Probe("ceph", probe_ceph, of="ceph"), probes.Probe("blocklist", probe_blocklist, of="ceph")),
 )
-
-
-# Former names, kept for code outside this collection.
-ask_ceph = probe_ceph

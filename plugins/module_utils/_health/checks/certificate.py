@@ -92,8 +92,3 @@ CHECKS = Checks(
     problems=(certificates,),
     probes=(probes.Probe("certificate", probe_certificate, of="balancer"),),
 )
-
-
-# Former names, kept for code outside this collection.
-ANEW = RENEW
-ask_certificate = probe_certificate

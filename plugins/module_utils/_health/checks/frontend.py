@@ -110,9 +110,3 @@ CHECKS = Checks(
     ),
     does={"frontends": summarize_state},
 )
-
-
-# Former names, kept for code outside this collection.
-ask_package = probe_package
-ask_services = probe_services
-does = summarize_state

@@ -60,8 +60,3 @@ def reach(view: View) -> Iterator[Problem]:
 
 
 CHECKS = Checks(KINDS, problems=(reach,), probes=(probes.Probe("addresses", probe_addresses),))
-
-
-# Former names, kept for code outside this collection.
-UNTOLD = UNREPORTED
-ask_addresses = probe_addresses

@@ -187,12 +187,3 @@ CHECKS = Checks(
     ),
     does={"nodes": summarize_state},
 )
-
-
-# Former names, kept for code outside this collection.
-ask_failover = probe_failover
-ask_libvirt = probe_libvirt
-ask_hosts = probe_hosts
-ask_names = probe_names
-strange_hosts = unknown_hosts
-does = summarize_state

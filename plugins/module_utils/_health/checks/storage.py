@@ -191,9 +191,3 @@ def _bytes(number: int) -> str:
 
 
 CHECKS = Checks(KINDS, problems=(check_mounts, images), probes=(probes.Probe("share", probe_storage, of="share"),))
-
-
-# Former names, kept for code outside this collection.
-ask_share = probe_storage
-probe_share = probe_storage
-shares = check_mounts

@@ -327,16 +327,3 @@ CHECKS = Checks(
     ),
     does={"sunstones": lambda _view, _machine: "serves the web UI"},
 )
-
-
-# Former names, kept for code outside this collection.
-KNOCK = PING_REQUEST
-NEEDED = REQUIRED_PROBES
-ask_interface = probe_interface
-ask_web = probe_web
-ask_consoles = probe_consoles
-ask_cache = probe_cache
-ask_zone = probe_zone
-ask_login = probe_login
-web_machines = web_hosts
-Ask = Requester

@@ -364,8 +364,3 @@ def _style() -> str:
 
 def _cut(text: str, capacity: int) -> str:
     return text if len(text) <= capacity else text[: max(capacity - 1, 1)].rstrip(" ,") + "…"
-
-
-# Former names, kept for code outside this collection.
-cloud_picture = render_diagram
-VERDICTS = HEALTH_LABELS
