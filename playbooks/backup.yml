@@ -7,4 +7,4 @@
   roles:
     - role: nebula.ha.backup
       vars:
-        backup_of: now
+        backup_stage: now

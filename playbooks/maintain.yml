@@ -19,4 +19,4 @@
   roles:
     - role: nebula.ha.maintain
       vars:
-        maintain_of: machine
+        maintain_stage: host

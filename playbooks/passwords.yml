@@ -4,7 +4,7 @@
 #
 # All hosts must be reachable first: replacing a lost host needs site.yml, which refuses to run while the vault holds old passwords.
 - name: Check front-ends and web hosts
-  hosts: frontends:sunstones
+  hosts: frontends,~^(web_hosts|sunstones)$
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -12,11 +12,11 @@
     - name: Require a healthy zone
       ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
-        passwords_of: health
+        passwords_stage: health
     - name: Read OpenNebula's release
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: release
+        preflight_stage: release
 
 - name: Add new passwords to the vault
   hosts: localhost
@@ -26,7 +26,7 @@
     - name: Generate new passwords
       ansible.builtin.import_role: {name: nebula.ha.secrets, rolespec_validate: false}
       vars:
-        secrets_of: renew
+        secrets_stage: renew
 
 - name: Accept old and new passwords
   hosts: frontends
@@ -40,7 +40,7 @@
     - name: Add the new passwords to oned and MariaDB
       ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
-        passwords_of: both
+        passwords_stage: both
         passwords_db_before: "{{ hostvars['localhost'].secrets_renewed.one_db_password_before | default(one_db_password) }}"
 
 - name: Set the new passwords on front-ends
@@ -64,7 +64,7 @@
       ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
 - name: Set the new password on web hosts
-  hosts: sunstones
+  hosts: ~^(web_hosts|sunstones)$
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -82,7 +82,7 @@
     - name: Remove the old passwords from oned and MariaDB
       ansible.builtin.import_role: {name: nebula.ha.passwords, rolespec_validate: false}
       vars:
-        passwords_of: new
+        passwords_stage: new
 
 - name: Delete old passwords from the vault
   hosts: localhost
@@ -92,9 +92,10 @@
     - name: Keep only the new passwords
       ansible.builtin.import_role: {name: nebula.ha.secrets, rolespec_validate: false}
       vars:
-        secrets_of: settle
+        secrets_stage: finish
 
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:
+    health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3

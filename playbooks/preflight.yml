@@ -10,10 +10,10 @@
     - name: Validate the groups and variables
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: inventory
+        preflight_stage: inventory
 
 - name: Check the hosts
-  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: ~^(balancers|web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -21,4 +21,4 @@
     - name: Check the host requirements
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: machines
+        preflight_stage: hosts

@@ -2,14 +2,14 @@
 # Shows a repair plan for the problems that nebula.ha.health reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
 - name: Show the repair plan
-  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: ~^(balancers|web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
     - name: Probe the cloud and plan the repairs
       ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
       vars:
-        health_of: plan
+        health_stage: plan
 
 # Unreachable front-ends leave this play and are added to the group `recover_missing`.
 - name: Repair the zone

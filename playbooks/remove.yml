@@ -11,7 +11,7 @@
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
 
 - name: Check the remaining hosts
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -19,16 +19,16 @@
     - name: Check the host requirements
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: machines
-        preflight_ask_repository: false
+        preflight_stage: hosts
+        preflight_query_repository: false
     - name: Require writable shared storage
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: storage
+        preflight_stage: storage
     - name: Check that Ceph can tolerate the loss of the leaving hosts
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: ceph_check
+        remove_stage: ceph_check
 
 # This is the first change, because it fails if a node still has VMs.
 - name: Delete leaving nodes from the zone
@@ -40,7 +40,7 @@
     - name: Unregister the node
       ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
       vars:
-        kvm_node_of: leave
+        kvm_node_stage: leave
 
 # Another host replaces a leaving monitor, and the clients get the new monitor list.
 - name: Update Ceph's monitors
@@ -66,7 +66,7 @@
     - name: Drain and delete the Ceph daemons
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: ceph
+        remove_stage: ceph
 
 - name: Drain leaving web hosts
   hosts: balancers:!leaving
@@ -77,7 +77,7 @@
     - name: Drain the HAProxy backends
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: drain
+        remove_stage: drain
 
 # An unreachable front-end is skipped, and the remaining ones delete its zone entry.
 - name: Remove leaving front-ends from the zone
@@ -88,7 +88,7 @@
     - name: Stop oned and delete its zone entry
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: zone
+        remove_stage: zone
 
 - name: Fail over the virtual IP
   hosts: balancers:&leaving
@@ -99,7 +99,7 @@
     - name: Stop keepalived
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: address
+        remove_stage: virtual_ip
 
 - name: Update the load balancer backends
   hosts: balancers:!leaving
@@ -113,7 +113,7 @@
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 - name: Update the loopback proxies
-  hosts: sunstones:frontends:!leaving
+  hosts: ~^(web_hosts|sunstones)$,frontends,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -146,7 +146,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Update the monitored hosts
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -195,7 +195,7 @@
       ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
 - name: Revoke leaving hosts' SSH access
-  hosts: frontends:nodes:sunstones:!leaving
+  hosts: frontends,nodes,~^(web_hosts|sunstones)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -206,7 +206,7 @@
       ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
 - name: Close firewalls to leaving hosts
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -225,7 +225,7 @@
     - name: Stop and disable the services
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: machine
+        remove_stage: host
 
 # Before the health report, because an unhealthy cloud ends the run.
 - name: Show the remaining manual steps
@@ -236,10 +236,11 @@
     - name: List the manual steps
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
-        remove_of: farewell
+        remove_stage: summary
 
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:
     one_leaving: "{{ groups['leaving'] }}"
+    health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3

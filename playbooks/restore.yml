@@ -8,7 +8,7 @@
   roles:
     - role: nebula.ha.restore
       vars:
-        restore_of: request
+        restore_stage: request
 
 # The file is chosen at parse time, because skipping all tasks of site.yml takes long.
 - name: Restore the control plane
@@ -22,4 +22,4 @@
   roles:
     - role: nebula.ha.restore
       vars:
-        restore_of: data
+        restore_stage: data

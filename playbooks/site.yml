@@ -11,7 +11,7 @@
   import_playbook: nebula.ha.preflight
 
 - name: Install base packages and chrony
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -24,7 +24,7 @@
       ansible.builtin.import_role: {name: nebula.ha.common, rolespec_validate: false}
 
 - name: Configure the hosts' networks
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -32,7 +32,7 @@
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -50,10 +50,10 @@
     - name: Require writable shared storage
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: storage
+        preflight_stage: storage
 
 - name: Install OpenNebula and dependencies
-  hosts: frontends:sunstones:nodes
+  hosts: frontends,~^(web_hosts|sunstones)$,nodes
   become: true
   gather_facts: false
   tasks:
@@ -63,7 +63,7 @@
         repository_installs: true
 
 - name: Distribute oneadmin's SSH keys
-  hosts: frontends:nodes:sunstones
+  hosts: frontends,nodes,~^(web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -79,7 +79,7 @@
       ansible.builtin.import_role: {name: nebula.ha.memcached, rolespec_validate: false}
 
 - name: Configure log rotation
-  hosts: sunstones:frontends
+  hosts: ~^(web_hosts|sunstones)$,frontends
   become: true
   gather_facts: false
   tasks:
@@ -87,7 +87,7 @@
       ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
 
 - name: Set up the loopback proxies
-  hosts: sunstones:frontends
+  hosts: ~^(web_hosts|sunstones)$,frontends
   become: true
   gather_facts: false
   tasks:
@@ -140,7 +140,7 @@
     - name: Configure the network drivers
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
       vars:
-        host_network_of: drivers
+        host_network_stage: drivers
 
 - name: Set up KVM on the nodes
   hosts: nodes
@@ -175,7 +175,7 @@
     - name: Set the transfer driver
       ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
       vars:
-        datastore_of: zone
+        datastore_stage: zone
 
 - name: Register the nodes in the zone
   hosts: nodes
@@ -185,7 +185,7 @@
     - name: Register the node
       ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
       vars:
-        kvm_node_of: zone
+        kvm_node_stage: zone
 
 - name: Set up VM failover
   hosts: frontends:nodes
@@ -196,7 +196,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Set up VM log forwarding
-  hosts: frontends:sunstones
+  hosts: frontends,~^(web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -204,7 +204,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_logs, rolespec_validate: false}
 
 - name: Start the web interface
-  hosts: sunstones
+  hosts: ~^(web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -221,7 +221,7 @@
 
 # The role runs again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
 - name: Configure OpenNebula's HTTP proxy
-  hosts: frontends:sunstones:nodes
+  hosts: frontends,~^(web_hosts|sunstones)$,nodes
   become: true
   gather_facts: false
   tasks:
@@ -257,7 +257,7 @@
       ansible.builtin.import_role: {name: nebula.ha.backup, rolespec_validate: false}
 
 - name: Set up monitoring
-  hosts: ~^(frontends|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -275,12 +275,13 @@
     - name: Update and reboot the host
       ansible.builtin.import_role: {name: nebula.ha.maintain, rolespec_validate: false}
       vars:
-        maintain_of: machine
+        maintain_stage: host
       when: maintain_update | default(false) | bool
 
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:
+    health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3
     health_failures: >-
       {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')

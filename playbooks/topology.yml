@@ -1,12 +1,12 @@
 ---
 # Draws a diagram of the cloud, colored by health: -e topology_file=cloud.svg, or .html.
 - name: Draw the topology diagram
-  hosts: ~^(balancers|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: ~^(balancers|web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
     - name: Probe the cloud and write the diagram
       ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
       vars:
-        health_of: report
+        health_stage: report
         health_report: "{{ topology_file | default('topology.svg') }}"

@@ -1,8 +1,8 @@
 """Generate the files that are derived from the code, for `make docs`.
 
 These are each role's defaults/main.yml; the tables in each role's README (variables, ports), docs/health.md (codes),
-docs/upstream.md (workarounds) and docs/reference.md (playbooks, roles, plugins); a diagram of each inventory in
-docs/layouts.md; and the list of codes that the module zone_health returns.
+docs/upstream.md (workarounds) and docs/reference.md (playbooks, roles, plugins, former names); a diagram of each
+inventory in docs/layouts.md; and the list of codes that the module zone_health returns.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from plugins.module_utils._health import checks, problems
 from plugins.module_utils._health.cloud_evaluation import evaluate_cloud
 from plugins.module_utils._health.model import PARTS, build_host, cloud_from
 from plugins.module_utils._health.reports.diagram import render_diagram
+from plugins.module_utils._inventory import former_names
 from plugins.module_utils._monitoring import settings as monitoring
 from plugins.module_utils._network import ports
 from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
@@ -49,11 +50,15 @@ LAYOUTS = {
 LISTENS = {
     ports.ALL: "all addresses",
     ports.OWN: "`one_address`",
-    ports.VIRTUAL_IP: "`one_floating_address`, else `one_address`",
+    ports.VIRTUAL_IP: "`one_virtual_ip`, else `one_address`",
     ports.LOOPBACK: "127.0.0.1",
     ports.YIELDING: "all addresses; `one_address` on a load balancer",
     ports.OUTSIDE: "outside this cloud",
 }
+FORMER_NAMES = """\
+A former name works wherever the current one does, and preflight lists those that the inventory uses. If both names are
+set, preflight requires the same value. When you rename one, also rename it in your own expressions, and for a group in
+`group_vars/` and `--limit`. Health's JSON and the metrics call the web hosts `sunstones`."""
 SOURCES = {
     ports.ITSELF: "the host itself",
     ports.USERS: "users",
@@ -190,8 +195,17 @@ def plugin_rows(folder: str) -> list[str]:
     return rows
 
 
+def former_table() -> str:
+    """List every former name with the current one."""
+    rows = [f"| Group `{old}` | `{new}` |" for old, new in former_names.GROUPS.items()]
+    for old, new in former_names.VARIABLES.items():
+        rows.append(f"| `{old}` | `{new}` |")
+        rows += [f"| `{old}: {was}` | `{new}: {now}` |" for was, now in former_names.CHOICES.get(old, {}).items()]
+    return "\n".join([FORMER_NAMES, "", "| Former name | Current name |", "|---|---|", *rows])
+
+
 def reference(text: str) -> str:
-    """Update docs/reference.md with every playbook, role and plugin."""
+    """Update docs/reference.md with every playbook, role, plugin and former name."""
     tables = {
         "Playbooks": ("Playbook", playbook_rows()),
         "Roles": ("Role", role_rows()),
@@ -201,7 +215,7 @@ def reference(text: str) -> str:
     }
     for heading, (kind, rows) in tables.items():
         text = replaced(text, f"## {heading}", "\n".join([f"| {kind} | Description |", "|---|---|", *rows]))
-    return text
+    return replaced(text, "## Former names", former_table())
 
 
 def upstream(text: str) -> str:
@@ -219,7 +233,7 @@ def layout(inventory: Path) -> str:
     """Render the diagram of an inventory's cloud, without contacting any host."""
     hosts = InventoryManager(DataLoader(), [str(inventory / "hosts.yml")])
     values = yaml.safe_load((inventory / "group_vars/all/cloud.yml").read_text(encoding="utf-8"))
-    named = {"floating_address": "one_floating_address", "share": "one_datastore_source"}
+    named = {"floating_address": "one_virtual_ip", "share": "one_datastore_source"}
     cloud = cloud_from({key: values.get(variable) for key, variable in named.items()})
     groups = {name: [host.name for host in group.get_hosts()] for name, group in hosts.groups.items()}
     machines = [
@@ -231,7 +245,7 @@ def layout(inventory: Path) -> str:
 
 def sizes(text: str) -> str:
     """Update docs/install.md with the minimum memory and disk space that preflight requires."""
-    named = {"system": "operating system", **PARTS, "nodes": "node, without VMs"}
+    named = {"system": "operating system", **PARTS, "web_hosts": "web", "nodes": "node, without VMs"}
     on_ceph = {"system": ceph.SYSTEM_MB, **ceph.SERVICES_MB}
     rows = [
         *((named[part], memory, on_ceph.get(part, "-"), DISK_MB[part]) for part, memory in MEMORY_MB.items()),

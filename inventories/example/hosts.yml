@@ -15,15 +15,15 @@ frontends:
       # one_address: 198.51.100.13
 
 # The web interface, here on the front-ends. For dedicated web hosts:
-#   sunstones:
+#   web_hosts:
 #     hosts:
 #       web1:
 #         ansible_host: 192.0.2.31
-sunstones:
+web_hosts:
   children:
     frontends: {}
 
-# Load balancers. Two share the virtual IP (one_floating_address); one alone is a single point of failure.
+# Load balancers. Two share the virtual IP (one_virtual_ip); one alone is a single point of failure.
 balancers:
   hosts:
     balancer1:

@@ -64,10 +64,13 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         names.add(str(templar.template(known["lab_name"])))
         subnets.add(str(templar.template(known["lab_subnet"])))
         sources.add(str(templar.template(known.get("lab_source", ""))))
-        floating.add(str(templar.template(known.get("one_floating_address", ""))))
+        # The inventories of earlier releases have the former names one_floating_address and sunstones.
+        floating.add(str(templar.template(known.get("one_virtual_ip", known.get("one_floating_address", "")))))
         dilations.add(str(templar.template(known.get("lab_time_dilation", 1))))
         addresses[str(host.name)] = str(templar.template(known["ansible_host"]))
-        groups[str(host.name)] = [str(group.name) for group in host.get_groups()]
+        groups[str(host.name)] = [
+            "web_hosts" if one.name == "sunstones" else str(one.name) for one in host.get_groups()
+        ]
         kernels[str(host.name)] = str(templar.template(known.get("lab_kernel", SHARED_KERNEL)))
         disks[str(host.name)] = str(templar.template(known.get("lab_disks", 0)))
         networks[str(host.name)] = str(templar.template(known.get("lab_network", BRIDGED)))
@@ -82,7 +85,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         ("lab_name", names),
         ("lab_subnet", subnets),
         ("lab_source", sources),
-        ("one_floating_address", floating),
+        ("one_virtual_ip", floating),
         ("lab_time_dilation", dilations),
     ):
         if len(values) != 1:

@@ -173,16 +173,16 @@ def make_lab(
     if not network.is_private or network.prefixlen < 16 or network.prefixlen > 28:
         raise LabError(f"lab_subnet is {network}: choose a private network between /16 and /28.")
     hosts: list[Host] = []
-    shared = _address(floating, "one_floating_address", network) if floating else None
+    shared = _address(floating, "one_virtual_ip", network) if floating else None
     seen: dict[ipaddress.IPv4Address, str] = {
         network[0]: "the network",
         network[1]: "the bridge",
         network[-1]: "the broadcast address",
     }
     if shared in seen:
-        raise LabError(f"one_floating_address is {shared}, already taken by {seen[shared]}: choose another.")
+        raise LabError(f"one_virtual_ip is {shared}, already taken by {seen[shared]}: choose another.")
     if shared is not None:
-        seen[shared] = "one_floating_address"
+        seen[shared] = "one_virtual_ip"
     for host, text in addresses.items():
         if not NAME.fullmatch(host):
             raise LabError(f"{host!r} is not a valid host name: use lowercase letters, digits and hyphens.")

@@ -61,10 +61,10 @@ def test_hosts_are_found_by_their_group() -> None:
 @pytest.mark.parametrize(
     ("floating", "message"),
     [
-        ("10.213.92.11", "ansible_host of one1 is 10.213.92.11, already taken by one_floating_address"),
-        ("10.213.92.1", "one_floating_address is 10.213.92.1, already taken by the bridge"),
-        ("10.213.93.10", "one_floating_address is 10.213.93.10, outside lab_subnet"),
-        ("cloud", "one_floating_address is 'cloud', which is not an IPv4 address"),
+        ("10.213.92.11", "ansible_host of one1 is 10.213.92.11, already taken by one_virtual_ip"),
+        ("10.213.92.1", "one_virtual_ip is 10.213.92.1, already taken by the bridge"),
+        ("10.213.93.10", "one_virtual_ip is 10.213.93.10, outside lab_subnet"),
+        ("cloud", "one_virtual_ip is 'cloud', which is not an IPv4 address"),
     ],
 )
 def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, message: str) -> None:

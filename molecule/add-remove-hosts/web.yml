@@ -1,5 +1,5 @@
 ---
 # Adds a spare host of molecule/inventory as a web server.
-sunstones:
+web_hosts:
   hosts:
     web1:

@@ -11,4 +11,4 @@
   roles:
     - role: nebula.ha.ceph_cluster
     - role: nebula.ha.preflight
-      preflight_of: storage
+      preflight_stage: storage

@@ -7,4 +7,4 @@
   roles:
     - role: nebula.ha.restore
       vars:
-        restore_of: zone
+        restore_stage: zone

@@ -12,6 +12,7 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import bmc_settings, watchdog
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import (
@@ -20,6 +21,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings impo
     Unrenderable,
     report,
 )
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
     build_cloud,
     check_inventory,
@@ -32,7 +34,11 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling impo
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.timers import check_host_timers
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
-from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import check_role_variables, role_numbers
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import (
+    check_role_variables,
+    normalize_role_variable,
+    role_numbers,
+)
 
 
 class ActionModule(ActionBase):
@@ -50,7 +56,9 @@ class ActionModule(ActionBase):
             for name, hosts in variables["groups"].items()
             if name not in {"all", "ungrouped"}
         }
-        hosts = {name: self._values(name, variables) for name in map_host_groups(groups)}
+        typed = TypedNames(groups, {name: variables["hostvars"][name] for name in map_host_groups(groups)})
+        variables = {**variables, "hostvars": {name: CurrentNames(own) for name, own in typed.hosts.items()}}
+        hosts = {name: self._values(name, variables) for name in typed.hosts}
         faults = check_inventory(groups, hosts, self._files(hosts))
         for name in hosts:
             faults += [
@@ -75,6 +83,7 @@ class ActionModule(ActionBase):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
             faults += check_limit(map_host_groups(groups), run)
+        faults = [*map(typed.restore_in, faults), *typed.check_conflicts(self._normalize)]
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
         faults = [fault.redacted(secrets) for fault in faults]
         unknown_names = [
@@ -83,14 +92,18 @@ class ActionModule(ActionBase):
         ]
         if unknown_names:
             result["warnings"] = unknown_names
+        advice = [] if faults else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
         result.update(
             changed=False,
             faults=[fault.as_dict() for fault in faults],
-            advice=[] if faults else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)],
+            advice=[*map(typed.restore, advice), *([] if faults else typed.list_notices())],
         )
         if faults:
             result.update(failed=True, msg=report(faults, "in the inventory"))
         return result
+
+    def _normalize(self, name: str, value: Any) -> Any:
+        return read(name, value) if name in SETTINGS else normalize_role_variable(name, value)
 
     def _read_bmc(self, node: str, variables: dict[str, Any]) -> object:
         """Render a node's BMC settings completely. Ansible's error is dropped because it may quote the password."""

@@ -13,6 +13,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import inventory_address
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import EXPORTER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
@@ -21,6 +22,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated impor
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import host_network
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
     DISK_MB,
     MEMORY_MB,
@@ -96,14 +98,15 @@ class ActionModule(ActionBase):
         )
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         faults += ceph_faults
+        own = variables["inventory_hostname"]
+        typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})
+        advice = [] if faults else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice]
         # Repository URLs and the errors of apt and Ansible can contain credentials.
-        faults = [fault.redacted(()) for fault in faults]
+        faults = [typed.restore_in(fault).redacted(()) for fault in faults]
         result.update(
             changed=False,
             faults=[fault.as_dict() for fault in faults],
-            advice=[]
-            if faults
-            else [redact(text) for text in (*collect_host_warnings(found, settings), *choice.advice, *ceph_advice)],
+            advice=[redact(typed.restore(text)) for text in advice],
             outdated=choice.outdated,
             addresses=settings.addresses,
             ansible_facts={"one_release": str(choice.release or "")},
@@ -172,7 +175,8 @@ class ActionModule(ActionBase):
         return Offer("the repository", problem=" ".join(str(response.get("msg", "")).split()) or "no response")
 
     def _value(self, variables: dict[str, Any], name: str, default: Any) -> Any:
-        found = read(name, self._templar.template(variables[name])) if name in variables else default
+        own = CurrentNames(variables)
+        found = read(name, self._templar.template(own[name])) if name in own else default
         return default if isinstance(found, InvalidSetting) else found
 
     def _settings(self, variables: dict[str, Any]) -> Settings:
@@ -189,10 +193,10 @@ class ActionModule(ActionBase):
             adopt=value("one_adopt", False),
             database_user=value("one_db_user", Settings.database_user),
             database=value("one_db_name", Settings.database),
-            floating=value("one_floating_address", ""),
+            floating=value("one_virtual_ip", ""),
             share=value("one_datastore_source", "") or (CEPHFS_SOURCE if variables["groups"].get(CEPH_HOSTS) else ""),
             share_options=value("one_datastore_options", ""),
-            images_without_share=value("one_images_without_share", False),
+            images_without_share=value("one_allow_local_images", False),
             addresses={name: inventory_address(name, variables["hostvars"][name]) for name in parts},
             parts=parts,
             subnet=value("one_subnet", ""),

@@ -45,7 +45,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import ma
 from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import Proxy
 from jinja2 import pass_context
 
-OWN = ("one_subnet", "one_storage_subnet", "one_migration_subnet", "one_floating_address", "one_service_name")
+OWN = ("one_subnet", "one_storage_subnet", "one_migration_subnet", "one_virtual_ip", "one_service_name")
 
 
 def read_proxy(context: Any) -> Proxy:

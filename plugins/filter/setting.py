@@ -36,11 +36,13 @@ _value:
   type: raw
 """
 
+from dataclasses import replace
 from typing import Any, Callable, Dict
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import FORMER_VARIABLE, VARIABLES
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import SERVER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
@@ -60,18 +62,21 @@ def setting(context: Any, name: str) -> Any:
         implied = read_implied(staying, context["hostvars"], lambda other: _read_given(context, other))
         if name in implied:
             return implied[name]
-    return _read_given(context, name)
+    return _read_given(context, VARIABLES.get(name, name))
 
 
 def _read_given(context: Any, name: str) -> Any:
     if name not in SETTINGS:
         raise AnsibleFilterError(f"The role one has no variable {name}.")
-    value = context.resolve(name)
+    value, former = context.resolve(name), FORMER_VARIABLE.get(name)
+    if former and is_undefined(value):
+        value = context.resolve(former)  # a play without the defaults of the role one
     if is_undefined(value):
         return value
     found = read(name, value)
     if isinstance(found, InvalidSetting):
-        raise AnsibleFilterError(found.fault.sentence)
+        typed = former if former and context.get(former) == value else name
+        raise AnsibleFilterError(replace(found.fault, variable=typed).sentence)
     if name == "one_address":
         own = {"one_address": found, "ansible_host": context.get("ansible_host")}
         return host_address(context["inventory_hostname"], own)

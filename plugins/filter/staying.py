@@ -36,6 +36,7 @@ _value:
 from typing import Any, Callable, Dict, List
 
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from jinja2 import pass_context
 
 
@@ -43,7 +44,7 @@ from jinja2 import pass_context
 def staying(context: Any, group: str) -> List[str]:
     """Return the hosts of a group that are not in one_leaving."""
     leaving = setting(context, "one_leaving")
-    return [name for name in context["groups"].get(group, ()) if name not in leaving]
+    return [name for name in list_members(context["groups"], group) if name not in leaving]
 
 
 class FilterModule:

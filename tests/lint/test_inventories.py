@@ -82,7 +82,7 @@ def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.Complet
 
 
 def judged(folder: Path, inventory: str) -> subprocess.CompletedProcess[str]:
-    role = {"role": "nebula.ha.preflight", "vars": {"preflight_of": "inventory"}}
+    role = {"role": "nebula.ha.preflight", "vars": {"preflight_stage": "inventory"}}
     play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "roles": [role]}
     (folder / "play.yml").write_text(yaml.safe_dump([play]))
     return ansible(folder, inventory, str(folder / "play.yml"))

@@ -12,6 +12,7 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
@@ -41,7 +42,9 @@ def test_the_defaults_are_generated_from_the_spec(role: Path) -> None:
         assert entry_point.get("description")
     options, path = role_defaults.load_variables(role), role / "defaults" / "main.yml"
     assert not undescribed(options)
-    assert load(path) == {name: option["default"] for name, option in options.items() if "default" in option}
+    # The former name of a renamed variable holds its default.
+    written = {RENAMED.get(name, name): value for name, value in load(path).items() if name not in RENAMED.values()}
+    assert written == {name: option["default"] for name, option in options.items() if "default" in option}
     if options:
         assert path.read_text(encoding="utf-8") == role_defaults.render(options), f"{role.name}: run make docs"
 

@@ -162,7 +162,7 @@ def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, s
     """Remove the web host, then the node. The web host has left the inventory before the second run."""
 
     def remove(name: str, *lines: str) -> Step:
-        variables = f'{{"remove_host": "{name}", "remove_confirmed": true}}'
+        variables = f'{{"remove_host": "{name}", "remove_confirm": true}}'
         return under_load(
             cloud,
             20,

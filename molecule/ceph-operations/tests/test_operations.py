@@ -195,7 +195,7 @@ def test_fourth_ceph_host_can_be_added_and_removed(site: Site, inventory: Path) 
     machines.create(larger, inventory)
     run("playbooks/site.yml", inventory, option, "--skip-tags=health", seconds=1500).must_succeed()
     assert len(osds_by_host(site)["store4"]) == 1
-    removal = ("playbooks/remove.yml", inventory, option, "-e", "remove_confirmed=true", "-e", "remove_host=store4")
+    removal = ("playbooks/remove.yml", inventory, option, "-e", "remove_confirm=true", "-e", "remove_host=store4")
     site.shell("one3", "systemctl stop 'ceph-osd@*'")
     assert "3 replicas need 3 hosts" in " ".join(run(*removal).failures)
     site.shell("one3", "systemctl start ceph-osd.target ceph-osd@$(ls /var/lib/ceph/osd | cut -d- -f2)")

@@ -172,14 +172,14 @@ def test_health_warns_about_misconfigured_bmcs_without_failing(site, inventory, 
         board.serving(site.lab, "cloud", password, tmp_path) as server,
         ipmi.serving(str(site.lab.gateway), "cloud", password, tmp_path) as lanplus,
     ):
-        redfish = boards_of(server, "cloud", password)["vm_failover_board"]
+        redfish = boards_of(server, "cloud", password)["vm_failover_bmc"]
         bmcs = {
             "node1": lanplus,
             "node2": redfish,
             "node3": redfish | {"ssl_insecure": False},
             "node4": lanplus | {"agent": "fence_ipmitool"},
         }
-        hosts = {name: {"vm_failover_board": settings} for name, settings in bmcs.items()}
+        hosts = {name: {"vm_failover_bmc": settings} for name, settings in bmcs.items()}
         (tmp_path / "bmcs.yml").write_text(json.dumps({"nodes": {"hosts": hosts}}))
         try:
             run("molecule/vm-failover/guests.yml", inventory, f"--inventory={tmp_path}/bmcs.yml").must_succeed()

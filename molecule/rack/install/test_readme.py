@@ -43,7 +43,7 @@ def edited_cloud(lab):
         "ansible_ssh_common_args": shlex.join(ssh_options(lab)),
         "ansible_control_path_dir": str(lab.masters),
         "one_subnet": str(lab.subnet),
-        "one_floating_address": str(lab.floating),
+        "one_virtual_ip": str(lab.floating),
         "one_datastore_source": f"{nas}:{EXPORT}",
         "one_ntp_servers": [nas],
         "one_source": stored(lab).one_source,

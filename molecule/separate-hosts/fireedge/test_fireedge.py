@@ -41,7 +41,7 @@ def request_status(person: Person) -> int | None:
 
 def direct_clients(lab: Lab, port: int, person: Person) -> Iterator[Person]:
     """Yield a client for each web host, with the same login cookie."""
-    for host in lab.of("sunstones"):
+    for host in lab.of("web_hosts"):
         yield Person(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
 
 

@@ -190,7 +190,7 @@ def test_logout_invalidates_the_cookie_on_every_web_host(
 ) -> None:
     cookies = {LOGIN: browser.driver.get_cookie(LOGIN)["value"]}
     clients = [
-        Person(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies) for web in lab.of("sunstones")
+        Person(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies) for web in lab.of("web_hosts")
     ]
     browser.driver.get(browser.web)
     assert [one.look() for one in clients] == [200] * 3

@@ -322,7 +322,7 @@ def shrunk(zone: Members, grown: Step) -> Removal:
     names = (leading, next(name for name in reversed(FIVE) if name != leading))
     rest = tuple(name for name in FIVE if name not in names)
     step = under_writes(
-        zone, "shrunk-", rest, lambda: zone.play("remove", FIVE, remove_host=",".join(names), remove_confirmed=True)
+        zone, "shrunk-", rest, lambda: zone.play("remove", FIVE, remove_host=",".join(names), remove_confirm=True)
     )
     return Removal(names, rest, step)
 

@@ -190,7 +190,10 @@ class _Failure:
         if state.paused:
             yield "paused", "would not be restarted, because HA is paused"
         if len(self.unfenced) >= self.policy.at_once and self.unfenced:
-            yield "at_once", f"would not fail over before the fencing of {abridge(self.unfenced)} (vm_failover_at_once)"
+            yield (
+                "at_once",
+                f"would not fail over before the fencing of {abridge(self.unfenced)} (vm_failover_max_failed_nodes)",
+            )
 
 
 def _is_armed(name: str, state: ClusterState) -> bool:

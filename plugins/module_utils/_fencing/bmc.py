@@ -77,7 +77,7 @@ def explain(stderr: str, options: Mapping[str, object]) -> str:
 
 
 class Bmc:
-    """A BMC as vm_failover_board describes it. If `user` is given, root runs the agent as that user."""
+    """A BMC as vm_failover_bmc describes it. If `user` is given, root runs the agent as that user."""
 
     def __init__(self, settings: Mapping[str, object], timeout: float = TIMEOUT_S, user: str = "") -> None:
         self._options = {name: value for name, value in settings.items() if name not in ("agent", "action")}
@@ -97,7 +97,7 @@ class Bmc:
     def run(self, action: str, accepted: tuple[int, ...] = (0,)) -> int:
         """Run an action and return the agent's exit status. Options go to standard input to keep them private."""
         if not re.fullmatch(r"\S+", self._agent):
-            raise BmcError("vm_failover_board does not name a fence agent")
+            raise BmcError("vm_failover_bmc does not name a fence agent")
         options, secret = hide_ipmi_password(self._agent, self._options)
         try:
             done = subprocess.run(

@@ -30,7 +30,7 @@ REMEDIES = {
     "disabled": "Migrate the VM, or enable its node (onehost enable).",
     "no_agent": "On the node: systemctl status nebula-vm-agent",
     "no_witness": "Add two more front-ends, and run nebula.ha.site.",
-    "no_fencing": "Give the node a working BMC (vm_failover_board) or watchdog (vm_failover_watchdog).",
+    "no_fencing": "Give the node a working BMC (vm_failover_bmc) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
     STORAGE: "Restore the other nodes' access to the storage.",

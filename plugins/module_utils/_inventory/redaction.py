@@ -12,7 +12,7 @@ MASK = "********"
 # Variables that are secrets, or free-form structures that can hold one anywhere, such as in a VM's start script.
 _SENSITIVE = re.compile(
     r"\w*_(password(_before)?|token|secret)|(\w+_)?(ca|ceph)_key|one_http_proxy"
-    r"|vm_failover_boards?|(one|resources)_(networks|images|templates)|one_alert_webhook|one_heartbeat_url"
+    r"|vm_failover_(bmc|board)s?|(one|resources)_(networks|images|templates)|one_alert_webhook|one_heartbeat_url"
 )
 # Secrets inside otherwise harmless values. The first group of each pattern is kept.
 _EMBEDDED = (

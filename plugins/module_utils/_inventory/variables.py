@@ -431,7 +431,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_no_proxy": proxy_exceptions,
     "one_zone_name": title,
     "one_address": address,
-    "one_floating_address": address,
+    "one_virtual_ip": address,
     "one_bridge": interface_name,
     "one_interfaces": nested,
     "one_service_name": host_name,

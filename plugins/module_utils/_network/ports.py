@@ -12,6 +12,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
+from .._inventory.former_names import list_members
 from .._monitoring import settings as monitoring
 
 # Listen addresses.
@@ -32,11 +33,11 @@ ITSELF = "itself"
 SCRAPERS = monitoring.SCRAPERS
 
 CEPH_HOSTS = "ceph_hosts"
-GROUPS = ("frontends", "sunstones", "balancers", "caches", "nodes", CEPH_HOSTS)
+GROUPS = ("frontends", "web_hosts", "balancers", "caches", "nodes", CEPH_HOSTS)
 # The groups whose hosts connect to Ceph.
 CEPH_USERS = (CEPH_HOSTS, "frontends", "nodes")
 # The groups whose hosts have OpenNebula packages.
-PACKAGED = ("frontends", "sunstones", "nodes")
+PACKAGED = ("frontends", "web_hosts", "nodes")
 # System services, whose port several roles may share.
 SYSTEM = ("sshd",)
 
@@ -45,7 +46,7 @@ def map_host_groups(groups: Mapping[str, Iterable[str]], ours: Iterable[str] = G
     """Map each host of the cloud to the collection's inventory groups that it belongs to."""
     parts: Dict[str, List[str]] = {}
     for group in ours:
-        for name in groups.get(group, ()):
+        for name in list_members(groups, group):
             parts.setdefault(str(name), []).append(group)
     return parts
 
@@ -93,7 +94,7 @@ PORTS: Tuple[Port, ...] = (
         2633,
         _TCP,
         YIELDING,
-        ("frontends", "balancers", "sunstones"),
+        ("frontends", "balancers", "web_hosts"),
         "API, and Raft between the servers",
         ("frontends",),
         "one_rpc_port",
@@ -107,7 +108,7 @@ PORTS: Tuple[Port, ...] = (
         2474,
         _TCP,
         OWN,
-        ("balancers", "sunstones"),
+        ("balancers", "web_hosts"),
         "multi-VM services",
         ("frontends",),
     ),
@@ -118,7 +119,7 @@ PORTS: Tuple[Port, ...] = (
         2640,
         _TCP,
         OWN,
-        ("frontends", "balancers", "sunstones", SCRAPERS),
+        ("frontends", "balancers", "web_hosts", SCRAPERS),
         "leader and zone health checks",
         ("frontends",),
         "one_health_port",
@@ -129,23 +130,23 @@ PORTS: Tuple[Port, ...] = (
         11211,
         _TCP,
         OWN,
-        ("sunstones",),
+        ("web_hosts",),
         "web interface sessions",
         ("caches",),
         "one_memcached_port",
     ),
-    Port("loopback_proxy", "HAProxy", 11211, _TCP, LOOPBACK, (ITSELF,), "proxy to a working cache", ("sunstones",)),
-    Port("loopback_proxy", "HAProxy", 12633, _TCP, LOOPBACK, (ITSELF,), "proxy to a working oned", ("sunstones",)),
-    Port("loopback_proxy", "HAProxy", 2474, _TCP, LOOPBACK, (ITSELF,), "proxy to the leader's OneFlow", ("sunstones",)),
+    Port("loopback_proxy", "HAProxy", 11211, _TCP, LOOPBACK, (ITSELF,), "proxy to a working cache", ("web_hosts",)),
+    Port("loopback_proxy", "HAProxy", 12633, _TCP, LOOPBACK, (ITSELF,), "proxy to a working oned", ("web_hosts",)),
+    Port("loopback_proxy", "HAProxy", 2474, _TCP, LOOPBACK, (ITSELF,), "proxy to the leader's OneFlow", ("web_hosts",)),
     Port(
         "loopback_proxy",
         "HAProxy",
         11212,
         _TCP,
         OWN,
-        ("sunstones",),
+        ("web_hosts",),
         "synchronizes the choice of cache",
-        ("sunstones",),
+        ("web_hosts",),
     ),
     Port(
         "loopback_proxy",
@@ -197,7 +198,7 @@ PORTS: Tuple[Port, ...] = (
         "oneadmin: monitoring, images, migration",
         ("frontends", "nodes"),
     ),
-    Port("uploads", "sshd", 22, _TCP, ALL, ("frontends",), "oneadmin: uploaded images", ("sunstones",)),
+    Port("uploads", "sshd", 22, _TCP, ALL, ("frontends",), "oneadmin: uploaded images", ("web_hosts",)),
     Port(
         "datastore",
         "shared storage",
@@ -223,7 +224,7 @@ PORTS: Tuple[Port, ...] = (
         last=7300,
         network="storage",
     ),
-    Port("kvm_node", "qemu", 5900, _TCP, ALL, ("sunstones",), "VM consoles", ("nodes",), last=32767),
+    Port("kvm_node", "qemu", 5900, _TCP, ALL, ("web_hosts",), "VM consoles", ("nodes",), last=32767),
     Port(
         "kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"
     ),

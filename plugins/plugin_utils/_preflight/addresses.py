@@ -69,10 +69,10 @@ def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Finding]:
 
 
 def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List[Finding]:
-    value = cloud.values.get("one_floating_address")
+    value = cloud.values.get("one_virtual_ip")
     if not value:
         return []
-    variable = "one_floating_address"
+    variable = "one_virtual_ip"
     address = parse_address(value)
     if address is None:
         fix = "use an unused address in one_subnet, without a prefix length"

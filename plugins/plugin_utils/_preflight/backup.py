@@ -35,7 +35,7 @@ def _check_repository(cloud: Cloud) -> Iterator[Finding]:
     series, server = series_of(cloud.text("one_version")), parse_location(cloud.text(REPOSITORY)).host.lower()
     if series is not None and not series.has_backups:
         yield Finding(REPOSITORY, given, None, f"backups are not supported with OpenNebula {series.name}", "remove it")
-    own = {"localhost", "127.0.0.1", "::1", cloud.text("one_floating_address")}
+    own = {"localhost", "127.0.0.1", "::1", cloud.text("one_virtual_ip")}
     for name in (name for group in PARTS for name in cloud.staying(group)):
         variables = cloud.hosts.get(name, {})
         own |= {name.lower(), *(str(variables.get(key, "")).lower() for key in ("one_address", "ansible_host"))}

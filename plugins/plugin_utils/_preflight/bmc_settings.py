@@ -10,13 +10,13 @@ from collections.abc import Iterator, Mapping
 
 from .findings import Finding, Unrenderable
 
-VARIABLE = "vm_failover_board"
+VARIABLE = "vm_failover_bmc"
 _EXAMPLE = "{agent: fence_ipmilan, ip: ..., username: ..., password: ..., lanplus: true}"
 _CREDENTIALS = ("username", "login", "password", "passwd")
 
 
 def check_bmcs(boards: Mapping[str, object]) -> list[Finding]:
-    """Return the errors in the values of vm_failover_board, given by node."""
+    """Return the errors in the values of vm_failover_bmc, given by node."""
     findings = []
     owners: dict[frozenset[tuple[str, str]], str] = {}
     for node, board in boards.items():

@@ -10,6 +10,8 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as RENAMED_GROUPS
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     CEPH_HOSTS,
     GROUPS,
@@ -55,7 +57,7 @@ class Cloud:
     def staying(self, group: str) -> List[str]:
         """Return the hosts of a group, except those being removed."""
         leaving = self.values.get("one_leaving", ())
-        return [name for name in self.groups.get(group, ()) if name not in leaving]
+        return [name for name in list_members(self.groups, group) if name not in leaving]
 
     def text(self, variable: str) -> str:
         """Return a shared variable if it is a string, otherwise an empty string."""
@@ -73,20 +75,23 @@ def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Finding]:
     findings = []
     for name, members in groups.items():
         intended = find_intended_group(name)
-        stray = [host for host in members if host not in groups.get(intended, ())] if intended else []
+        if any(new == intended and groups.get(old) for old, new in RENAMED_GROUPS.items()):
+            continue  # the inventory predates the name that this group resembles
+        stray = [host for host in members if host not in list_members(groups, intended)] if intended else []
         if stray:
             problem = f"the collection does not use this group, whose name resembles {intended}"
-            fix = f"rename it to {intended}, or to a less similar name if it is unrelated"
+            fix = f"rename it to {RENAMED_GROUPS.get(intended, intended)}, or to a less similar name if it is unrelated"
             findings.append(Finding(f"group {name}", ", ".join(stray), None, problem, fix))
     return findings
 
 
 def find_intended_group(name: str) -> str:
     """Return the known group that a name misspells, or an empty string if the name is correct or unrelated."""
-    if name in GROUPS:
+    known = (*GROUPS, *RENAMED_GROUPS)
+    if name in known:
         return ""
     plain = re.sub(r"[-_ ]", "", name.lower())
-    close = difflib.get_close_matches(plain, GROUPS, n=1, cutoff=TYPO_SIMILARITY)
+    close = difflib.get_close_matches(plain, known, n=1, cutoff=TYPO_SIMILARITY)
     return close[0] if close else ""
 
 
@@ -114,19 +119,19 @@ def _check_leaving(cloud: Cloud) -> List[Finding]:
 def _check_balancers(cloud: Cloud) -> List[Finding]:
     findings = []
     names = cloud.staying("balancers")
-    floating = cloud.values.get("one_floating_address")
+    floating = cloud.values.get("one_virtual_ip")
     if len(names) > 2:
         problem = "the virtual IP supports at most two load balancers"
         findings.append(Finding("group balancers", ", ".join(names), None, problem, "keep two hosts in the group"))
-    if len(names) > 1 and not floating and "one_floating_address" not in cloud.unresolved:
+    if len(names) > 1 and not floating and "one_virtual_ip" not in cloud.unresolved:
         problem = f"{' and '.join(names)} are load balancers, and need a virtual IP to fail over"
         fix = "set it to an unused address in one_subnet, or keep only one load balancer"
-        findings.append(Finding("one_floating_address", "", None, problem, fix))
+        findings.append(Finding("one_virtual_ip", "", None, problem, fix))
     if floating and not names:
         fix = "add one or two hosts to the group balancers, or leave the variable empty"
         findings.append(
             Finding(
-                "one_floating_address",
+                "one_virtual_ip",
                 format_value("", floating),
                 None,
                 "there is no load balancer to hold the virtual IP",
@@ -137,9 +142,9 @@ def _check_balancers(cloud: Cloud) -> List[Finding]:
 
 
 def _check_caches(cloud: Cloud) -> List[Finding]:
-    if not cloud.staying("sunstones") or cloud.staying("caches"):
+    if not cloud.staying("web_hosts") or cloud.staying("caches"):
         return []
-    problem = f"the web interface on {', '.join(cloud.staying('sunstones'))} needs a cache for its sessions"
+    problem = f"the web interface on {', '.join(cloud.staying('web_hosts'))} needs a cache for its sessions"
     fix = "add a host to the group, or two for redundancy"
     return [Finding("group caches", "empty", None, problem, fix)]
 
@@ -150,7 +155,7 @@ def _check_ports(cloud: Cloud) -> List[Finding]:
     table = (series_of(cloud.text("one_version")) or NEWEST).ports
     for name, parts in map_host_groups({group: cloud.staying(group) for group in GROUPS}).items():
         address = str(cloud.hosts[name].get("one_address", name))
-        bindings = claims(table, set(parts), address, cloud.text("one_floating_address"), cloud.values)
+        bindings = claims(table, set(parts), address, cloud.text("one_virtual_ip"), cloud.values)
         for one, other in collisions(bindings):
             key = (_describe_listener(one), _describe_listener(other), one.number)
             conflicts.setdefault(key, (one, other, []))[2].append(name)
@@ -168,8 +173,8 @@ def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cl
     # Do not suggest changing one_rpc_port, which preflight would reject.
     variables = [claim.port.variable for claim in (one, other) if claim.port.variable not in ("", "one_rpc_port")]
     fixes = [f"set {' or '.join(dict.fromkeys(variables))} to another port"] if variables else []
-    if VIRTUAL_IP in (one.port.listens, other.port.listens) and not cloud.text("one_floating_address"):
-        fixes.append("give the load balancer a virtual IP with one_floating_address")
+    if VIRTUAL_IP in (one.port.listens, other.port.listens) and not cloud.text("one_virtual_ip"):
+        fixes.append("give the load balancer a virtual IP with one_virtual_ip")
     fixes.append("run the services on different hosts")
     problem = f"{wanted} both use it{where}"
     return Finding(f"port {one.number}", "", ", ".join(names), problem, ", or ".join(fixes))
@@ -262,8 +267,8 @@ def warn_about_topology(cloud: Cloud) -> List[str]:
         ("caches", "users cannot stay logged in"),
     ):
         names = cloud.staying(group)
-        if len(names) == 1 and (group == "balancers" or cloud.staying("sunstones")):
+        if len(names) == 1 and (group == "balancers" or cloud.staying("web_hosts")):
             found.append(f"The group {group} has only one host: while {names[0]} is down, {consequence}.")
-    if cloud.staying("sunstones") and not cloud.staying("balancers"):
+    if cloud.staying("web_hosts") and not cloud.staying("balancers"):
         found.append("The web interface has no load balancer to provide TLS: passwords are sent unencrypted.")
     return found

@@ -11,6 +11,7 @@ from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Se
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as RENAMED_GROUPS
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
@@ -26,10 +27,10 @@ CLOCK_TOLERANCE = 2.0
 
 
 # Minimum resources for the base system, plus an amount for each group that a host is in.
-MEMORY_MB = {"system": 150, "frontends": 750, "sunstones": 300, "nodes": 350, "caches": 100, "balancers": 50}
-DISK_MB = {"system": 300, "frontends": 1900, "sunstones": 850, "nodes": 700, "caches": 100, "balancers": 100}
+MEMORY_MB = {"system": 150, "frontends": 750, "web_hosts": 300, "nodes": 350, "caches": 100, "balancers": 50}
+DISK_MB = {"system": 300, "frontends": 1900, "web_hosts": 850, "nodes": 700, "caches": 100, "balancers": 100}
 # The part of DISK_MB that OpenNebula's logs can use under the rotation rules of the logs role.
-LOGS_MB = {"frontends": 200, "sunstones": 150}
+LOGS_MB = {"frontends": 200, "web_hosts": 150}
 
 
 @dataclass(frozen=True)
@@ -43,7 +44,9 @@ class Limits:
     @staticmethod
     def needed(by_part: Mapping[str, int], parts: Iterable[str]) -> int:
         """Return the total requirement of the base system and the given groups."""
-        return by_part.get("system", 0) + sum(by_part.get(part, 0) for part in parts)
+        # A former name wins, because it may have been added to the default with `combine`.
+        sizes = {**by_part, **{new: by_part[old] for old, new in RENAMED_GROUPS.items() if old in by_part}}
+        return sizes.get("system", 0) + sum(sizes.get(part, 0) for part in parts)
 
 
 # Matches mount options that select NFS 3.
@@ -439,7 +442,7 @@ def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Se
 
 def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
     """Check the load balancers' addresses. The inventory alone does not show whether a cloud has Ruby Sunstone."""
-    if settings.series.web != "sunstone" or not any("sunstones" in groups for groups in settings.parts.values()):
+    if settings.series.web != "sunstone" or not any("web_hosts" in groups for groups in settings.parts.values()):
         return []
     public = ", ".join(
         name
@@ -477,7 +480,7 @@ def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Setti
     problem = "without shared storage, each image is stored on only one front-end and is lost if that host fails"
     fix = (
         "set it to storage for all front-ends and nodes, add the group ceph_hosts, or accept the risk with "
-        "one_images_without_share: true"
+        "one_allow_local_images: true"
     )
     return [Finding("one_datastore_source", "", None, problem, fix)]
 
@@ -494,7 +497,7 @@ def describe_storage_error(writable: Optional[bool]) -> Tuple[str, str]:
 
 def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
     """Report a virtual IP that is in use by a host that is not one of the cloud's load balancers."""
-    variable, value = "one_floating_address", format_value("", settings.floating)
+    variable, value = "one_virtual_ip", format_value("", settings.floating)
     fix = "remove the address from that host, or choose an unused address"
     balancers = [name for name in settings.parts if settings.in_group(name, "balancers")]
     findings = []

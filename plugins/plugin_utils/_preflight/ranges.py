@@ -32,7 +32,7 @@ NON_NEGATIVE = Range(0)
 RANGES: Mapping[str, Range] = {
     "balancer_certificate_renew_days": NON_NEGATIVE,
     "balancer_hsts_s": NON_NEGATIVE,
-    "balancer_patience_s": NON_NEGATIVE,
+    "balancer_leader_wait_s": NON_NEGATIVE,
     "balancer_vrrp_id": Range(1, 255),
     # VRRP 3 sends the interval as 12 bits of centiseconds (RFC 5798).
     "balancer_vrrp_interval": Range(0.01, 40.95),
@@ -51,7 +51,7 @@ RANGES: Mapping[str, Range] = {
     "host_network_wait_s": NON_NEGATIVE,
     "kvm_node_reserved_memory_mb": NON_NEGATIVE,
     "kvm_node_wait_s": NON_NEGATIVE,
-    "logs_kept": NON_NEGATIVE,
+    "logs_rotate_count": NON_NEGATIVE,
     "maintain_wait_s": NON_NEGATIVE,
     "resources_image_wait_s": NON_NEGATIVE,
     "rolling_restart_port": OPTIONAL_PORT,

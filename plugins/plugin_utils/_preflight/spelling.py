@@ -9,13 +9,15 @@ import difflib
 import re
 from typing import Iterable, List, Mapping, Sequence
 
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 
 PREFIX = "one_"
 # Common synonyms of the collection's groups, in the singular and without hyphens or underscores.
 GROUP_SYNONYMS: Mapping[str, Sequence[str]] = {
     "frontends": ("frontend", "fe", "controller", "controlplane", "manager", "master", "oned", "server", "opennebula"),
-    "sunstones": ("sunstone", "web", "webserver", "gui", "ui", "fireedge"),
+    "web_hosts": ("sunstone", "web", "webhost", "webserver", "gui", "ui", "fireedge"),
     "balancers": ("balancer", "loadbalancer", "lb", "haproxy", "proxy", "keepalived", "vip"),
     "caches": ("cache", "memcache", "memcached"),
     "nodes": ("node", "hypervisor", "compute", "computenode", "kvm", "kvmnode", "kvmhost", "worker", "virthost"),
@@ -29,12 +31,14 @@ WORD_SYNONYMS = {
     "pass": "password",
     "sender": "from",
     "ssl": "tls",
+    "vip": "virtual_ip",
 }
 
 
 def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str]:
     """Return a warning for each unknown `one_*` variable."""
-    valid = tuple(known)
+    current = tuple(known)
+    valid = (*current, *(old for old, new in RENAMED.items() if new in current))
     # Compare the names without their common prefix.
     by_suffix = {one[len(PREFIX) :]: one for one in valid}
     found = []
@@ -43,10 +47,13 @@ def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str
         if name in valid or not plain.startswith(PREFIX):
             continue
         stem, _separator, word = plain[len(PREFIX) :].rpartition("_")
-        synonym = f"{stem}_{WORD_SYNONYMS.get(word, word)}"
+        synonym = f"{stem}_{WORD_SYNONYMS.get(word, word)}".lstrip("_")
         wanted = synonym if synonym in by_suffix else plain[len(PREFIX) :]
         near = difflib.get_close_matches(wanted, by_suffix, n=1, cutoff=0.6)
-        hint = f"did you mean {by_suffix[near[0]]}?" if near else "see roles/one/README.md for the valid names."
+        meant = by_suffix[near[0]] if near else ""
+        if meant in RENAMED:
+            meant = f"{RENAMED[meant]} (formerly {meant})"
+        hint = f"did you mean {meant}?" if meant else "see roles/one/README.md for the valid names."
         found.append(f"Unknown variable {name}; {hint}")
     return found
 
@@ -60,7 +67,7 @@ def warn_about_groups(groups: Mapping[str, Sequence[str]]) -> List[str]:
             if (
                 name != ours
                 and members
-                and not groups.get(ours)
+                and not list_members(groups, ours)
                 and {plain, plain.rstrip("s")} & {*GROUP_SYNONYMS[ours]}
             ):
                 found.append(

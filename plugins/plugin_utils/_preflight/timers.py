@@ -15,7 +15,7 @@ from .findings import Finding
 VARIABLE = "one_timing"
 ELECTION, STEP, BROADCAST, CALL = VARIABLES = tuple(f"one_{name}" for name in OWN)
 # Role variables that override the profile on one host.
-HOST_ELECTION, HOST_RANK, HOST_STEP_DOWN = "frontend_election_timeout_ms", "frontend_rank", "health_agent_outlived_ms"
+HOST_ELECTION, HOST_RANK, HOST_STEP_DOWN = "frontend_election_timeout_ms", "frontend_rank", "health_agent_self_fence_ms"
 
 
 def check_timers(cloud: Cloud) -> List[Finding]:

@@ -5,13 +5,16 @@ argument_specs:
     description:
       - Runs on front-ends and nodes. Without one_backup_repository, it only stops the service of an earlier run.
     options:
-      backup_of:
+      backup_stage:
         description: V(service) sets up scheduled backups. V(now) makes a backup, and lists all.
         type: str
         choices: [service, now]
         default: service
+      backup_of:
+        description: Former name of O(backup_stage).
+        type: raw
       backup_list:
-        description: With O(backup_of=now), only list the backups.
+        description: With O(backup_stage=now), only list the backups.
         type: bool
         default: false
       backup_timeout_s:

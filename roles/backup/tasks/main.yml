@@ -3,10 +3,10 @@
   ansible.builtin.meta: end_role
   when:
     - "'nebula-backup.service' not in ansible_facts['own_units'] | default(['nebula-backup.service'])"
-    - not __one_backups and backup_of != 'now'
+    - not __one_backups and backup_stage != 'now'
   tags: [always]
 
 - name: Set up or stop scheduled backups, or make one now
   ansible.builtin.include_tasks:
-    file: "{{ backup_of if __one_backups or backup_of == 'now' else 'stop' }}.yml"
+    file: "{{ backup_stage if __one_backups or backup_stage == 'now' else 'stop' }}.yml"
   tags: [always]

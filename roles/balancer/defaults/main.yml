@@ -14,10 +14,12 @@ balancer_packages:
 balancer_address: "{{ 'one_address' | nebula.ha.setting }}"
 
 # The virtual IP. If empty, users connect to a single load balancer's own address.
-balancer_floating_address: "{{ 'one_floating_address' | nebula.ha.setting }}"
+balancer_virtual_ip: "{{ balancer_floating_address }}"
+# Its former name
+balancer_floating_address: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
 
 # The address that users connect to.
-balancer_user_address: "{{ balancer_floating_address or balancer_address }}"
+balancer_user_address: "{{ balancer_virtual_ip or balancer_address }}"
 
 # DNS name that users connect to, for the certificate.
 balancer_name: "{{ 'one_service_name' | nebula.ha.setting }}"
@@ -44,7 +46,7 @@ balancer_gate_port: "{{ 'one_gate_port' | nebula.ha.setting }}"
 balancer_stats_port: 8404
 
 # Hosts that run the web interface.
-balancer_web_servers: "{{ 'sunstones' | nebula.ha.staying }}"
+balancer_web_servers: "{{ 'web_hosts' | nebula.ha.staying }}"
 
 # Port of the web interface on the web hosts.
 balancer_web_server_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
@@ -81,7 +83,9 @@ balancer_connections: 4000
 balancer_api_connections: "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
 
 # Seconds that a call which has not reached any server waits for a new leader.
-balancer_patience_s: "{{ 'one_call_patience_s' | nebula.ha.setting }}"
+balancer_leader_wait_s: "{{ balancer_patience_s }}"
+# Its former name
+balancer_patience_s: "{{ 'one_leader_wait_s' | nebula.ha.setting }}"
 
 # Maximum number of calls per port that wait for a leader. Further calls get status 503.
 balancer_waiting_calls: 1000

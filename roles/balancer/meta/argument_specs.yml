@@ -20,11 +20,14 @@ argument_specs:
       balancer_address:
         description: Address at which other hosts reach this host. Defaults to C(one_address).
         type: str
-      balancer_floating_address:
-        description: The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to C(one_floating_address).
+      balancer_virtual_ip:
+        description: The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to C(one_virtual_ip).
         type: str
+      balancer_floating_address:
+        description: Former name of O(balancer_virtual_ip).
+        type: raw
       balancer_user_address:
-        description: The address that users connect to. Defaults to O(balancer_floating_address), or else O(balancer_address).
+        description: The address that users connect to. Defaults to O(balancer_virtual_ip), or else O(balancer_address).
         type: str
       balancer_name:
         description: DNS name that users connect to, for the certificate. Defaults to C(one_service_name).
@@ -53,7 +56,7 @@ argument_specs:
         type: int
         default: 8404
       balancer_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(sunstones).
+        description: Hosts that run the web interface. Defaults to the group C(web_hosts).
         type: list
         elements: str
       balancer_web_server_port:
@@ -101,9 +104,12 @@ argument_specs:
           quarter of oned's limit leaves capacity for calls forwarded by followers and for Raft. Defaults to a quarter of
           C(one_rpc_connections).
         type: int
-      balancer_patience_s:
-        description: Seconds that a call which has not reached any server waits for a new leader. Defaults to C(one_call_patience_s).
+      balancer_leader_wait_s:
+        description: Seconds that a call which has not reached any server waits for a new leader. Defaults to C(one_leader_wait_s).
         type: int
+      balancer_patience_s:
+        description: Former name of O(balancer_leader_wait_s).
+        type: raw
       balancer_waiting_calls:
         description: Maximum number of calls per port that wait for a leader. Further calls get status 503.
         type: int

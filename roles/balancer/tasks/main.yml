@@ -13,7 +13,7 @@
     ca: "{{ '' if balancer_certificate else one_ca_certificate | default('') }}"
     names: "{{ __balancer_san }}"
     renew_days: "{{ balancer_certificate_renew_days }}"
-    address: "{{ balancer_address if balancer_floating_address else '' }}"
+    address: "{{ balancer_address if balancer_virtual_ip else '' }}"
   register: __balancer_state
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
@@ -31,8 +31,8 @@
 - name: Configure and start the load balancer's services
   nebula.ha.service:
     packages: "{{ __balancer_packages }}"
-    users: "{{ ['keepalived_script'] if balancer_floating_address else [] }}"
-    files: "{{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_floating_address else {}) }}"
+    users: "{{ ['keepalived_script'] if balancer_virtual_ip else [] }}"
+    files: "{{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_virtual_ip else {}) }}"
     validate:
       /etc/haproxy/haproxy.cfg: /usr/sbin/haproxy -c -q -f %s
       # With a check script configured, keepalived's config test signals its own process group, which must not include Ansible.

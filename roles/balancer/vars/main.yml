@@ -2,16 +2,16 @@
 __balancer_certificate: /etc/haproxy/one.pem
 # HAProxy expects a certificate's key at this path.
 __balancer_key: /etc/haproxy/one.pem.key
-__balancer_packages: "{{ balancer_packages + (['keepalived', 'nftables'] if balancer_floating_address else []) }}"
+__balancer_packages: "{{ balancer_packages + (['keepalived', 'nftables'] if balancer_virtual_ip else []) }}"
 
 # The units, with the files whose change requires a reload.
 __balancer_units: >-
   {{ {'haproxy': {'reload': ['/etc/haproxy/haproxy.cfg', __balancer_lua, __balancer_certificate, __balancer_key]}}
   | combine({'keepalived': {'reload': ['/etc/keepalived/keepalived.conf'], 'started': not __balancer_is_new}}
-  if balancer_floating_address else {}) }}
+  if balancer_virtual_ip else {}) }}
 # Whether this run installs keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
 __balancer_is_new: >-
-  {{ balancer_floating_address | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived']) }}
+  {{ balancer_virtual_ip | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived']) }}
 __balancer_turns: "{{ '__balancer_service' | nebula.ha.turns(balancer_hosts) }}"
 
 __balancer_haproxy_files:

@@ -28,4 +28,6 @@ database_isolation: READ-COMMITTED
 database_socket: /run/mysqld/mysqld.sock
 
 # Directory for the database dumps made by tasks_from=keep.
+database_dump_dir: "{{ database_kept_folder }}"
+# Its former name
 database_kept_folder: /var/backups/nebula-ha

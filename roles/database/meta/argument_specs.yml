@@ -39,7 +39,10 @@ argument_specs:
         description: Socket of MariaDB.
         type: str
         default: /run/mysqld/mysqld.sock
-      database_kept_folder:
+      database_dump_dir:
         description: Directory for the database dumps made by C(tasks_from=keep).
         type: str
         default: /var/backups/nebula-ha
+      database_kept_folder:
+        description: Former name of O(database_dump_dir).
+        type: raw

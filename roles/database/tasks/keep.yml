@@ -2,7 +2,7 @@
 # Dumps the database before another role replaces or modifies it, so that it can be restored. oned may keep running.
 - name: Create the directory for database dumps
   ansible.builtin.file:
-    path: "{{ database_kept_folder }}"
+    path: "{{ database_dump_dir }}"
     state: directory
     owner: root
     group: root
@@ -10,7 +10,7 @@
 
 - name: Set the file name of the database dump
   ansible.builtin.set_fact:
-    database_kept: "{{ database_kept_folder }}/{{ inventory_hostname }}-{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}.sql.gz"
+    database_kept: "{{ database_dump_dir }}/{{ inventory_hostname }}-{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}.sql.gz"
 
 - name: Save a dump of the database
   ansible.mariadb.mariadb_db:

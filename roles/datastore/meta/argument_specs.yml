@@ -5,11 +5,14 @@ argument_specs:
     description:
       - Run on all hosts in one play, so that they can verify that they have mounted the same storage.
     options:
-      datastore_of:
-        description: The stage to run. C(machine) mounts the shared storage, and C(zone) sets the datastore drivers.
+      datastore_stage:
+        description: The stage to run. C(host) mounts the shared storage, and C(zone) sets the datastore drivers.
         type: str
-        choices: [machine, zone]
-        default: machine
+        choices: [host, zone]
+        default: host
+      datastore_of:
+        description: Former name of O(datastore_stage).
+        type: raw
       datastore_source:
         description: >-
           Mount source of the shared storage. If empty, nothing is mounted and the drivers are not changed. Defaults to

@@ -23,11 +23,14 @@ argument_specs:
       firewall_ports:
         description: The values of configurable ports, by variable name. Defaults to the cloud-wide port variables, such as C(one_web_port).
         type: dict
-      firewall_floating_address:
+      firewall_virtual_ip:
         description: >-
           The virtual IP. Public ports are open only on this address, because internal services use the same port numbers. Defaults to
-          C(one_floating_address).
+          C(one_virtual_ip).
         type: str
+      firewall_floating_address:
+        description: Former name of O(firewall_virtual_ip).
+        type: raw
       firewall_leaving:
         description: Hosts that are being removed and no longer get access. Defaults to C(one_leaving).
         type: list

@@ -2,7 +2,7 @@
 __firewall_policy: >-
   {{ inventory_hostname | nebula.ha.firewall_rules(groups, hostvars,
   series=ansible_facts['one_release'] | default('one_version' | nebula.ha.setting, true),
-  ports=firewall_ports | combine(__one_monitoring_switches), floating=firewall_floating_address,
+  ports=firewall_ports | combine(__one_monitoring_switches), floating=firewall_virtual_ip,
   leaving=firewall_leaving, trusted=firewall_trusted_sources) }}
 
 # The server port of Ansible's SSH connection, or 0 for another connection type.

@@ -29,13 +29,13 @@ frontend_zone_name: "{{ 'one_zone_name' | nebula.ha.setting }}"
 # default, localhost, works only on a front-end.
 frontend_zone_endpoint: >-
   {{ 'http://' ~ frontend_hosts[0] | nebula.ha.host_address(hostvars) ~ ':' ~ frontend_port ~ '/RPC2' if not 'balancers' | nebula.ha.staying
-  else 'https://' ~ (('one_service_name' | nebula.ha.setting if 'one_certificate' | nebula.ha.setting else '') or 'one_floating_address' |
+  else 'https://' ~ (('one_service_name' | nebula.ha.setting if 'one_certificate' | nebula.ha.setting else '') or 'one_virtual_ip' |
   nebula.ha.setting or ('balancers' | nebula.ha.staying)[0] | nebula.ha.host_address(hostvars)) ~ ':' ~ 'one_api_port' | nebula.ha.setting ~
   '/RPC2' }}
 
 # OneGate URL given to VMs, which the load balancers route to the leader. If empty, VMs get no URL.
 frontend_onegate_endpoint: >-
-  {{ '' if not 'balancers' | nebula.ha.staying else 'http://' ~ ('one_floating_address' | nebula.ha.setting or ('balancers' |
+  {{ '' if not 'balancers' | nebula.ha.staying else 'http://' ~ ('one_virtual_ip' | nebula.ha.setting or ('balancers' |
   nebula.ha.staying)[0] | nebula.ha.host_address(hostvars)) ~ ':' ~ 'one_gate_port' | nebula.ha.setting }}
 
 # Seconds without monitoring data after which the leader restarts a node's probes. Nodes take this long to report to a new leader. Half of
@@ -105,6 +105,8 @@ frontend_survivor: ""
 frontend_replace_databases: []
 
 # Names of servers to remove from the zone, whether or not their hosts still exist. Set by nebula.ha.remove.
+frontend_remove_servers: "{{ frontend_forget }}"
+# Its former name
 frontend_forget: "{{ 'one_leaving' | nebula.ha.setting }}"
 
 # Packages to install.

@@ -128,12 +128,15 @@ argument_specs:
         type: list
         elements: str
         default: []
-      frontend_forget:
+      frontend_remove_servers:
         description: >-
           Names of servers to remove from the zone, whether or not their hosts still exist. Set by nebula.ha.remove. Defaults to
           C(one_leaving).
         type: list
         elements: str
+      frontend_forget:
+        description: Former name of O(frontend_remove_servers).
+        type: raw
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:

@@ -81,13 +81,13 @@ __frontend_monitor_settings:
     MONITOR_ADDRESS: "{{ frontend_address }}"
 
 # Front-ends that the plan needs but that have dropped out of the play.
-__frontend_dropped: "{{ frontend_hosts | reject('in', ansible_play_hosts + frontend_missing + frontend_forget) }}"
+__frontend_dropped: "{{ frontend_hosts | reject('in', ansible_play_hosts + frontend_missing + frontend_remove_servers) }}"
 
 # The zone plan, computed from all reachable front-ends in rank order.
 __frontend_computed_plan: >-
   {{ frontend_hosts | map('extract', hostvars) | selectattr('__frontend_discovered', 'defined') | map(attribute='__frontend_discovered')
   | selectattr('member', 'defined') | map(attribute='member')
-  | nebula.ha.zone_plan(frontend_replace_databases, frontend_forget, frontend_missing, frontend_zone_name, frontend_zone_endpoint,
+  | nebula.ha.zone_plan(frontend_replace_databases, frontend_remove_servers, frontend_missing, frontend_zone_name, frontend_zone_endpoint,
   __frontend_only, ansible_check_mode) }}
 # The steps to plan; all if empty.
 __frontend_only: []

@@ -5,16 +5,19 @@ argument_specs:
     description:
       - Probes every host and fails if the cloud is unhealthy. An unreachable host is listed in the report.
     options:
-      health_of:
+      health_stage:
         description: >-
-          The action. C(verdict) prints the report and fails if the cloud is unhealthy, C(report) only writes C(health_report), and C(plan)
+          The action. C(check) prints the report and fails if the cloud is unhealthy, C(report) only writes C(health_report), and C(plan)
           shows what nebula.ha.recover would repair.
         type: str
-        default: verdict
+        default: check
         choices:
-          - verdict
+          - check
           - report
           - plan
+      health_of:
+        description: Former name of O(health_stage).
+        type: raw
       health_failures:
         description: Messages about declared resources that failed earlier in the run. They follow the report, and fail the run.
         type: list
@@ -41,10 +44,13 @@ argument_specs:
         description: Seconds to wait for the zone to become healthy. 0 checks once.
         type: int
         default: 0
-      health_looks:
+      health_attempts:
         description: Number of attempts before the cloud is reported as unhealthy. A busy host may be slow to settle after changes.
         type: int
         default: 1
+      health_looks:
+        description: Former name of O(health_attempts).
+        type: raw
       health_timeout_s:
         description: Timeout in seconds for each probe. The login gets three times as long.
         type: int
@@ -96,14 +102,20 @@ argument_specs:
         description: The web hosts' loopback port for oned.
         type: int
         default: 12633
-      health_share_sentinel:
+      health_storage_sentinel:
         description: Name of the sentinel file that identifies the shared storage's owner.
         type: str
         default: .nebula-share
-      health_share_belongs_to:
+      health_share_sentinel:
+        description: Former name of O(health_storage_sentinel).
+        type: raw
+      health_storage_owner:
         description: >-
           Expected contents of the sentinel file. Defaults to C(one_zone_name) and C(one_subnet), as in C(OpenNebula in 192.0.2.0/24).
         type: str
+      health_share_belongs_to:
+        description: Former name of O(health_storage_owner).
+        type: raw
       health_ceph:
         description: >-
           The Ceph cluster that front-ends and nodes use, with C(conf), C(user) and C(pool). Empty means none. Defaults to the cluster of

@@ -10,7 +10,7 @@
     apply:
       tags: [health, always]
       when: __health_retry
-  loop: "{{ range(1, health_looks | int) | list if __health_retry else [] }}"
+  loop: "{{ range(1, health_attempts | int) | list if __health_retry else [] }}"
   loop_control:
     loop_var: __health_attempt
   tags: [health, always]
@@ -22,12 +22,12 @@
 
 - name: Show the repair plan
   ansible.builtin.import_tasks: plan.yml
-  when: health_of == 'plan'
+  when: health_stage == 'plan'
   tags: [health, always]
 
 - name: Show the health report
   ansible.builtin.import_tasks: show.yml
-  when: health_of == 'verdict'
+  when: health_stage == 'check'
   tags: [health, always]
 
 # Not tagged health: a run that skips the report must still fail.

@@ -9,7 +9,7 @@ __health_probes:
     if 'frontends' in group_names or 'nodes' in group_names else [] }}
   balancer: "{{ __health_balancer if 'balancers' in group_names else none }}"
   cache: "{{ __health_cache if 'caches' in group_names else none }}"
-  sunstone: "{{ __health_sunstone if 'sunstones' in group_names else none }}"
+  sunstone: "{{ __health_sunstone if 'web_hosts' in __one_group_names else none }}"
   frontend: "{{ __health_frontend if 'frontends' in group_names else none }}"
   node: "{{ {} if 'nodes' in group_names else none }}"
   share: "{{ __health_shared_storage if ('frontends' in group_names or 'nodes' in group_names) and health_cloud.share else none }}"
@@ -38,7 +38,7 @@ __health_frontend:
   address: "{{ health_address }}"
   port: "{{ health_port }}"
   services: "{{ 'leader_services' | nebula.ha.of_series(every=true) | map('combine', {'address': health_address}) }}"
-  login: "{{ __health_login if __health_balancers and groups['sunstones'] | default([]) else none }}"
+  login: "{{ __health_login if __health_balancers and __one_web_hosts else none }}"
 
 # The login check connects to the load balancers' address with the name on the certificate, as users do.
 __health_balancers: "{{ groups['balancers'] | default([]) | reject('in', health_leaving) | list }}"
@@ -55,8 +55,8 @@ __health_monitoring:
   address: "{{ health_address }}"
   servers: "{{ inventory_hostname in groups['frontends'] and 'one_monitoring' | nebula.ha.setting }}"
 __health_shared_storage:
-  sentinel: "{{ health_share_sentinel }}"
-  belongs_to: "{{ health_share_belongs_to }}"
+  sentinel: "{{ health_storage_sentinel }}"
+  belongs_to: "{{ health_storage_owner }}"
 
 # In check mode before the first deployment, OpenNebula is not installed anywhere, which is not an error.
 __health_undeployed: "{{ ansible_check_mode and __health_result.bare }}"

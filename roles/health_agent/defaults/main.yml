@@ -19,7 +19,7 @@ health_agent_rpc_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 health_agent_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 
 # Hosts that may query the agent. All others get status 403.
-health_agent_clients: "{{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'sunstones' | nebula.ha.staying) | unique }}"
+health_agent_clients: "{{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'web_hosts' | nebula.ha.staying) | unique }}"
 
 # Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system.
 health_agent_trusted_sources: "{{ 'one_trusted_sources' | nebula.ha.setting }}"
@@ -47,6 +47,8 @@ health_agent_services_grace_s: 10
 
 # Milliseconds without a quorum after which a leader with uncommitted records is stopped. Must be less than the time that the other servers
 # need to elect a new leader. A new leader's first heartbeat would make the old one apply those records.
+health_agent_self_fence_ms: "{{ health_agent_outlived_ms }}"
+# Its former name
 health_agent_outlived_ms: >-
   {{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers(0, {'election_timeout_ms': 'one_election_timeout_ms' | nebula.ha.setting,
   'broadcast_timeout_ms': 'one_broadcast_timeout_ms' | nebula.ha.setting, 'xmlrpc_timeout_ms': 'one_xmlrpc_timeout_ms' |

@@ -6,11 +6,14 @@ argument_specs:
       - Applies C(one_bridge) and C(one_interfaces) through ifupdown or systemd-networkd, on one host at a time. A host rolls its change
         back by itself unless the controller confirms it. Hosts without these variables are not touched.
     options:
-      host_network_of:
+      host_network_stage:
         description: The stage to run. C(interfaces) configures the host, and C(drivers) stops OpenNebula from deleting bridges.
         type: str
         choices: [interfaces, drivers]
         default: interfaces
+      host_network_of:
+        description: Former name of O(host_network_stage).
+        type: raw
       host_network_rollback_s:
         description: Seconds after which a host rolls back an unconfirmed change. Must exceed the switch ports' forwarding delay.
         type: int

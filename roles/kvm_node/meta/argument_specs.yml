@@ -5,12 +5,15 @@ argument_specs:
     description:
       - Needs oneadmin's keys (role oneadmin_ssh) before the host can join.
     options:
-      kvm_node_of:
+      kvm_node_stage:
         description: >-
-          The stage to run. C(machine) installs the hypervisor, C(zone) registers the host, and C(leave) deletes it from the zone.
+          The stage to run. C(host) installs the hypervisor, C(zone) registers the host, and C(leave) deletes it from the zone.
         type: str
-        choices: [machine, zone, leave]
-        default: machine
+        choices: [host, zone, leave]
+        default: host
+      kvm_node_of:
+        description: Former name of O(kvm_node_stage).
+        type: raw
       kvm_node_qemu_conf:
         description: Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
         type: dict

@@ -9,4 +9,6 @@ logs_packages:
 logs_size_mb: 20
 
 # Number of compressed old logs to keep for each service.
+logs_rotate_count: "{{ logs_kept }}"
+# Its former name
 logs_kept: 30

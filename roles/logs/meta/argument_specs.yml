@@ -17,7 +17,10 @@ argument_specs:
         description: Size in MiB above which a log is rotated.
         type: int
         default: 20
-      logs_kept:
+      logs_rotate_count:
         description: Number of compressed old logs to keep for each service.
         type: int
         default: 30
+      logs_kept:
+        description: Former name of O(logs_rotate_count).
+        type: raw

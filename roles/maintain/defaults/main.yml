@@ -4,7 +4,9 @@
 # The hosts or groups to maintain. Pass them to nebula.ha.maintain with -e maintain_host=NAME or NAME,NAME.
 maintain_host: []
 
-# The stage to run. choose selects the hosts, and machine maintains one host.
+# The stage to run. choose selects the hosts, and host maintains one host.
+maintain_stage: "{{ {'machine': 'host'}.get(maintain_of, maintain_of) }}"
+# Its former name
 maintain_of: choose
 
 # Whether to reboot the host. Otherwise the run waits until the operator types done.
@@ -23,6 +25,8 @@ maintain_return: false
 maintain_wait_s: 300
 
 # Timeout in seconds for each VM's migration.
+maintain_migration_timeout_s: "{{ maintain_move_s }}"
+# Its former name
 maintain_move_s: 1800
 
 # Seconds after which a host that has not returned to service raises alerts again.

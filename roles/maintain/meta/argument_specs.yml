@@ -10,11 +10,14 @@ argument_specs:
         type: list
         elements: str
         default: []
-      maintain_of:
-        description: The stage to run. C(choose) selects the hosts, and C(machine) maintains one host.
+      maintain_stage:
+        description: The stage to run. C(choose) selects the hosts, and C(host) maintains one host.
         type: str
-        choices: [choose, machine]
+        choices: [choose, host]
         default: choose
+      maintain_of:
+        description: Former name of O(maintain_stage).
+        type: raw
       maintain_reboot:
         description: Whether to reboot the host. Otherwise the run waits until the operator types done.
         type: bool
@@ -35,10 +38,13 @@ argument_specs:
         description: Seconds to wait for a healthy zone, before and after the maintenance.
         type: int
         default: 300
-      maintain_move_s:
+      maintain_migration_timeout_s:
         description: Timeout in seconds for each VM's migration.
         type: int
         default: 1800
+      maintain_move_s:
+        description: Former name of O(maintain_migration_timeout_s).
+        type: raw
       maintain_silence_s:
         description: Seconds after which a host that has not returned to service raises alerts again.
         type: int

@@ -5,7 +5,7 @@
     host: "{{ __maintain_address }}"
     port: "{{ __maintain_port }}"
     name: "{{ inventory_hostname }}"
-    wait: "{{ maintain_move_s }}"
+    wait: "{{ maintain_migration_timeout_s }}"
     state: returned
   delegate_to: "{{ __maintain_peer.name }}"
   register: __maintain_returned

@@ -1,6 +1,6 @@
 ---
 # "all" means the cloud's hosts. The inventory may also list others, such as the storage server, whose reboot would stall every VM.
-__maintain_cloud: "{{ ['frontends', 'sunstones', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
+__maintain_cloud: "{{ ['frontends', 'web_hosts', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
 __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups, scope=__maintain_cloud) }}"
 __maintain_ceph: "{{ inventory_hostname in 'ceph_hosts' | nebula.ha.staying }}"
 __maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"
@@ -30,4 +30,4 @@ __maintain_units: >-
 # A single load balancer may have no virtual IP, and then has no keepalived.
 __maintain_keepalived: >-
   {{ inventory_hostname in maintain_balancers
-  and (maintain_balancers | length > 1 or 'one_floating_address' | nebula.ha.setting is truthy) }}
+  and (maintain_balancers | length > 1 or 'one_virtual_ip' | nebula.ha.setting is truthy) }}

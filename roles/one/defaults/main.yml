@@ -77,6 +77,8 @@ one_db_connections: 25
 one_rpc_connections: 200
 
 # Seconds that an API, OneFlow or OneGate call which has not reached any server waits at the load balancers for a new leader.
+one_leader_wait_s: "{{ one_call_patience_s }}"
+# Its former name
 one_call_patience_s: 10
 
 # Timing profile for leader failover. default, fast, or upstream for OpenNebula's equal timeouts, which can cause split votes.
@@ -111,6 +113,8 @@ one_timezone: Etc/UTC
 one_ntp_servers: []
 
 # The virtual IP (VIP) of the two load balancers. If empty, users connect to the single load balancer's own address.
+one_virtual_ip: "{{ one_floating_address }}"
+# Its former name
 one_floating_address: ""
 
 # DNS name that users connect to. It is included in the certificate together with the address.
@@ -247,6 +251,8 @@ one_backup_s3_region: ""
 
 # Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it was
 # created. Other leaders cannot start VMs from it, and it is lost with that host.
+one_allow_local_images: "{{ one_images_without_share }}"
+# Its former name
 one_images_without_share: false
 
 # File system type of the shared storage, as passed to mount.

@@ -112,11 +112,14 @@ argument_specs:
           zone deadlocks.
         type: int
         default: 200
-      one_call_patience_s:
+      one_leader_wait_s:
         description: >-
           Seconds that an API, OneFlow or OneGate call which has not reached any server waits at the load balancers for a new leader.
         type: int
         default: 10
+      one_call_patience_s:
+        description: Former name of O(one_leader_wait_s).
+        type: raw
       one_timing:
         description: >-
           Timing profile for leader failover. C(default), C(fast), or C(upstream) for OpenNebula's equal timeouts, which can cause split
@@ -163,10 +166,13 @@ argument_specs:
         type: list
         elements: str
         default: []
-      one_floating_address:
+      one_virtual_ip:
         description: The virtual IP (VIP) of the two load balancers. If empty, users connect to the single load balancer's own address.
         type: str
         default: ""
+      one_floating_address:
+        description: Former name of O(one_virtual_ip).
+        type: raw
       one_service_name:
         description: DNS name that users connect to. It is included in the certificate together with the address.
         type: str
@@ -361,12 +367,15 @@ argument_specs:
         description: The region of an S3 repository. If empty, restic takes it from the endpoint or asks the server.
         type: str
         default: ""
-      one_images_without_share:
+      one_allow_local_images:
         description:
           - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it
             was created. Other leaders cannot start VMs from it, and it is lost with that host.
         type: bool
         default: false
+      one_images_without_share:
+        description: Former name of O(one_allow_local_images).
+        type: raw
       one_datastore_fstype:
         description: File system type of the shared storage, as passed to mount.
         type: str

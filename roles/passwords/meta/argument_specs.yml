@@ -5,13 +5,16 @@ argument_specs:
     description:
       - Used by nebula.ha.passwords, which runs the stages in order.
     options:
-      passwords_of:
+      passwords_stage:
         description: >-
           The stage to run. V(health) checks that all hosts are reachable, V(both) accepts old and new passwords, and V(new) revokes the old
           ones.
         type: str
         choices: [health, both, new]
         default: both
+      passwords_of:
+        description: Former name of O(passwords_stage).
+        type: raw
       passwords_address:
         description: Address of the local oned. Defaults to C(one_address).
         type: str

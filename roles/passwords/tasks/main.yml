@@ -6,7 +6,7 @@
 
 - name: Check that the host is reachable
   ansible.builtin.ping:
-  when: passwords_of == 'health'
+  when: passwords_stage == 'health'
 
 # Every front-end has to apply the change: one that is down would keep the old password.
 - name: Wait until the zone is healthy
@@ -24,7 +24,7 @@
     state: "{{ __passwords_state }}"
     wait: "{{ passwords_timeout_s }}"
   run_once: true
-  when: passwords_of != 'health'
+  when: passwords_stage != 'health'
 
 - name: Set the database user's accepted passwords
   ansible.mariadb.mariadb_query:
@@ -35,4 +35,4 @@
       {{ (['mysql_native_password USING PASSWORD(%s)'] * (__passwords_accepted | length)) | join(' OR ') }}
     positional_args: "{{ [passwords_db_user] + __passwords_accepted }}"
   no_log: true
-  when: passwords_of != 'health' and not ansible_check_mode
+  when: passwords_stage != 'health' and not ansible_check_mode

@@ -5,28 +5,34 @@ argument_specs:
     description:
       - Changes nothing. Sets the facts that the other roles need.
     options:
-      preflight_of:
+      preflight_stage:
         description: >-
-          The stage to run. C(inventory) validates the inventory on the controller, C(machines) checks the hosts, C(storage) fails if a
+          The stage to run. C(inventory) validates the inventory on the controller, C(hosts) checks the hosts, C(storage) fails if a
           CephFS that was unresponsive in that check still is, and C(release) only reads the installed OpenNebula release.
         type: str
-        default: machines
+        default: hosts
         choices:
           - inventory
-          - machines
+          - hosts
           - storage
           - release
-      preflight_ask_repository:
+      preflight_of:
+        description: Former name of O(preflight_stage).
+        type: raw
+      preflight_query_repository:
         description: Whether hosts that may need packages query the package repository.
         type: bool
         default: true
+      preflight_ask_repository:
+        description: Former name of O(preflight_query_repository).
+        type: raw
       preflight_memory_mb:
         description: Minimum memory in MiB. A host needs the value for the system plus the value for each group that it is in.
         type: dict
         default:
           system: 150
           frontends: 750
-          sunstones: 300
+          web_hosts: 300
           nodes: 350
           caches: 100
           balancers: 50
@@ -36,7 +42,7 @@ argument_specs:
         default:
           system: 300
           frontends: 1900
-          sunstones: 850
+          web_hosts: 850
           nodes: 700
           caches: 100
           balancers: 100
@@ -55,11 +61,17 @@ argument_specs:
       preflight_source:
         description: The package source. Defaults to C(one_source).
         type: str
-      preflight_floating_address:
-        description: The virtual IP. Only the load balancers may respond on it. Defaults to C(one_floating_address).
+      preflight_virtual_ip:
+        description: The virtual IP. Only the load balancers may respond on it. Defaults to C(one_virtual_ip).
         type: str
-      preflight_share:
+      preflight_floating_address:
+        description: Former name of O(preflight_virtual_ip).
+        type: raw
+      preflight_mount_point:
         description: >-
           Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage. Defaults to
           C(/var/lib/one/datastores) if the cloud has shared storage.
         type: str
+      preflight_share:
+        description: Former name of O(preflight_mount_point).
+        type: raw

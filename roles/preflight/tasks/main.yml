@@ -1,6 +1,6 @@
 ---
-# inventory.yml validates the inventory, machines.yml checks the hosts, storage.yml rechecks CephFS, and release.yml only reads the hosts'
+# inventory.yml validates the inventory, hosts.yml checks the hosts, storage.yml rechecks CephFS, and release.yml only reads the hosts'
 # release. The file is chosen at parse time, which saves one task result per host.
 - name: Check the inventory or the hosts
-  ansible.builtin.import_tasks: "{{ preflight_of }}.yml"
+  ansible.builtin.import_tasks: "{{ preflight_stage }}.yml"
   tags: [always]

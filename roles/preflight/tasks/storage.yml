@@ -1,12 +1,12 @@
 ---
-# machines.yml accepts an unresponsive CephFS, so that Ceph can be repaired. Nothing else may run without the storage.
+# hosts.yml accepts an unresponsive CephFS, so that Ceph can be repaired. Nothing else may run without the storage.
 - name: End the role if the shared storage has responded
   ansible.builtin.meta: end_role
   when: not __preflight_storage_hung
 
 - name: Wait until the unresponsive CephFS is writable
   nebula.ha.preflight_facts:
-    share: "{{ preflight_share }}"
+    share: "{{ preflight_mount_point }}"
   register: __preflight_storage
   # The last attempt passes, so that the next task reports the error with its fix.
   until: __preflight_storage.facts.share.writable | default(false) is true or __preflight_storage.attempts >= 8

@@ -5,6 +5,8 @@
 remove_host: []
 
 # Whether to skip the confirmation prompt.
+remove_confirm: "{{ remove_confirmed }}"
+# Its former name
 remove_confirmed: false
 
 # Whether the last host of a group may be removed.
@@ -14,13 +16,15 @@ remove_last: false
 remove_ceph_wait_s: 3600
 
 # The stage of nebula.ha.remove to run. The choices are listed in order.
-remove_of: ask
+remove_stage: "{{ {'ask': 'confirm', 'address': 'virtual_ip', 'machine': 'host', 'farewell': 'summary'}.get(remove_of, remove_of) }}"
+# Its former name
+remove_of: confirm
 
 # Hosts that run oned.
 remove_frontends: "{{ groups['frontends'] }}"
 
 # Hosts that run the web interface.
-remove_web_servers: "{{ groups['sunstones'] | default([]) }}"
+remove_web_servers: "{{ __one_web_hosts }}"
 
 # Hosts that run memcached.
 remove_caches: "{{ groups['caches'] | default([]) }}"

@@ -10,10 +10,13 @@ argument_specs:
         type: list
         elements: str
         default: []
-      remove_confirmed:
+      remove_confirm:
         description: Whether to skip the confirmation prompt.
         type: bool
         default: false
+      remove_confirmed:
+        description: Former name of O(remove_confirm).
+        type: raw
       remove_last:
         description: Whether the last host of a group may be removed.
         type: bool
@@ -22,17 +25,20 @@ argument_specs:
         description: Seconds to wait for Ceph to move the data off the leaving hosts. After a timeout, run the playbook again.
         type: int
         default: 3600
-      remove_of:
+      remove_stage:
         description: The stage of nebula.ha.remove to run. The choices are listed in order.
         type: str
-        choices: [ask, ceph_check, ceph, drain, zone, address, machine, farewell]
-        default: ask
+        choices: [confirm, ceph_check, ceph, drain, zone, virtual_ip, host, summary]
+        default: confirm
+      remove_of:
+        description: Former name of O(remove_stage).
+        type: raw
       remove_frontends:
         description: Hosts that run oned. Defaults to the group C(frontends).
         type: list
         elements: str
       remove_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(sunstones).
+        description: Hosts that run the web interface. Defaults to the group C(web_hosts).
         type: list
         elements: str
       remove_caches:

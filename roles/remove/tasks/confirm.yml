@@ -16,12 +16,12 @@
     prompt: >-
       {{ __remove_hosts | join(', ') }} will be removed from the cloud, and the cloud's services there will be stopped. Type yes to continue
   register: __remove_answer
-  when: not remove_confirmed | bool and not ansible_check_mode
+  when: not remove_confirm | bool and not ansible_check_mode
 
 - name: Cancel an unconfirmed removal
   ansible.builtin.fail:
     msg: >-
-      {{ __remove_hosts | join(', ') }} not removed, because 'yes' was not entered. For unattended runs, pass -e remove_confirmed=true
+      {{ __remove_hosts | join(', ') }} not removed, because 'yes' was not entered. For unattended runs, pass -e remove_confirm=true
   when:
     - __remove_answer is not skipped
     - __remove_answer.user_input | default('') | trim != 'yes'

@@ -17,4 +17,4 @@
         name: nebula.ha.frontend
         tasks_from: leave.yml
       vars:
-        frontend_forget: "{{ __remove_hosts }}"
+        frontend_remove_servers: "{{ __remove_hosts }}"

@@ -5,7 +5,7 @@
     file: duplicates.yml
     apply:
       tags: [install, configure]
-  when: repository_sole | bool or __repository_is_new_host
+  when: repository_exclusive | bool or __repository_is_new_host
   tags: [install, configure]
 
 - name: Write apt's source, key and pins for OpenNebula

@@ -21,10 +21,10 @@ __repository_packages_by_group:
   frontends: >-
     {{ 'frontend_packages' | nebula.ha.of_series + 'leader_packages' | nebula.ha.of_series
     + ['mariadb-server', 'python3-pymysql', 'haproxy', 'logrotate', 'sshfs'] }}
-  sunstones: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
+  web_hosts: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
   nodes: "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"
 __repository_initial_packages: >-
   {{ ('ssh_packages' | nebula.ha.of_series
-  + __repository_packages_by_group | dict2items | selectattr('key', 'in', group_names) | map(attribute='value') | flatten
+  + __repository_packages_by_group | dict2items | selectattr('key', 'in', __one_group_names) | map(attribute='value') | flatten
   + (__one_share_packages['one_datastore_fstype' | nebula.ha.setting] | default([]) if 'one_datastore_source' | nebula.ha.setting
   and group_names | intersect(['frontends', 'nodes']) else [])) | unique }}

@@ -29,10 +29,13 @@ argument_specs:
         description: Seconds to wait for the restored zone to become healthy.
         type: int
         default: 180
-      restore_of:
+      restore_stage:
         description:
           - The part to run. V(request) checks the options, V(zone) replaces the database, and V(data) restores images and VMs.
             The playbook runs nebula.ha.site before the last two for a whole cloud.
         type: str
         choices: [request, zone, data]
         default: request
+      restore_of:
+        description: Former name of O(restore_stage).
+        type: raw

@@ -5,13 +5,16 @@ argument_specs:
     description:
       - Runs on the controller. Adds missing secrets to the vault, and changes existing ones only on request.
     options:
-      secrets_of:
+      secrets_stage:
         description: >-
-          The action. V(make) generates missing secrets, V(renew) adds new passwords beside the current ones, and V(settle) deletes the old
+          The action. V(generate) adds missing secrets, V(renew) adds new passwords beside the current ones, and V(finish) deletes the old
           ones. nebula.ha.passwords runs the last two in that order.
         type: str
-        choices: [make, renew, settle]
-        default: make
+        choices: [generate, renew, finish]
+        default: generate
+      secrets_of:
+        description: Former name of O(secrets_stage).
+        type: raw
       secrets_inventory:
         description: The inventory directory. Defaults to that of the current run.
         type: str

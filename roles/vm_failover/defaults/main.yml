@@ -7,12 +7,18 @@ vm_failover_mode: report
 
 # The node's BMC, set per node. agent names a fence agent such as fence_redfish, and the other keys are its STDIN parameters. Keep the
 # password in the vault.
+vm_failover_bmc: "{{ vm_failover_board }}"
+# Its former name
 vm_failover_board: {}
 
 # Seconds after which an unresponsive node is considered failed.
+vm_failover_node_timeout_s: "{{ vm_failover_silence_s }}"
+# Its former name
 vm_failover_silence_s: 8
 
 # How many nodes may fail at once. If more do, a network failure is assumed and nothing is fenced.
+vm_failover_max_failed_nodes: "{{ vm_failover_at_once }}"
+# Its former name
 vm_failover_at_once: 1
 
 # Whether virtual machines without the attribute NEBULA_HA_FAILOVER are protected.
@@ -44,7 +50,7 @@ vm_failover_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 vm_failover_address: "{{ 'one_address' | nebula.ha.setting }}"
 
 # The cloud's virtual IP, which is never blocklisted.
-vm_failover_virtual_ip: "{{ 'one_floating_address' | nebula.ha.setting }}"
+vm_failover_virtual_ip: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
 
 # Port of this front-end's oned.
 vm_failover_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"

@@ -12,21 +12,31 @@ argument_specs:
         type: str
         # Without choices, which Ansible compares exactly. Preflight checks the value against KEYWORDS in role_options.py.
         default: report
-      vm_failover_board:
+      vm_failover_bmc:
         description: >-
           The node's BMC, set per node. C(agent) names a fence agent such as fence_redfish, and the other keys are its STDIN parameters.
           Keep the password in the vault.
         type: dict
         no_log: true
         default: {}
-      vm_failover_silence_s:
+      vm_failover_board:
+        description: Former name of O(vm_failover_bmc).
+        type: raw
+        no_log: true
+      vm_failover_node_timeout_s:
         description: Seconds after which an unresponsive node is considered failed.
         type: int
         default: 8
-      vm_failover_at_once:
+      vm_failover_silence_s:
+        description: Former name of O(vm_failover_node_timeout_s).
+        type: raw
+      vm_failover_max_failed_nodes:
         description: How many nodes may fail at once. If more do, a network failure is assumed and nothing is fenced.
         type: int
         default: 1
+      vm_failover_at_once:
+        description: Former name of O(vm_failover_max_failed_nodes).
+        type: raw
       vm_failover_default:
         description: Whether virtual machines without the attribute NEBULA_HA_FAILOVER are protected.
         type: bool
@@ -67,7 +77,7 @@ argument_specs:
         description: Address of this front-end's oned. Defaults to C(one_address).
         type: str
       vm_failover_virtual_ip:
-        description: The cloud's virtual IP, which is never blocklisted. Defaults to C(one_floating_address).
+        description: The cloud's virtual IP, which is never blocklisted. Defaults to C(one_virtual_ip).
         type: str
       vm_failover_port:
         description: Port of this front-end's oned. Defaults to C(one_rpc_port).

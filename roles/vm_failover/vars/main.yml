@@ -27,7 +27,7 @@ __vm_failover_units: >-
   {{ dict(__vm_failover_started
   | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_code | list + __vm_failover_files | list}])) }}
 __vm_failover_bmcs: >-
-  {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('extract', hostvars, 'vm_failover_board') | map('default', {}))) }}
+  {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('nebula.ha.host_variable', hostvars, 'vm_failover_bmc', {}))) }}
 
 __vm_failover_code: >-
   {{ lookup('nebula.ha.program', 'vm_failover', directory=__vm_failover_directory,

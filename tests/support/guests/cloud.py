@@ -78,7 +78,7 @@ def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
     board = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
     return {
         "vm_failover_mode": "act",
-        "vm_failover_board": {
+        "vm_failover_bmc": {
             **board,
             "ssl_insecure": 1,
             "systems_uri": "/redfish/v1/Systems/{{ inventory_hostname }}",

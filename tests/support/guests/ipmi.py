@@ -30,7 +30,7 @@ CHASSIS = 'cd "${0%/*}"; if [ "$1" = get ]; then echo "power:$(cat power)"; else
 
 @contextlib.contextmanager
 def serving(address: str, user: str, password: str, directory: Path) -> Iterator[dict[str, object]]:
-    """Run the simulator and yield its vm_failover_board. The file `power` in the directory holds 1 or 0."""
+    """Run the simulator and yield its vm_failover_bmc. The file `power` in the directory holds 1 or 0."""
     with socket.socket(type=socket.SOCK_DGRAM) as free:
         free.bind((address, 0))
         port = free.getsockname()[1]

@@ -22,7 +22,7 @@ VAULT = {"one_oneadmin_password": SECRET, "one_db_password": SECRET}
 # The hosts on which a role is validated, if not the first front-end.
 HOSTS = {
     **dict.fromkeys(("maintain", "preflight", "remove", "secrets"), "localhost:frontends[0]"),
-    **dict.fromkeys(("fireedge", "sunstone", "web"), "sunstones[0]"),
+    **dict.fromkeys(("fireedge", "sunstone", "web"), "web_hosts[0]"),
     **dict.fromkeys(("kvm_node", "vm_failover"), "nodes[0]"),
     "balancer": "balancers[0]",
     "memcached": "caches[0]",
@@ -62,7 +62,10 @@ def write_json(path: Path, value: Any) -> Path:
     ("inventory", "typed"),
     [
         ("example", {"vm_failover_mode": True}),
-        ("compact", {"vm_failover_mode": "Act", "logs_kept": "7", "one_web_port": " 8443 ", "one_timing": "Fast"}),
+        (
+            "compact",
+            {"vm_failover_mode": "Act", "logs_rotate_count": "7", "one_web_port": " 8443 ", "one_timing": "Fast"},
+        ),
         ("study", {}),
     ],
 )

@@ -34,7 +34,7 @@ def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -
     links = {"balancer_info": [CURRENT], "command": [{"stdout": "", "rc": 0}]}
     made = {"old": {"started": [], "reload": ["keepalived"]}, "new": {"started": ["haproxy"], "reload": []}}
     answers = {name: {"service": [{"changed": True, "restart": [], **told}]} for name, told in made.items()}
-    cloud = {"one_version": "6.10", "one_floating_address": "10.0.0.9", "balancer_hosts": ["old", "new"]}
+    cloud = {"one_version": "6.10", "one_virtual_ip": "10.0.0.9", "balancer_hosts": ["old", "new"]}
     calls = played(tmp_path, PLAY, hosts, {"all": links, **answers}, "--tags=service", **cloud)
     told = {host: given["units"]["keepalived"] for host, module, given in calls if module == "service"}
     assert (told["old"]["started"], told["new"]["started"]) == (True, False)

@@ -89,7 +89,7 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
     found[0]["stale"] = found[1]["stale"] = True
     found[2]["database"]["skipped"] = 1
     found[2]["outdated"] = True
-    calls = pretended(tmp_path, found, frontend_forget=["fe4"], frontend_zone_name="")
+    calls = pretended(tmp_path, found, frontend_remove_servers=["fe4"], frontend_zone_name="")
     steps = (call for call in calls if call[1] not in ("zone_health", "stat"))
     told = [(host, module, given.get("state", "")) for host, module, given in steps]
     assert told == [
@@ -176,7 +176,7 @@ def test_no_server_leaves_while_another_cannot_be_read(tmp_path: Path) -> None:
         tasks_from: leave.yml
 """
     with pytest.raises(AssertionError, match="fe2 failed earlier in this run"):
-        played(tmp_path, play, hosts, answers, frontend_forget=["fe4"])
+        played(tmp_path, play, hosts, answers, frontend_remove_servers=["fe4"])
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 

@@ -27,7 +27,7 @@ PLAY = """
 @pytest.mark.parametrize(("looks", "asked"), [(1, 1), ("3", 3)])
 def test_unhealthy_cloud_is_checked_the_configured_number_of_times(tmp_path: Path, looks: object, asked: int) -> None:
     answers = {"all": {"zone_health": [{"msg": "oned does not answer", "failed": True}]}}
-    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, answers, health_looks=looks)
+    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, answers, health_attempts=looks)
     assert [module for _, module, _ in calls] == ["machine_info", "zone_health"] * asked
 
 

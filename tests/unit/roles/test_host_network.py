@@ -104,7 +104,7 @@ def test_opennebula_keeps_empty_bridges(tmp_path: Path) -> None:
     for name, (before, _after) in cases.items():
         (tmp_path / name).write_text(before)
     files = [str(tmp_path / name) for name in ("absent", *cases)]
-    assert play(tmp_path, {"host_network_of": "drivers", "__host_network_driver_files": files}) == (0, [])
+    assert play(tmp_path, {"host_network_stage": "drivers", "__host_network_driver_files": files}) == (0, [])
     assert [(tmp_path / name).read_text() for name in cases] == [after for _before, after in cases.values()]
 
 

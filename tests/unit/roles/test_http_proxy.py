@@ -10,7 +10,7 @@ def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
         "one_http_proxy": "proxy.test:3128",
         "one_no_proxy": ".corp.test",
         "one_subnet": "192.0.2.0/24",
-        "one_floating_address": "192.0.2.10",
+        "one_virtual_ip": "192.0.2.10",
         "one_service_name": "cloud.test",
     }
     _host, _module, given = played(tmp_path, role("http_proxy"), hosts, {"all": {}}, **variables)[0]
@@ -27,5 +27,5 @@ def test_module_runs_only_with_a_proxy_or_earlier_settings(tmp_path):
         "unknown": {"setup": [{"ansible_facts": {}}]},
     }
     play = role("http_proxy").replace("gather_facts: false", "gather_facts: true")
-    calls = played(tmp_path, play, hosts, answers, one_floating_address="192.0.2.10")
+    calls = played(tmp_path, play, hosts, answers, one_virtual_ip="192.0.2.10")
     assert {host for host, module, _given in calls if module == "http_proxy"} == {"former", "new", "unknown"}

@@ -98,7 +98,7 @@ REGISTER = """
   gather_facts: false
   tasks:
     - ansible.builtin.import_role: {name: nebula.ha.kvm_node}
-      vars: {kvm_node_of: zone}
+      vars: {kvm_node_stage: zone}
     - ansible.builtin.ping:
 """
 NODES = [f"node{number}" for number in range(20)]

@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[3]
 ROLE = ROOT / "roles/logs"
 LOGROTATE = ROOT / ".cache/logrotate/usr/sbin/logrotate"
 DEFAULTS = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
-SIZE, KEPT = DEFAULTS["logs_size_mb"], DEFAULTS["logs_kept"]
+SIZE, KEPT = DEFAULTS["logs_size_mb"], DEFAULTS["logs_rotate_count"]
 KIB = 1024
 METHODS = ["one.vm.info", "one.vmpool.info", "one.host.info", "one.user.info", "one.image.info", "one.vm.action"]
 
@@ -28,7 +28,11 @@ class Machine:
         self.logs.mkdir()
         self._status, self._conf = folder / "status", folder / "logrotate.conf"
         text = (ROLE / "templates/logrotate.conf.j2").read_text()
-        given = {"{{ logs_size_mb }}M": f"{SIZE}k", "{{ logs_kept }}": str(KEPT), "/var/log/one": str(self.logs)}
+        given = {
+            "{{ logs_size_mb }}M": f"{SIZE}k",
+            "{{ logs_rotate_count }}": str(KEPT),
+            "/var/log/one": str(self.logs),
+        }
         for name, value in given.items():
             assert name in text
             text = text.replace(name, value)

@@ -10,7 +10,7 @@ PLAY = """
   gather_facts: false
   serial: 1
   roles:
-    - {role: nebula.ha.maintain, maintain_of: machine, maintain_update: true}
+    - {role: nebula.ha.maintain, maintain_stage: host, maintain_update: true}
 """
 SELECT = """
 - hosts: localhost
@@ -29,7 +29,7 @@ node1
 old
 [balancers]
 lb1
-[sunstones]
+[web_hosts]
 web1
 [caches]
 cache1
@@ -58,7 +58,7 @@ def test_hosts_outside_the_cloud_are_selected_only_by_name(tmp_path, named, sele
 @pytest.mark.parametrize(("address", "stopped"), [("", []), ("192.0.2.10", ["keepalived"])])
 def test_keepalived_is_stopped_only_where_there_is_a_virtual_ip(tmp_path, address, stopped):
     play = PLAY.replace("frontends", "balancers")
-    calls = run_in_cloud(tmp_path, play, f"maintain_update=false one_floating_address={address}")
+    calls = run_in_cloud(tmp_path, play, f"maintain_update=false one_virtual_ip={address}")
     assert [given["name"] for _host, _module, given in calls if given.get("state") == "stopped"] == stopped
 
 

@@ -9,7 +9,7 @@ PLAY = """
   tasks:
     - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
     - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
-      vars: {preflight_of: storage}
+      vars: {preflight_stage: storage}
     - ansible.builtin.ping: {data: "{{ ansible_facts['packages_outdated'] | join }}"}
       tags: [configure]
 """
@@ -52,7 +52,7 @@ def test_only_a_host_with_unresponsive_storage_checks_it_again(tmp_path):
   tasks:
     - ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:
-        preflight_of: storage
+        preflight_stage: storage
         __preflight_facts: {facts: {share: {mounted: true, writable: "{{ writable }}"}}}
 """
     answers = {"all": {"preflight_facts": [{"facts": {"share": {"mounted": True, "writable": True}}}]}}

@@ -24,7 +24,7 @@ ZONE = """
   roles:
     - role: nebula.ha.remove
       vars:
-        remove_of: zone
+        remove_stage: zone
 """
 HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in range(1, 6)}
 
@@ -32,8 +32,8 @@ HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in range(
 @pytest.mark.parametrize(
     ("given", "told"),
     [
-        ("remove_host=fe4,fe5 remove_confirmed=no", "fe4, fe5 not removed, because 'yes' was not entered"),
-        ("remove_host=cache1 remove_confirmed=yes remove_last=no", "nobody could log in"),
+        ("remove_host=fe4,fe5 remove_confirm=no", "fe4, fe5 not removed, because 'yes' was not entered"),
+        ("remove_host=cache1 remove_confirm=yes remove_last=no", "nobody could log in"),
     ],
 )
 def test_string_no_is_not_a_confirmation(tmp_path: Path, given: str, told: str) -> None:

@@ -19,7 +19,7 @@ from tests.unit.roles.pretended import ROOT
 GROUPS = {
     "frontends": ["down1", "fe2"],
     "nodes": ["fe2", "web1", "node1", "down2"],
-    "sunstones": ["web1"],
+    "web_hosts": ["web1"],
     "storage": ["nas"],
 }
 

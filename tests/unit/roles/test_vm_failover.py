@@ -67,8 +67,8 @@ def test_settings_render_as_valid_json(own_ceph: bool) -> None:
         "vm_failover_port": 2633,
         "vm_failover_nodes": [],
         "vm_failover_ceph": {},
-        "vm_failover_silence_s": "8",
-        "vm_failover_at_once": "1",
+        "vm_failover_node_timeout_s": "8",
+        "vm_failover_max_failed_nodes": "1",
         "vm_failover_default": "no",
         "vm_failover_restarts": "3",
         "vm_failover_shared_storage": "yes",
@@ -100,8 +100,8 @@ def test_front_end_is_not_its_own_witness() -> None:
 
 def test_one_call_installs_the_services_and_keeps_bmc_passwords_secret(tmp_path):
     board = {"agent": "fence_ipmilan", "password": "made-up-word"}
-    hosts = {"fe1": {"vm_failover_board": board}, "fe2": {"vm_failover_mode": "ignore"}}
-    variables = {"vm_failover_nodes": ["fe1"], "vm_failover_packages": [], "one_floating_address": "192.0.2.10"}
+    hosts = {"fe1": {"vm_failover_bmc": board}, "fe2": {"vm_failover_mode": "ignore"}}
+    variables = {"vm_failover_nodes": ["fe1"], "vm_failover_packages": [], "one_virtual_ip": "192.0.2.10"}
     calls = played(tmp_path, role("vm_failover"), hosts, {"all": {}}, **variables)
     active, ignoring = (given for _host, _module, given in sorted(calls, key=lambda call: call[0]))
     config = active["secret_files"]["/etc/nebula-ha/vm-failover.json"]

@@ -19,7 +19,7 @@ one_subnet: 192.0.2.0/24
 # one_interfaces: {bond0: {type: bond, ports: [eno1, eno2]}}
 
 # The virtual IP: an unused address in one_subnet. Omit it with a single load balancer.
-one_floating_address: 192.0.2.10
+one_virtual_ip: 192.0.2.10
 # Its DNS name, for the certificate (example).
 # one_service_name: cloud.example.org
 
@@ -57,7 +57,7 @@ one_floating_address: 192.0.2.10
 # one_datastore_fstype: glusterfs
 # one_datastore_options: backup-volfile-servers=192.0.2.62:192.0.2.63
 # Or none. A VM is then lost with its node, and an image with the front-end that stores it:
-# one_images_without_share: true
+# one_allow_local_images: true
 
 # An existing Ceph cluster, in addition to shared storage. Put one_ceph_key in the vault.
 # one_ceph_monitors: [192.0.2.71, 192.0.2.72, 192.0.2.73]
@@ -156,7 +156,7 @@ one_timezone: Etc/UTC
 # one_rpc_connections: 200
 
 # Seconds that the load balancers queue a call while there is no leader.
-# one_call_patience_s: 10
+# one_leader_wait_s: 10
 
 # Set to true once to take over a manually installed zone (docs/install.md).
 # one_adopt: false

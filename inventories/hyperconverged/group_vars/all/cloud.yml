@@ -2,7 +2,7 @@
 ansible_user: admin
 ansible_ssh_private_key_file: ~/.ssh/id_ed25519
 one_subnet: 192.0.2.0/24
-one_floating_address: 192.0.2.10
+one_virtual_ip: 192.0.2.10
 one_bridge: br0
 vm_failover_mode: act
 one_networks:

@@ -4,7 +4,7 @@ one_allow_standin: true
 # Empty selects the newest series, 7.4. For the other, run `ONE_SERIES=6.10 make lab`.
 one_version: "{{ lookup('ansible.builtin.env', 'ONE_SERIES') }}"
 one_subnet: "{{ lab_subnet }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 
 # The GlusterFS volume that lab/share.py replicates across share_servers.
 one_datastore_source: "{{ lab_subnet | ansible.utils.nthhost(51) }}:/one"

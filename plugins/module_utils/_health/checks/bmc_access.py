@@ -32,13 +32,13 @@ KINDS = {
         ADVICE,
         YOU,
         "BMC status unavailable",
-        "Check the BMC and the node's vm_failover_board. After changing the variable, run nebula.ha.site.",
+        "Check the BMC and the node's vm_failover_bmc. After changing the variable, run nebula.ha.site.",
     ),
     "bmc_mismatch": row(
         ADVICE,
         YOU,
         "BMC reports a running node as off",
-        "Correct vm_failover_board of {name}, which probably names another host's BMC, and run nebula.ha.site.",
+        "Correct vm_failover_bmc of {name}, which probably names another host's BMC, and run nebula.ha.site.",
     ),
 }
 

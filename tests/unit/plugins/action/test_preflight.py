@@ -135,7 +135,7 @@ one_datastore_sorce=192.0.2.60:/export/one
 ONE_TIMEZONE=Europe/Berlin
 """
 EXPECTED_VALUES = """\
-repository_sole is true
+repository_exclusive is true
 balancer_api_connections == 100
 common_ntp_servers == ['ntp1.example.org', 'ntp2.example.org']
 balancer_name == 'xn--wolke-mnchen-jlb.example.org'
@@ -153,7 +153,7 @@ def test_ini_inventory_values_are_parsed_and_typos_reported(play: Play) -> None:
     values: dict[str, Any] = {}
     for role in ("common", "balancer", "repository"):
         defaults = yaml.safe_load((ROOT / "roles" / role / "defaults/main.yml").read_text())
-        values |= {name: value for name, value in defaults.items() if name in EXPECTED_VALUES}
+        values |= defaults
     roles = {"ansible.builtin.assert": {"that": EXPECTED_VALUES.splitlines()}, "vars": values}
     fact = {
         "ansible.builtin.set_fact": {"one_found": 1, "cacheable": True},

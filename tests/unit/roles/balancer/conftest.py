@@ -58,7 +58,7 @@ class Balancer:
             "balancer_check_port": zone.ports["agent"],
             "balancer_check_interval_ms": INTERVAL_MS,
             "balancer_api_connections": 50,
-            "balancer_patience_s": 1,
+            "balancer_leader_wait_s": 1,
             "__balancer_certificate": str(certificate),
             "__balancer_socket": str(admin),
             "__balancer_lua": str(ROOT / "roles/balancer/files/wait_for_leader.lua"),

@@ -179,7 +179,7 @@ def test_no_call_is_forwarded_while_two_servers_claim_to_lead(balancer: Balancer
 def test_balancer_start_loses_no_call(tmp_path: Path) -> None:
     """All servers count as up until their first check, so an early call must wait for the real leader."""
     zone = Zone({name: free_port("127.0.7.1") for name in ("agent", "oned", "flow", "gate")})
-    balancer = Balancer(tmp_path, zone, balancer_patience_s=10)
+    balancer = Balancer(tmp_path, zone, balancer_leader_wait_s=10)
 
     def call(body: str) -> Said:
         """Retry until HAProxy listens."""

@@ -24,7 +24,7 @@ SLEPT = 4.0
 @pytest.fixture
 def patient(tmp_path: Path) -> Iterator[Balancer]:
     """Yield a balancer that holds calls for longer than any test takes."""
-    with balanced(tmp_path, balancer_patience_s=HOLD_S) as running:
+    with balanced(tmp_path, balancer_leader_wait_s=HOLD_S) as running:
         yield running
 
 
@@ -91,7 +91,7 @@ def test_call_fails_early_without_a_quorum(patient: Balancer) -> None:
 
 
 def test_held_calls_respect_the_new_leaders_connection_limit(tmp_path: Path) -> None:
-    with balanced(tmp_path, balancer_patience_s=HOLD_S, balancer_api_connections=4) as balancer:
+    with balanced(tmp_path, balancer_leader_wait_s=HOLD_S, balancer_api_connections=4) as balancer:
         most = Most(balancer.zone["fe2"].oned)
         balancer.zone.lead()
         balancer.settled()
@@ -132,7 +132,7 @@ class Most:
 
 
 def test_calls_beyond_the_waiting_limit_are_rejected_immediately(tmp_path: Path) -> None:
-    with balanced(tmp_path, balancer_patience_s=HOLD_S, balancer_waiting_calls=3) as balancer:
+    with balanced(tmp_path, balancer_leader_wait_s=HOLD_S, balancer_waiting_calls=3) as balancer:
         balancer.zone.lead()
         balancer.settled()
         waiting = [balancer.begin("api", body) for body in numbered("waits", 3)]
@@ -159,7 +159,7 @@ def test_reload_hands_waiting_calls_to_the_new_process(patient: Balancer) -> Non
 def test_clock_jump_does_not_extend_the_wait(tmp_path: Path) -> None:
     """While HAProxy is frozen, its internal clock stops and the host's clock advances."""
     hold_s = 10
-    with balanced(tmp_path, balancer_patience_s=hold_s) as balancer:
+    with balanced(tmp_path, balancer_leader_wait_s=hold_s) as balancer:
         balancer.proxy.sleep(SLEPT)
         balancer.settled("fe1")
         balancer.zone["fe1"].oned.close()
@@ -180,7 +180,7 @@ def test_broken_lua_script_only_disables_waiting(tmp_path: Path) -> None:
     """Calls are handled as if there were no script."""
     broken = tmp_path / "broken.lua"
     broken.write_text('core.register_action("wait_for_leader", { "http-req" }, function(txn) error("broken") end, 3)\n')
-    with balanced(tmp_path, balancer_patience_s=HOLD_S, __balancer_lua=str(broken)) as balancer:
+    with balanced(tmp_path, balancer_leader_wait_s=HOLD_S, __balancer_lua=str(broken)) as balancer:
         assert balancer.ask("api", "served").status == 200
         balancer.zone.lead()
         balancer.settled()

@@ -7,11 +7,11 @@ one_version: 6.10.5
 
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 # The tests connect directly to the hosts' ports, over the lab bridge.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
-one_images_without_share: true
+one_allow_local_images: true
 
 kvm_node_qemu_conf:
   cgroup_controllers: '[ "cpu" ]'

@@ -9,7 +9,7 @@ lab_disks: 2
 
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 # The tests query each oned from the lab server.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 

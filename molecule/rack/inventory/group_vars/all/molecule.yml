@@ -6,4 +6,4 @@ lab_source: standin
 lab_kernel: own
 # With 5, the idle cloud takes most of two cores, and HAProxy's checks time out during a playbook.
 lab_time_dilation: "{{ lookup('ansible.builtin.env', 'LAB_RACK_DILATION') or 10 }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"

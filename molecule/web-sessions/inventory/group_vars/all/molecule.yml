@@ -6,7 +6,7 @@ lab_source: standin
 one_version: "7.4"
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 one_datastore_source: "{{ lab_subnet | ansible.utils.nthhost(51) }}:/one"
 one_datastore_fstype: glusterfs
 # As in inventories/lab

@@ -6,7 +6,7 @@ one_version: 6.10.5
 
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"
-one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
+one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 # The tests connect directly to the hosts' ports, over the lab bridge.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 one_timing: fast

@@ -44,7 +44,7 @@ def redfish_bmc(tmp_path, monkeypatch):
     lab = SimpleNamespace(gateway=LOOPBACK, hosts=[SimpleNamespace(name="1")])
     with redfish.serving(lab, "cloud", password, tmp_path) as server:
         here = {"ip": LOOPBACK, "ipport": server.server_address[1], "password": password, **TIMEOUTS}
-        yield yaml.safe_load(example)["vm_failover_board"] | here
+        yield yaml.safe_load(example)["vm_failover_bmc"] | here
 
 
 @pytest.mark.parametrize("kind", ["ipmi_bmc", "redfish_bmc"])

@@ -46,8 +46,8 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
         ("one_ceph_monitors", "192.0.2.71, mon2:3300;mon3", ["192.0.2.71", "mon2:3300", "mon3"]),
         ("one_workarounds_off", "parting", ["parting"]),
         ("one_workarounds_off", "['Reset-Guard', 'logs']", ["reset_guard", "logs"]),
-        ("one_floating_address", " 192.0.2.10 ", "192.0.2.10"),
-        ("one_floating_address", "[2001:db8::10]", "2001:db8::10"),
+        ("one_virtual_ip", " 192.0.2.10 ", "192.0.2.10"),
+        ("one_virtual_ip", "[2001:db8::10]", "2001:db8::10"),
         ("one_service_name", "cloud.example.org.", "cloud.example.org"),
         ("one_service_name", "2001:db8::10", "2001:db8::10"),
         ("one_service_name", "wolke-münchen.example.org", "xn--wolke-mnchen-jlb.example.org"),
@@ -155,7 +155,7 @@ def test_unknown_variable_warning_suggests_the_closest_name() -> None:
 
 @pytest.mark.parametrize(
     ("name", "meant"),
-    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "sunstones")],
+    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "web_hosts")],
 )
 def test_group_synonym_gets_a_warning(name: str, meant: str) -> None:
     (sentence,) = warn_about_groups({"frontends": ["a"], name: ["b"]})

@@ -43,7 +43,7 @@ GOOD: dict[str, Any] = {
     "one_log_retention": 250000,
     "one_limit_purge": 100000,
     "one_log_purge_timeout": 60,
-    "one_floating_address": "",
+    "one_virtual_ip": "",
     "one_service_name": "",
     "one_web_port": 443,
     "one_api_port": 2633,
@@ -108,7 +108,7 @@ def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
     """Return the groups of a complete cloud, with these overrides."""
     return {
         "frontends": NAMES,
-        "sunstones": ("web1", "web2"),
+        "web_hosts": ("web1", "web2"),
         "balancers": ("lb1", "lb2"),
         "caches": ("cache1", "cache2"),
         "nodes": ("node1", "node2"),
@@ -119,6 +119,6 @@ def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
 def judged(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Finding]:
     """Return the errors of a cloud with these groups, a VIP and a CA. `common` overrides variables."""
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
-    of = hosts(names, **{"one_floating_address": "192.0.2.100", **CA, **common})
+    of = hosts(names, **{"one_virtual_ip": "192.0.2.100", **CA, **common})
     found: list[Finding] = check_inventory(groups, of, now=NOW)
     return found

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Preflight's checks of vm_failover_board."""
+"""Preflight's checks of vm_failover_bmc."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ COMMAND = f"fence_ipmilan -P -a 192.0.2.101 -l cloud -p {PASSWORD}"
 )
 def test_an_error_names_the_node_and_hides_the_password(board, message):
     (fault,) = check_bmcs({"node1": board})
-    assert fault.sentence.startswith("node1: vm_failover_board") and message in fault.sentence
+    assert fault.sentence.startswith("node1: vm_failover_bmc") and message in fault.sentence
     assert PASSWORD not in str(fault.as_dict())
 
 
@@ -45,9 +45,9 @@ def test_nodes_may_share_a_chassis_but_not_a_bmc():
 def test_a_play_reports_each_node_once(tmp_path):
     hosts = three_frontends()
     for host, board in zip(hosts.values(), (OPTIONS, COMMAND, {**GOOD, "ip": "{{ undefined }}"}), strict=True):
-        host["vm_failover_board"] = board
+        host["vm_failover_bmc"] = board
     groups = {"frontends": {"hosts": hosts}, "nodes": {"hosts": dict.fromkeys(hosts)}}
     (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"all": {"vars": SECRETS, "children": groups}}))
     _code, text, found = Play(tmp_path).run("localhost", INVENTORY)
-    refused = [fault["host"] for fault in found["localhost"]["faults"] if "vm_failover_board" in fault["variable"]]
+    refused = [fault["host"] for fault in found["localhost"]["faults"] if "vm_failover_bmc" in fault["variable"]]
     assert (refused, PASSWORD in text) == (list(hosts), False)

@@ -104,7 +104,7 @@ def test_ca_is_required_without_a_supplied_certificate() -> None:
     found = judged(whole(), one_ca_certificate=None, one_ca_key=None)
     assert [fault.variable for fault in found] == ["one_ca_certificate", "one_ca_key"]
     assert all("nebula.ha.secrets again, which adds only" in fault.fix for fault in found)
-    assert judged(whole(balancers=()), one_ca_key=None, one_floating_address="") == []
+    assert judged(whole(balancers=()), one_ca_key=None, one_virtual_ip="") == []
 
 
 def test_mismatched_ca_key_is_reported_and_redacted() -> None:

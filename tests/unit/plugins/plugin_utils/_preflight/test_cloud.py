@@ -16,7 +16,7 @@ from .inventories import CA, NAMES, hosts, judged, whole
 
 COMPACT = {
     "frontends": NAMES,
-    "sunstones": NAMES,
+    "web_hosts": NAMES,
     "caches": NAMES,
     "balancers": NAMES[:2],
     "nodes": ("node1", "node2"),
@@ -29,7 +29,7 @@ def sentences(groups: dict[str, Any], **common: Any) -> list[str]:
 
 @pytest.mark.parametrize("groups", [whole(), COMPACT, {"frontends": NAMES}], ids=["whole", "compact", "front-ends"])
 def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
-    assert sentences(groups, one_floating_address="192.0.2.100" if "balancers" in groups else "") == []
+    assert sentences(groups, one_virtual_ip="192.0.2.100" if "balancers" in groups else "") == []
 
 
 @pytest.mark.parametrize(
@@ -41,6 +41,7 @@ def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
         ("front_ends", "frontends"),
         ("front-end", "frontends"),
         ("sunstone", "sunstones"),
+        ("web-host", "web_hosts"),
         ("cache", "caches"),
         ("nodes", ""),
         ("databases", ""),
@@ -96,13 +97,13 @@ def test_nodes_are_validated_too() -> None:
     ],
 )
 def test_invalid_vip_is_rejected(address: str, words: str) -> None:
-    (fault,) = judged(whole(), one_floating_address=address)
-    assert fault.variable == "one_floating_address" and words in fault.problem
+    (fault,) = judged(whole(), one_virtual_ip=address)
+    assert fault.variable == "one_virtual_ip" and words in fault.problem
 
 
 def test_vip_without_balancers_is_rejected() -> None:
     (sentence,) = sentences(whole(balancers=()))
-    assert "one_floating_address is '192.0.2.100': there is no load balancer" in sentence
+    assert "one_virtual_ip is '192.0.2.100': there is no load balancer" in sentence
 
 
 def test_three_balancers_are_rejected() -> None:
@@ -111,11 +112,11 @@ def test_three_balancers_are_rejected() -> None:
 
 
 def test_single_balancer_needs_no_vip() -> None:
-    assert sentences(whole(balancers=("lb1",)), one_floating_address="") == []
+    assert sentences(whole(balancers=("lb1",)), one_virtual_ip="") == []
 
 
 def test_leaving_balancer_is_not_counted() -> None:
-    assert sentences(whole(), one_leaving=["lb2"], one_floating_address="") == []
+    assert sentences(whole(), one_leaving=["lb2"], one_virtual_ip="") == []
     assert sentences(whole(balancers=("lb1", "lb2", "lb3")), one_leaving=["lb3"]) == []
 
 
@@ -133,7 +134,7 @@ def test_web_hosts_require_a_cache() -> None:
     assert fault.variable == "group caches" and "web1, web2" in fault.problem
     (left,) = judged(whole(caches=("cache1",)), one_leaving=["cache1"])
     assert left.variable == "group caches"
-    assert sentences(whole(caches=(), sunstones=())) == []
+    assert sentences(whole(caches=(), web_hosts=())) == []
 
 
 def test_port_conflict_is_reported_once_for_all_hosts() -> None:
@@ -145,20 +146,20 @@ def test_port_conflict_is_reported_once_for_all_hosts() -> None:
 
 def test_balancer_on_a_front_end_needs_a_vip_or_other_ports() -> None:
     alone = {**COMPACT, "balancers": NAMES[:1]}
-    fault, flow, gate = judged(alone, one_floating_address="")
+    fault, flow, gate = judged(alone, one_virtual_ip="")
     assert fault.sentence == (
         "fe1: port 2633: oned (role frontend) and HAProxy (role balancer) both use it on 192.0.2.11; set one_api_port "
-        "to another port, or give the load balancer a virtual IP with one_floating_address, or run "
+        "to another port, or give the load balancer a virtual IP with one_virtual_ip, or run "
         "the services on different hosts."
     )
     assert (flow.variable, gate.variable) == ("port 2474", "port 5030")
-    assert sentences(alone, one_floating_address="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
+    assert sentences(alone, one_virtual_ip="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
 
 
 def test_port_conflict_does_not_suggest_a_vip_that_is_already_set() -> None:
     (fault,) = judged(whole(), one_web_port=80)
     assert fault.variable == "port 80" and fault.host == "lb1, lb2"
-    assert "one_web_port" in fault.fix and "one_floating_address" not in fault.fix
+    assert "one_web_port" in fault.fix and "one_virtual_ip" not in fault.fix
 
 
 def test_port_above_65535_is_rejected() -> None:

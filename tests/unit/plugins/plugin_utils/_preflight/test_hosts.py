@@ -331,8 +331,8 @@ def test_unreachable_hosts_are_reported_with_all_other_errors() -> None:
         (["caches"], 250, True),
         (["balancers"], 200, True),
         (["frontends"], 250, False),
-        (["frontends", "sunstones", "balancers", "caches"], 1349, False),
-        (["frontends", "sunstones", "balancers", "caches"], 1350, True),
+        (["frontends", "web_hosts", "balancers", "caches"], 1349, False),
+        (["frontends", "web_hosts", "balancers", "caches"], 1350, True),
     ],
 )
 def test_memory_requirement_is_the_sum_over_roles(parts: list[str], memory: int, fits: bool) -> None:
@@ -362,7 +362,7 @@ MAC = "52:54:00:aa:bb:cc"
 
 def test_vip_held_by_an_outside_host_is_rejected() -> None:
     (fault,) = cloud(lb1={"floating_answers": [MAC]}, lb2={"floating_answers": [MAC]})
-    assert fault.variable == "one_floating_address" and fault.host is None
+    assert fault.variable == "one_virtual_ip" and fault.host is None
     assert MAC in fault.problem and "192.0.2.100" in fault.value
 
 
@@ -421,7 +421,7 @@ def test_new_cloud_without_shared_storage_requires_opt_in() -> None:
     alone = replace(CLOUD, share="")
     (fault,) = cloud(alone)
     assert fault.variable == "one_datastore_source"
-    assert "set it to storage" in fault.fix and "one_images_without_share: true" in fault.fix
+    assert "set it to storage" in fault.fix and "one_allow_local_images: true" in fault.fix
     assert cloud(replace(alone, images_without_share=True)) == []
     without_nodes = {name: [part for part in parts if part != "nodes"] for name, parts in CLOUD.parts.items()}
     assert cloud(replace(alone, parts=without_nodes)) == [], "a cloud without nodes uses no images"
@@ -499,5 +499,5 @@ def test_nodes_with_different_systems_get_a_warning():
     ],
 )
 def test_public_balancer_address_is_a_warning_only_with_ruby_sunstone(version: str, address: str, warned: bool) -> None:
-    settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "sunstones"]})
+    settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "web_hosts"]})
     assert ["not from lb1" in text for text in collect_host_warnings({}, settings)] == [True] * warned

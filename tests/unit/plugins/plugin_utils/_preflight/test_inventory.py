@@ -156,7 +156,7 @@ def test_values_are_compared_across_hosts_after_parsing() -> None:
 def test_any_input_is_validated_without_a_crash(typed: dict[str, Any]) -> None:
     groups = whole()
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
-    of = hosts(names, **{**CA, "one_floating_address": "192.0.2.100", **typed})
+    of = hosts(names, **{**CA, "one_virtual_ip": "192.0.2.100", **typed})
     for fault in check_inventory(groups, of, {}, NOW):
         assert fault.problem and fault.fix
     collect_inventory_warnings(groups, of)

@@ -26,7 +26,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options i
         ("sunstone_console_port", 443, 65536, "from 1 to 65535"),
         ("datastore_tm_mad", "qcow2", "ssh", "shared or qcow2"),
         ("datastore_timeout_s", 1, 0, "at least 1"),
-        ("vm_failover_at_once", 1, True, "number"),
+        ("vm_failover_max_failed_nodes", 1, True, "number"),
         ("balancer_certificate_days", 61, 60, "less than balancer_certificate_days (60)"),
     ],
 )

@@ -14,7 +14,7 @@ WORD = "made-up-word"
 @pytest.mark.parametrize(
     ("name", "value"),
     [
-        ("vm_failover_board", f"fence_ipmilan -P -a 192.0.2.101 -l cloud -p {WORD}"),
+        ("vm_failover_bmc", f"fence_ipmilan -P -a 192.0.2.101 -l cloud -p {WORD}"),
         ("one_templates", [f"echo root:{WORD} | chpasswd"]),
         ("one_datastore_options", f"name=one,secret={WORD},soft"),
         ("one_certificate_key", f"-----BEGIN EC PRIVATE KEY-----\n{WORD}\n"),

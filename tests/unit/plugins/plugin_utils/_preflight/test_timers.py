@@ -139,14 +139,14 @@ def test_upstream_profile_gets_a_warning() -> None:
     [
         ("default", {}, []),
         ("upstream", {"frontend_rank": 0}, []),
-        ("default", {"frontend_election_timeout_ms": 9000, "health_agent_outlived_ms": 3999}, []),
+        ("default", {"frontend_election_timeout_ms": 9000, "health_agent_self_fence_ms": 3999}, []),
         ("default", {"frontend_election_timeout_ms": 6000}, ["fe2: frontend_election_timeout_ms is 6000"]),
         ("default", {"frontend_rank": 0}, ["fe2: frontend_rank is 0"]),
-        ("fast", {"health_agent_outlived_ms": 2000}, ["fe2: health_agent_outlived_ms is 2000"]),
+        ("fast", {"health_agent_self_fence_ms": 2000}, ["fe2: health_agent_self_fence_ms is 2000"]),
         (
             "default",
             {"frontend_election_timeout_ms": 3000},
-            ["fe1: health_agent_outlived_ms is 3000", "fe3: health_agent_outlived_ms is 3000"],
+            ["fe1: health_agent_self_fence_ms is 3000", "fe3: health_agent_self_fence_ms is 3000"],
         ),
     ],
 )

@@ -9,8 +9,8 @@
 - name: Gather the host's preflight facts
   nebula.ha.preflight_facts:
     address: "{{ 'one_address' | nebula.ha.setting }}"
-    floating_address: "{{ preflight_floating_address if 'balancers' in group_names else '' }}"
-    share: "{{ preflight_share }}"
+    floating_address: "{{ preflight_virtual_ip if 'balancers' in group_names else '' }}"
+    share: "{{ preflight_mount_point }}"
     oneadmin_password: "{{ one_oneadmin_password if 'frontends' in group_names else omit }}"
     db_password: "{{ one_db_password if 'frontends' in group_names else omit }}"
     database: "{{ preflight_database }}"
@@ -34,13 +34,13 @@
   when:
     - ansible_limit is defined
     - groups['frontends'] | default([]) | intersect(ansible_play_hosts_all) | length == 0
-    - (groups['sunstones'] | default([]) + groups['balancers'] | default([])) | intersect(ansible_play_hosts_all) | length > 0
+    - (__one_web_hosts + groups['balancers'] | default([])) | intersect(ansible_play_hosts_all) | length > 0
 
 - name: Select the hosts that query the package repository
   ansible.builtin.set_fact:
     __preflight_queries: >-
       {{ __preflight_all | nebula.ha.asked_folders('one_version' | nebula.ha.setting, groups, __preflight_releases)
-      if preflight_ask_repository else {} }}
+      if preflight_query_repository else {} }}
   run_once: true
 
 - name: Run the inspections that apply to the host
@@ -76,5 +76,5 @@
   delegate_to: "{{ item }}"
   delegate_facts: true
   # recover and restore may skip this role, and Ansible evaluates loop and delegate_to before the condition.
-  loop: "{{ __preflight_machines.outdated | default({}) | select('in', ansible_play_hosts) if preflight_ask_repository else [] }}"
+  loop: "{{ __preflight_machines.outdated | default({}) | select('in', ansible_play_hosts) if preflight_query_repository else [] }}"
   run_once: true
