@@ -10,8 +10,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import cl
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import rules
 
-from tests.unit.plugins.plugin_utils._network.test_firewall import ADDRESSES, FLOATING, GROUPS, let_in
-from tests.unit.plugins.plugin_utils._preflight.test_other_firewall import UFW, told
+from tests.unit.plugins.plugin_utils._network.test_firewall import ADDRESSES, GROUPS, VIP, accepts
+from tests.unit.plugins.plugin_utils._preflight.test_other_firewall import UFW, error_messages
 from tests.unit.roles.pretended import played, role
 
 TABLE = SERIES["7.4"].ports
@@ -19,18 +19,18 @@ TABLE = SERIES["7.4"].ports
 
 @pytest.mark.parametrize("port", [2633, 2634])
 def test_only_front_ends_balancers_and_web_hosts_reach_oned(port: int) -> None:
-    made = rules(TABLE, "fe1", GROUPS, ADDRESSES, {}, FLOATING)
-    allowed = {name for name, address in ADDRESSES.items() if let_in(made, address, port)}
+    made = rules(TABLE, "fe1", GROUPS, ADDRESSES, {}, VIP)
+    allowed = {name for name, address in ADDRESSES.items() if accepts(made, address, port)}
     assert allowed == {"fe2", "fe3", "lb1", "lb2", "web1"}
 
 
 def test_a_port_setting_that_collides_with_grpc_is_found() -> None:
-    found = collisions(claims(TABLE, {"frontends"}, "192.0.2.11", FLOATING, {"one_health_port": 2634}))
+    found = collisions(claims(TABLE, {"frontends"}, "192.0.2.11", VIP, {"one_health_port": 2634}))
     assert [{claim.port.service for claim in pair} for pair in found] == [{"agent", "oned"}]
 
 
 def test_another_firewall_may_close_grpc() -> None:
-    (message,) = told("fe1", UFW)
+    (message,) = error_messages("fe1", UFW)
     assert "2633/tcp" in message
     assert "2634" not in message
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Text to copy is not followed by a period."""
+"""A message that ends in a command or value to copy gets no final period."""
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import cli
@@ -25,7 +25,7 @@ KEY = "Add this line to ~backup/.ssh/authorized_keys there: ecdsa-sha2-nistp256 
         "write only cloud.example.org",
     ],
 )
-def test_text_to_copy_ends_the_message(text):
+def test_no_period_is_appended_to_a_command_or_value_to_copy(text):
     assert end_sentence(text) == text
     assert Finding("one_variable", "", None, "it is invalid", text).sentence.endswith(text)
 
@@ -40,11 +40,11 @@ def test_text_to_copy_ends_the_message(text):
         "The probe failed: ssh: connect to host n1 port 22: No route to host",
     ],
 )
-def test_prose_gets_a_period(text):
+def test_period_is_appended_to_a_message_that_ends_in_prose(text):
     assert end_sentence(text) == f"{text}."
 
 
-def test_nebula_backup_prints_the_key_as_it_must_be_pasted(monkeypatch, capsys):
+def test_nebula_backup_prints_the_ssh_key_without_a_trailing_period(monkeypatch, capsys):
     def reject(_config):
         raise BackupError(KEY)
 

@@ -17,11 +17,11 @@ from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.unit.plugins.plugin_utils._preflight.inventories import NOW, pair
+from tests.unit.plugins.plugin_utils._preflight.inventories import NOW, make_key_pair
 from tests.unit.roles.balancer.proxy import HAPROXY, ROOT
 
-OWN, KEY = pair("cloud.example.org")
-OTHER, OTHER_KEY = pair()
+OWN, KEY = make_key_pair("cloud.example.org")
+OTHER, OTHER_KEY = make_key_pair()
 # The certificate file, and what preflight reports about it
 FILES = {
     "chain": (OWN + OTHER, ""),

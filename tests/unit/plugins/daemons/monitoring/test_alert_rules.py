@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.unit.plugins.daemons.monitoring.timeline import FILES, ROOT, STEP_S, Timeline, down, vms
-from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, all_of, fails, login, says
+from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, all_of, login_fails, probe_fails, probe_returns
 
 PROMTOOL = ROOT / ".cache/prometheus/usr/bin/promtool"
 FIRING = 'count by (alertname, host, code) (ALERTS{alertstate="firing",alertname!="NebulaHeartbeat"})'
@@ -63,7 +63,7 @@ def cloud(tmp_path):
 def test_host_failure_fires_a_single_alert_until_the_host_has_recovered(cloud, expect):
     cloud.run(20, vms(VmStatus(7, "web", "node1"))).run(20, down("node1"))
     cloud.record("node1", "Restarting web (7) on node2", "web (7)")
-    cloud.run(560, down("node1")).run(300, fails("node1", "libvirt")).run(200)
+    cloud.run(560, down("node1")).run(300, probe_fails("node1", "libvirt")).run(200)
     failed = ['{alertname="NebulaHostFailed",host="node1"}']
     expect(convert(cloud.history), {40: [], **dict.fromkeys(range(60, 940, 40), failed), 980: [], 1090: []})
 
@@ -77,13 +77,15 @@ def test_restarted_prometheus_ignores_stale_series(cloud, expect):
 
 
 def test_lasting_outage_alerts_but_an_election_does_not(cloud, expect):
-    cloud.run(60, login("login")).run(60).run(120, login("login"))
+    cloud.run(60, login_fails("login")).run(60).run(120, login_fails("login"))
     outage = ['{alertname="NebulaOutage",code="web_login_refused"}']
     expect(convert(cloud.history), {55: [], 100: [], 200: outage})
 
 
 def test_alert_includes_message_and_action(cloud, expect):
-    cloud.run(100, fails("node2", "libvirt", "timed out")).run(100, fails("node2", "libvirt", 'a "b" {{ c }} \\'))
+    cloud.run(100, probe_fails("node2", "libvirt", "timed out")).run(
+        100, probe_fails("node2", "libvirt", 'a "b" {{ c }} \\')
+    )
     message = 'libvirt on node2 does not respond: a "b" {{ c }} \\.'
     alert = {
         "exp_labels": {"cloud": "One", "host": "node2", "code": "hypervisor_down", "severity": "warning"},
@@ -99,7 +101,7 @@ def test_alert_includes_message_and_action(cloud, expect):
 
 @pytest.mark.parametrize(("days", "alerted"), [(31, False), (29, True)])
 def test_certificate_alert_fires_a_month_before_expiry(cloud, expect, days, alerted):
-    cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
+    cloud.run(10, probe_returns("lb1", "certificate", not_after=NOW + days * DAY))
     alert = ['{alertname="NebulaAdvice",host="lb1",code="certificate_aging"}']
     expect(convert(cloud.history * 370), {3500: [], 3650: alert * alerted})
 
@@ -118,8 +120,8 @@ def test_a_restarted_vm_is_reported(cloud, expect):
 
 def test_alerts_use_the_metrics_of_the_longest_running_frontend(cloud, expect, tmp_path_factory):
     """A front-end that has just booted would report its own recovery as a new problem."""
-    cloud.run(60, down("fe2")).run(300, fails("fe2", "web"))
-    booted = Timeline(tmp_path_factory.mktemp("fe2")).run(300, fails("fe2", "web"))
+    cloud.run(60, down("fe2")).run(300, probe_fails("fe2", "web"))
+    booted = Timeline(tmp_path_factory.mktemp("fe2")).run(300, probe_fails("fe2", "web"))
     series = convert(cloud.history) + convert([""] * 6 + booted.history, "fe2")
     expect(series, {350: ['{alertname="NebulaHostFailed",host="fe2"}']})
 
@@ -134,11 +136,13 @@ FRONTENDS = ("fe1", "fe2", "fe3")
 
 
 def sends(*integrations, undelivered=(), hosts=FRONTENDS):
-    return all_of(*(says(host, "monitoring", integrations=integrations, undelivered=undelivered) for host in hosts))
+    return all_of(
+        *(probe_returns(host, "monitoring", integrations=integrations, undelivered=undelivered) for host in hosts)
+    )
 
 
 def rejects_mail(*hosts):
-    return all_of(*(says(host, "mail", error="the server rejects the login") for host in hosts))
+    return all_of(*(probe_returns(host, "mail", error="the server rejects the login") for host in hosts))
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import E
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 
 from tests.unit.plugins.daemons.monitoring.timeline import Timeline, down, vms
-from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, fails, says
+from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, probe_fails, probe_returns
 
 WEB = VmStatus(7, "web", "node1")
 MOVED = VmStatus(7, "web", "node2")
@@ -48,14 +48,14 @@ def test_incident_accounts_for_migrations_after_the_last_probe(cloud, restarted)
 def test_incident_falls_back_to_the_last_known_vm_status(cloud):
     """A front-end that regains its link causes an election, during which no host reports the VMs."""
     cloud.run(30, down("node1"), vms(MOVED, VmStatus(8, "db", "node1")))
-    (incident,) = cloud.run(10, down("node1"), vms(), fails("fe1", "protection")).series("nebula_host_failed")
+    (incident,) = cloud.run(10, down("node1"), vms(), probe_fails("fe1", "protection")).series("nebula_host_failed")
     assert "These VMs ran on it: db (8)." in incident
 
 
 def test_incident_omits_vms_that_arrive_during_recovery(cloud):
-    cloud.run(60, down("node1")).run(120, fails("node1", "libvirt"))
+    cloud.run(60, down("node1")).run(120, probe_fails("node1", "libvirt"))
     cloud.record("node1", "Restarting new (9) on node1", "new (9)")
-    (incident,) = cloud.run(10, fails("node1", "libvirt")).series("nebula_host_failed")
+    (incident,) = cloud.run(10, probe_fails("node1", "libvirt")).series("nebula_host_failed")
     assert "These VMs ran on it: web (7)." in incident
 
 
@@ -75,40 +75,40 @@ def test_fenced_host_is_reported_despite_a_quick_reboot(cloud):
 
 
 def test_an_incident_lasts_until_the_host_has_recovered(cloud):
-    cloud.run(60, down("node1")).run(300, fails("node1", "libvirt"))
+    cloud.run(60, down("node1")).run(300, probe_fails("node1", "libvirt"))
     assert (len(cloud.series("nebula_host_failed")), uncovered(cloud)) == (1, [])
     assert cloud.run(50).series("nebula_host_failed") == []
 
 
 def test_problem_that_outlasts_recovery_is_reported_separately(cloud):
-    cloud.run(60, down("node1")).run(900, fails("node1", "libvirt"))
+    cloud.run(60, down("node1")).run(900, probe_fails("node1", "libvirt"))
     assert (cloud.series("nebula_host_failed"), uncovered(cloud)) == ([], ["hypervisor_down"])
 
 
 def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
     lost = VmStatus(7, "web", "node1", "down", "node_failed", "is on node1", "Bring node1 back.")
-    cloud.run(60, down("node1"), vms(lost), fails("cache1", "cache"))
+    cloud.run(60, down("node1"), vms(lost), probe_fails("cache1", "cache"))
     assert sorted(uncovered(cloud)) == ["cache_dead", "vm_down"]
     assert "Bring node1 back." in cloud.series("nebula_host_failed")[0]
 
 
 def test_incident_does_not_hide_an_earlier_problem(cloud):
     """The problem also stays unresolved, although the failed host no longer reports it."""
-    cloud.run(120, fails("node1", "libvirt")).run(60, down("node1"))
+    cloud.run(120, probe_fails("node1", "libvirt")).run(60, down("node1"))
     assert uncovered(cloud) == ["hypervisor_down"]
     assert uncovered(cloud.run(10)) == []
 
 
 def test_vm_down_problem_persists_while_the_ha_status_is_unknown(cloud):
     lost = VmStatus(7, "web", "node1", "down", "restart", "keeps failing", "Fix it.")
-    cloud.run(10, vms(lost)).run(60, vms(), fails("fe1", "protection"))
+    cloud.run(10, vms(lost)).run(60, vms(), probe_fails("fe1", "protection"))
     assert sorted(uncovered(cloud)) == ["ha_status_unknown", "vm_down"]
     assert uncovered(cloud.run(10, vms(WEB))) == []
 
 
 def test_urgent_certificate_alert_does_not_resolve_the_earlier_one(cloud):
     for days in (20, 3):
-        cloud.run(10, says("lb1", "certificate", not_after=NOW + days * DAY))
+        cloud.run(10, probe_returns("lb1", "certificate", not_after=NOW + days * DAY))
     assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
     assert uncovered(cloud.run(10)) == []
 

@@ -16,7 +16,7 @@ from tests.support.doubles.mailbox import Mailbox
 from tests.support.ports import free_port
 from tests.unit.plugins.daemons.monitoring.test_notifications import LOOPBACK, PASSWORD, settings
 from tests.unit.plugins.daemons.monitoring.timeline import Timeline, configure
-from tests.unit.plugins.module_utils._health.clouds import says
+from tests.unit.plugins.module_utils._health.clouds import probe_returns
 
 OPTIONS = {"servers": True, "timeout": 60}
 
@@ -108,7 +108,7 @@ def test_rejected_smtp_login_is_probed_hourly_and_gets_its_own_subject_label(
     write(**changed)
     found = monitoring.probe_mail(OPTIONS)
     assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (interval - 1, interval)] == [False, True]
-    (series,) = Timeline(tmp_path).run(10, says("fe1", "mail", **found)).series("nebula_problem")
+    (series,) = Timeline(tmp_path).run(10, probe_returns("fe1", "mail", **found)).series("nebula_problem")
     assert f'subject="{subject}"' in series
 
 

@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Conf
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import Evaluator
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 
-from tests.unit.plugins.module_utils._health.clouds import FLOATING, NOW, Scene, all_of, says
+from tests.unit.plugins.module_utils._health.clouds import NOW, VIP, Scenario, all_of, probe_returns
 
 ROOT = Path(__file__).resolve().parents[5]
 FILES = ROOT / "roles" / "monitoring" / "files"
@@ -20,7 +20,10 @@ STEP_S = 10
 
 def vms(*found: VmStatus):
     status = {"mode": "act", "paused": False, "conflicts": [], "node_problems": [], "vms": list(map(asdict, found))}
-    return all_of(says("fe1", "ha_manager", mode="act", state="active"), says("fe1", "protection", status=status))
+    return all_of(
+        probe_returns("fe1", "ha_manager", mode="act", state="active"),
+        probe_returns("fe1", "protection", status=status),
+    )
 
 
 def down(*names):
@@ -28,10 +31,10 @@ def down(*names):
 
 
 def configure(directory: Path, **changes) -> Config:
-    scene = Scene()
+    scene = Scenario()
     files = {name: directory / f"{name}.json" for name in ("results", "login", "state", "events")}
     hosts = {name: {"address": scene.address[name], "groups": groups} for name, groups in scene.groups.items()}
-    probes = {"settings": {"floating_address": FLOATING, "share": "nas:/one"}, "monitoring": {"servers": True}}
+    probes = {"settings": {"floating_address": VIP, "share": "nas:/one"}, "monitoring": {"servers": True}}
     return Config(
         **{"name": "fe1", "hosts": hosts, "probes": probes, "servers": [], "agent_port": 0, **files, **changes}
     )
@@ -54,9 +57,9 @@ class Timeline:
         self.events.append(Event(NOW + self.seconds, host, message, vm))
 
     def run(self, seconds: int, *faults) -> Timeline:
-        scene = Scene()
+        scene = Scenario()
         all_of(*faults)(scene)
-        scene.looks("fe1")["zone"] = {"failure": None, **scene.zone()}
+        scene.probes("fe1")["zone"] = {"failure": None, **scene.zone()}
         scene.results["fe1"]["events"] = list(map(asdict, self.events))
         snapshot = None
         for _step in range(seconds // STEP_S):

@@ -18,7 +18,7 @@ from tests.support.pace import TIMEOUT_S
 class Clock:
     """A clock that advances only while the client sleeps, or while all its requests are held in `delay` or `hang`.
 
-    Requests still use real sockets, but a responsive server takes no simulated time, however busy the machine is.
+    Requests still use real sockets, but a responsive server takes no simulated time, however high the load is.
     """
 
     def __init__(self) -> None:

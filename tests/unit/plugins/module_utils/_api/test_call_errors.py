@@ -28,17 +28,17 @@ EXPECTED = {
 
 def test_all_recorded_errors_are_classified() -> None:
     found = {}
-    refused = 0
+    errors = 0
     for line in RECORDINGS.read_text().splitlines():
         item = json.loads(line)
-        answer = [value for _kind, value in item.get("answer") or []]
-        if len(answer) > 2 and answer[0] == "0":
-            refused += 1
-            cause = cause_of(Failure(FailureKind.ERROR, answer[1], int(answer[2])))
+        response = [value for _kind, value in item.get("answer") or []]
+        if len(response) > 2 and response[0] == "0":
+            errors += 1
+            cause = cause_of(Failure(FailureKind.ERROR, response[1], int(response[2])))
             if cause is not Cause.REFUSED:
                 found[item["name"]] = cause
     assert found == EXPECTED
-    assert refused > 30
+    assert errors > 30
 
 
 CURL = "libcurl failed to execute the HTTP POST transaction, explaining:  "
@@ -77,7 +77,7 @@ def test_no_cause_is_both_transient_and_of_unknown_outcome() -> None:
     assert not [cause for cause in Cause if cause.passing and cause.unknown]
 
 
-def failing(*details: str) -> tuple[Callable[[], None], list[str]]:
+def make_failing_call(*details: str) -> tuple[Callable[[], None], list[str]]:
     """Return a call that fails with each message in turn and then succeeds, and the list of unused messages."""
     left = list(details)
 
@@ -89,16 +89,16 @@ def failing(*details: str) -> tuple[Callable[[], None], list[str]]:
 
 
 def test_call_is_retried_while_there_is_no_leader() -> None:
-    call, left = failing("no leader found", "oned cluster in election mode")
+    call, left = make_failing_call("no leader found", "oned cluster in election mode")
     assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
     assert left == []
 
 
 def test_call_with_unknown_outcome_is_verified_instead_of_retried() -> None:
-    call, left = failing("[one.zone.addserver] ", "never made")
+    call, left = make_failing_call("[one.zone.addserver] ", "never made")
     assert change("adding fe4", call, lambda: "seen", "fe4 is not there", 5) == "seen"
     assert left == ["never made"]
-    call, left = failing("RPC call timed out and aborted", "never made")
+    call, left = make_failing_call("RPC call timed out and aborted", "never made")
     with pytest.raises(
         ChangeError, match=r"fe4 is not there after 0 s. The call got no response .* may still be applied"
     ):
@@ -107,7 +107,7 @@ def test_call_with_unknown_outcome_is_verified_instead_of_retried() -> None:
 
 
 def test_permanent_error_is_not_retried() -> None:
-    call, left = failing("zone disabled", "never made")
+    call, left = make_failing_call("zone disabled", "never made")
     with pytest.raises(ChangeError, match="The zone refused adding fe4: zone disabled"):
         change("adding fe4", call, lambda: "seen", "fe4 is not there", 5)
     assert left == ["never made"]

@@ -34,7 +34,7 @@ __all__ = ["clock"]
 SESSION = "oneadmin:secret-of-the-test"
 
 
-def zone_text(urls: list[str]) -> str:
+def zone_xml(urls: list[str]) -> str:
     servers = "".join(
         f"<SERVER><ENDPOINT>{url}</ENDPOINT><ID>{number}</ID><NAME>fe{number + 1}</NAME></SERVER>"
         for number, url in enumerate(urls)
@@ -45,7 +45,7 @@ def zone_text(urls: list[str]) -> str:
     )
 
 
-def raft_text(number: int, state: int, index: int = 10) -> str:
+def raft_xml(number: int, state: int, index: int = 10) -> str:
     return (
         f"<RAFT><SERVER_ID>{number}</SERVER_ID><STATE>{state}</STATE><TERM>3</TERM><VOTEDFOR>-1</VOTEDFOR>"
         f"<COMMIT>{index}</COMMIT><LOG_INDEX>{index}</LOG_INDEX><LOG_TERM>3</LOG_TERM><FEDLOG_INDEX>-1</FEDLOG_INDEX></RAFT>"
@@ -56,23 +56,23 @@ def oned(
     number: int,
     state: int,
     urls: list[str],
-    slow: float = 0.0,
+    delay: float = 0.0,
     host: str = "127.0.0.1",
     before: Callable[[str], None] = lambda _body: None,
 ) -> Fake:
     def handler(body: str) -> tuple[int, str]:
-        time.sleep(slow)
+        time.sleep(delay)
         before(body)
         if "one.zone.raftstatus" in body:
-            return 200, success(raft_text(number, state))
+            return 200, success(raft_xml(number, state))
         if "one.zone.info" in body:
-            return 200, success(zone_text(urls))
+            return 200, success(zone_xml(urls))
         return 200, success("6.10.5")
 
     return Fake(handler, host)
 
 
-def fail(url: str, timeout: float = TIMEOUT_S, method: str = "one.zone.raftstatus") -> CallError:
+def call_and_catch(url: str, timeout: float = TIMEOUT_S, method: str = "one.zone.raftstatus") -> CallError:
     with pytest.raises(CallError) as caught:
         Client(url, SESSION, timeout).call(method)
     assert "secret-of-the-test" not in str(caught.value)
@@ -84,7 +84,7 @@ def test_connect_timeout_is_separate_from_response_timeout() -> None:
     with deaf() as url, pytest.raises(CallError, match=r"no response within 0\.2 s"):
         Client(url, SESSION, TIMEOUT_S, connect=0.2).raft_status()
     assert time.monotonic() - start < TIMEOUT_S / 2
-    with oned(0, 3, [], slow=0.6) as server:
+    with oned(0, 3, [], delay=0.6) as server:
         assert Client(server.url, SESSION, TIMEOUT_S, connect=0.2).raft_status().state is ServerState.LEADER
 
 
@@ -97,7 +97,7 @@ def test_call_sends_session_and_arguments_and_returns_result() -> None:
 
 
 @pytest.mark.parametrize(
-    ("recording", "kind", "number", "words"),
+    ("recording", "kind", "number", "phrase"),
     [
         ("err.bad-auth", FailureKind.CREDENTIALS, 256, "couldn't be authenticated"),
         ("err.unknown-method", FailureKind.FAULT, None, "-506"),
@@ -107,13 +107,13 @@ def test_call_sends_session_and_arguments_and_returns_result() -> None:
     ],
 )
 def test_recorded_error_responses_are_classified(
-    fixtures: Path, recording: str, kind: FailureKind, number: int | None, words: str
+    fixtures: Path, recording: str, kind: FailureKind, number: int | None, phrase: str
 ) -> None:
     text = (fixtures / "responses" / f"{recording}.response.xml").read_text()
     with Fake(lambda _body: (200, text)) as server:
-        error = fail(server.url)
+        error = call_and_catch(server.url)
     assert (error.failure.kind, error.failure.errno, error.unknown) == (kind, number, False)
-    assert words in error.failure.detail
+    assert phrase in error.failure.detail
 
 
 def test_recorded_version_and_raft_status_are_parsed(fixtures: Path) -> None:
@@ -128,36 +128,36 @@ def test_recorded_version_and_raft_status_are_parsed(fixtures: Path) -> None:
 
 
 def test_refused_connection_is_a_definite_failure() -> None:
-    error = fail(f"http://127.0.0.1:{free_port()}/RPC2")
+    error = call_and_catch(f"http://127.0.0.1:{free_port()}/RPC2")
     assert (error.failure.kind, error.unknown) == (FailureKind.REFUSED, False)
 
 
-def test_timeout_leaves_outcome_unknown() -> None:
+def test_timeout_leaves_the_calls_outcome_unknown() -> None:
     with black_hole() as url:
         start = time.monotonic()
-        error = fail(url, 0.3)
+        error = call_and_catch(url, 0.3)
         assert 0.25 < time.monotonic() - start < TIMEOUT_S / 2
     assert (error.failure.kind, error.unknown) == (FailureKind.TIMEOUT, True)
 
 
 def test_connection_reset_leaves_outcome_unknown_and_is_not_retried() -> None:
     with resets() as (url, seen):
-        error = fail(url)
+        error = call_and_catch(url)
         assert (error.failure.kind, error.unknown) == (FailureKind.DROPPED, True)
         time.sleep(0.05)
         assert len(seen) == 1
 
 
-def test_closed_connection_is_not_retried() -> None:
+def test_call_is_not_retried_after_the_server_closes_the_connection() -> None:
     with Fake(lambda _body: (0, "")) as server:
-        error = fail(server.url)
+        error = call_and_catch(server.url)
     assert (error.failure.kind, error.unknown) == (FailureKind.DROPPED, True)
     assert len(server.bodies) == 1
 
 
 def test_http_error_status_is_reported() -> None:
     with Fake(lambda _body: (503, "")) as server:
-        error = fail(server.url)
+        error = call_and_catch(server.url)
     assert error.failure.kind is FailureKind.HTTP
     assert "503" in error.failure.detail
 
@@ -167,7 +167,7 @@ def test_http_error_status_is_reported() -> None:
 )
 def test_malformed_response_is_a_protocol_error(text: str) -> None:
     with Fake(lambda _body: (200, text)) as server:
-        assert fail(server.url).failure.kind is FailureKind.PROTOCOL
+        assert call_and_catch(server.url).failure.kind is FailureKind.PROTOCOL
 
 
 def test_wrong_document_type_is_a_protocol_error() -> None:
@@ -184,18 +184,18 @@ def test_tls_requires_a_trusted_certificate(tmp_path: Path, monkeypatch: pytest.
     server.server.socket = context.wrap_socket(server.server.socket, server_side=True)
     url = server.url.replace("http:", "https:")
     with server:
-        assert "certificate" in fail(url).failure.detail.lower()
+        assert "certificate" in call_and_catch(url).failure.detail.lower()
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
         assert Client(url, SESSION, TIMEOUT_S).version() == "6.10.5"
 
 
 def test_unknown_host_or_invalid_url_is_reported_as_unresolved() -> None:
-    assert fail("http://no-such-host.invalid:2633/RPC2").failure.kind is FailureKind.UNRESOLVED
+    assert call_and_catch("http://no-such-host.invalid:2633/RPC2").failure.kind is FailureKind.UNRESOLVED
     for name in ("fe1:2633", "ftp://fe1/RPC2", "http:///RPC2", "http://fe1:port/RPC2"):
-        assert fail(name).failure.kind is FailureKind.UNRESOLVED
+        assert call_and_catch(name).failure.kind is FailureKind.UNRESOLVED
 
 
-def test_proxies_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_http_proxy_variables_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"):
         monkeypatch.setenv(name, f"http://127.0.0.1:{free_port()}")
     monkeypatch.delenv("no_proxy", raising=False)
@@ -224,31 +224,31 @@ def test_session_file_is_read_and_validated(tmp_path: Path) -> None:
 
 def test_poll_returns_raft_status_zone_and_version() -> None:
     with oned(0, 3, []) as server:
-        answer = poll_server(server.url, SESSION, TIMEOUT_S)
-    assert answer.raft is not None and answer.zone is not None
-    assert (answer.raft.state, answer.version, answer.failure) == (ServerState.LEADER, "6.10.5", None)
+        response = poll_server(server.url, SESSION, TIMEOUT_S)
+    assert response.raft is not None and response.zone is not None
+    assert (response.raft.state, response.version, response.failure) == (ServerState.LEADER, "6.10.5", None)
 
 
-def test_version_is_unknown_without_a_leader() -> None:
+def test_poll_succeeds_without_a_version_while_there_is_no_leader() -> None:
     def handler(body: str) -> tuple[int, str]:
         if "one.zone.raftstatus" in body:
-            return 200, success(raft_text(0, 1))
+            return 200, success(raft_xml(0, 1))
         if "one.zone.info" in body:
-            return 200, success(zone_text([]))
+            return 200, success(zone_xml([]))
         return 200, failure("oned cluster in election mode", 8192)
 
     with Fake(handler) as server:
-        answer = poll_server(server.url, SESSION, TIMEOUT_S)
-    assert (answer.version, answer.failure) == (None, None)
+        response = poll_server(server.url, SESSION, TIMEOUT_S)
+    assert (response.version, response.failure) == (None, None)
 
 
-def test_survey_discovers_all_servers_from_one_endpoint() -> None:
+def test_poll_discovers_all_servers_from_one_endpoint() -> None:
     urls: list[str] = []
     with oned(0, 3, urls) as one, oned(1, 2, urls) as two, oned(2, 2, urls) as three:
         urls += [one.url, two.url, three.url]
-        answers = poll_servers([one.url], SESSION, TIMEOUT_S)
-        assert {answer.endpoint for answer in answers} == set(urls)
-        assert evaluate_zone(answers).healthy
+        responses = poll_servers([one.url], SESSION, TIMEOUT_S)
+        assert {response.endpoint for response in responses} == set(urls)
+        assert evaluate_zone(responses).healthy
         assert [len(server.bodies) for server in (one, two, three)] == [3, 3, 3]
 
 
@@ -262,12 +262,12 @@ def test_two_unresponsive_servers_cost_one_timeout(clock: Clock) -> None:
         Fake(clock.hang) as five,
     ):
         urls += [one.url, two.url, three.url, four.url, five.url]
-        answers = poll_servers([one.url], SESSION, 5.0)
+        responses = poll_servers([one.url], SESSION, 5.0)
     assert clock.now == 5.0
-    verdict = evaluate_zone(answers)
-    assert (verdict.leader, verdict.answering) == ("fe1", 3)
-    silent = [problem.server for problem in verdict.problems if problem.code == "server_unreachable"]
-    assert silent == ["fe4", "fe5"]
+    health = evaluate_zone(responses)
+    assert (health.leader, health.answering) == ("fe1", 3)
+    unresponsive = [problem.server for problem in health.problems if problem.code == "server_unreachable"]
+    assert unresponsive == ["fe4", "fe5"]
 
 
 def test_slow_first_server_leaves_time_to_poll_the_others(clock: Clock) -> None:
@@ -281,12 +281,12 @@ def test_slow_first_server_leaves_time_to_poll_the_others(clock: Clock) -> None:
         oned(2, 2, urls) as three,
     ):
         urls += [one.url, two.url, three.url]
-        answers = poll_servers([one.url], SESSION, 1.0)
-    assert [answer.raft is not None for answer in answers] == [True] * 3
+        responses = poll_servers([one.url], SESSION, 1.0)
+    assert [response.raft is not None for response in responses] == [True] * 3
     assert clock.now == pytest.approx(1.2)
 
 
-def test_zone_package_runs_without_ansible(tmp_path: Path) -> None:
+def test_api_client_and_zone_evaluation_run_without_ansible(tmp_path: Path) -> None:
     """The health agent runs a copy of the packages outside the collection."""
     shutil.copytree(Path(client_module.__file__).parents[1], tmp_path / "copied", symlinks=True)
     code = (

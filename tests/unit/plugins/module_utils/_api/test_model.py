@@ -55,7 +55,7 @@ def test_parse_raft_status(fixtures: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    ("text", "phrase"),
     [
         ("", "not XML"),
         ("<ZONE><ID>0</ID>", "not XML"),
@@ -64,8 +64,8 @@ def test_parse_raft_status(fixtures: Path) -> None:
         ("<ZONE><ID>zero</ID><NAME>x</NAME><STATE>0</STATE></ZONE>", "is 'zero', which is not a number"),
     ],
 )
-def test_invalid_zone_document_error_names_the_cause(text: str, words: str) -> None:
-    with pytest.raises(model.DocumentError, match=words):
+def test_invalid_zone_document_error_names_the_cause(text: str, phrase: str) -> None:
+    with pytest.raises(model.DocumentError, match=phrase):
         model.parse_zone(text)
 
 
@@ -130,19 +130,19 @@ def test_template_text_escapes_values_or_falls_back_to_xml() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    ("text", "phrase"),
     [
         ("<HOST_POOL><HOST><STATE>99</STATE></HOST></HOST_POOL>", "is 99, which is not a valid host state"),
         ("<HOST_POOL><HOST><STATE>2</STATE><NAME>x</NAME></HOST></HOST_POOL>", "no <ID>"),
         ("<ZONE></ZONE>", "expected a <HOST_POOL> document but received <ZONE>"),
     ],
 )
-def test_invalid_host_pool_is_rejected(text: str, words: str) -> None:
-    with pytest.raises(model.DocumentError, match=words):
+def test_invalid_host_pool_is_rejected(text: str, phrase: str) -> None:
+    with pytest.raises(model.DocumentError, match=phrase):
         model.parse_hosts(text)
 
 
-MACHINE = model.HostFacts(
+HOST_FACTS = model.HostFacts(
     model.DatabaseState.REFUSES_WRITES,
     "disk full",
     5,
@@ -155,30 +155,30 @@ MACHINE = model.HostFacts(
 )
 
 
-@pytest.mark.parametrize("machine", [MACHINE, model.HostFacts()])
+@pytest.mark.parametrize("facts", [HOST_FACTS, model.HostFacts()])
 @pytest.mark.parametrize(
-    "answer",
+    "response",
     [up(0, model.ServerState.LEADER, zone(3)), up(1, model.ServerState.SOLO, zone(1), version=None), down(2)],
 )
-def test_agent_status_round_trip(machine: model.HostFacts, answer: model.ServerResponse) -> None:
-    status = model.AgentStatus("fe1", 0.125, answer, machine)
+def test_agent_status_round_trip(facts: model.HostFacts, response: model.ServerResponse) -> None:
+    status = model.AgentStatus("fe1", 0.125, response, facts)
     read = model.parse_status(json.dumps(model.status_dict(status)))
-    assert (read.name, read.age, read.machine) == ("fe1", 0.125, machine)
+    assert (read.name, read.age, read.machine) == ("fe1", 0.125, facts)
     # The duration of the agent's own poll is not transmitted.
-    assert model.response_dict(read.answer) == {**model.response_dict(answer), "seconds": None}
+    assert model.response_dict(read.answer) == {**model.response_dict(response), "seconds": None}
 
 
-def changed(path: str, value: Any) -> str:
+def status_with(path: str, value: Any) -> str:
     """Return a JSON status with the value at `path` replaced, or removed if the value is DROP."""
-    status = model.status_dict(model.AgentStatus("fe1", 0.1, up(0, model.ServerState.LEADER, zone(3)), MACHINE))
-    *way, last = path.split(".")
-    place = status
-    for step in way:
-        place = place[step]
+    status = model.status_dict(model.AgentStatus("fe1", 0.1, up(0, model.ServerState.LEADER, zone(3)), HOST_FACTS))
+    *parents, last = path.split(".")
+    parent = status
+    for step in parents:
+        parent = parent[step]
     if value is DROP:
-        del place[last]
+        del parent[last]
     else:
-        place[last] = value
+        parent[last] = value
     return json.dumps(status)
 
 
@@ -186,7 +186,7 @@ DROP = object()
 
 
 @pytest.mark.parametrize(
-    ("path", "value", "said"),
+    ("path", "value", "message"),
     [
         ("name", 3, "status.name is 3"),
         ("age", "old", "status.age is 'old'"),
@@ -212,12 +212,12 @@ DROP = object()
         ("version", 6, "status.version is 6"),
     ],
 )
-def test_agent_status_with_invalid_field_is_rejected(path: str, value: Any, said: str) -> None:
-    with pytest.raises(model.DocumentError, match=said):
-        model.parse_status(changed(path, value))
+def test_agent_status_with_invalid_field_is_rejected(path: str, value: Any, message: str) -> None:
+    with pytest.raises(model.DocumentError, match=message):
+        model.parse_status(status_with(path, value))
 
 
-def test_reused_status_reader_returns_every_changed_field() -> None:
+def test_caching_status_reader_returns_every_changed_field() -> None:
     read = model.StatusReader()
     for path, value in (
         ("age", 1),
@@ -227,18 +227,18 @@ def test_reused_status_reader_returns_every_changed_field() -> None:
         ("machine.log", None),
         ("age", 3),
     ):
-        text = changed(path, value)
+        text = status_with(path, value)
         assert read(text) == model.parse_status(text)
     with pytest.raises(model.DocumentError, match="age is None"):
-        read(changed("age", None))
+        read(status_with("age", None))
 
 
 def test_status_of_an_older_agent_is_parsed() -> None:
     """Agents are not all upgraded at once, and a leader needs its peers' statuses in the meantime."""
-    status = json.loads(changed("machine.held", DROP))
+    status = json.loads(status_with("machine.held", DROP))
     del status["machine"]["log"]["terms"]
-    machine = model.parse_status(json.dumps(status)).machine
-    assert (machine.held, machine.log) == (None, model.LogFacts(3, 900, 890, (17, 18), 40))
+    facts = model.parse_status(json.dumps(status)).machine
+    assert (facts.held, facts.log) == (None, model.LogFacts(3, 900, 890, (17, 18), 40))
 
 
 def test_term_is_looked_up_by_log_index() -> None:

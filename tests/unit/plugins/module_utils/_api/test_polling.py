@@ -30,8 +30,8 @@ from .zones import down
 __all__ = ["clock"]
 
 
-def status(machine: HostFacts | None = None, age: float = 0.1) -> str:
-    return json.dumps(status_dict(AgentStatus("fe1", age, down(0), machine or HostFacts())))
+def status(facts: HostFacts | None = None, age: float = 0.1) -> str:
+    return json.dumps(status_dict(AgentStatus("fe1", age, down(0), facts or HostFacts())))
 
 
 def agent(host: str, port: int, text: str, code: int = 200) -> Fake:
@@ -50,10 +50,10 @@ def test_agents_are_polled_together_with_oned() -> None:
         urls += [one.url, two.url, three.url]
         with agent("127.0.0.1", port, status()), agent("127.0.0.2", port, status(dead)):
             found = poll_zone([one.url], SESSION, TIMEOUT_S, agent_port=port)
-            unasked = poll_zone([one.url], SESSION, TIMEOUT_S)
+            without_agents = poll_zone([one.url], SESSION, TIMEOUT_S)
     assert found.machines == {one.url: HostFacts(), two.url: dead}
-    assert [answer.failure for answer in found.answers] == [None] * 3
-    assert unasked.machines == {}
+    assert [response.failure for response in found.answers] == [None] * 3
+    assert without_agents.machines == {}
 
 
 @pytest.mark.parametrize(
@@ -105,10 +105,10 @@ def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clo
         # Three requests per sample to each responsive server, and one in total to each unresponsive one.
         assert [len(server.bodies) for server in (one, two, three)] == [6, 6, 6]
         assert [len(server.bodies) for server in (four, five, fourth_agent, fifth_agent)] == [1, 1, agents, agents]
-    assert [answer.endpoint for answer in again.answers] == [answer.endpoint for answer in first.answers]
-    assert {answer.endpoint for answer in again.earlier} == {one.url, two.url, three.url}
-    silent = {answer.endpoint for answer in again.answers if answer.failure}
-    assert silent == {four.url, five.url}
+    assert [response.endpoint for response in again.answers] == [response.endpoint for response in first.answers]
+    assert {response.endpoint for response in again.earlier} == {one.url, two.url, three.url}
+    unresponsive = {response.endpoint for response in again.answers if response.failure}
+    assert unresponsive == {four.url, five.url}
     assert again.machines == first.machines == ({one.url: HostFacts()} if agents else {})
 
 
@@ -139,7 +139,7 @@ def test_first_response_is_kept_if_second_sample_times_out(clock: Clock) -> None
         assert poll_again(replace(first, started=first.started - 10), SESSION, 2.0).earlier == ()
         assert len(one.bodies) == 6
     assert again.answers[1] == first.answers[1] and again.answers[1].raft is not None
-    assert [answer.endpoint for answer in again.earlier] == [one.url]
+    assert [response.endpoint for response in again.earlier] == [one.url]
 
 
 def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No attribute name that a user can store makes a pool unreadable."""
+"""Attribute names with colons, which users can store, must not make a pool's XML unparsable."""
 
 import xml.etree.ElementTree as ET
 

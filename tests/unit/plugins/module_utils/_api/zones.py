@@ -36,7 +36,7 @@ def raft(server_id: int, state: ServerState, term: int = 5, index: int = 100) ->
 def up(
     number: int,
     state: ServerState,
-    of: Zone,
+    document: Zone,
     term: int = 5,
     index: int = 100,
     server_id: int | None = None,
@@ -45,7 +45,7 @@ def up(
     return ServerResponse(
         endpoint(number),
         raft(number if server_id is None else server_id, state, term, index),
-        of,
+        document,
         version,
         None,
         0.01,

@@ -20,17 +20,17 @@ from .recorded import DUMMY_KEY, FakeCeph, FakeSession
         (["sh", "-c", "seq 5 >&2; false"], "failed: 3 4 5$"),
     ],
 )
-def test_a_failure_names_its_cause(command: list[str], message: str) -> None:
+def test_failed_command_is_reported_with_its_cause(command: list[str], message: str) -> None:
     with pytest.raises(CephError, match=message):
         client.run(command)
 
 
-def test_a_command_that_hangs_is_stopped() -> None:
+def test_hanging_command_times_out() -> None:
     with pytest.raises(CephError, match=r"timed out after 0\.01 s"):
         client.run(["sleep", "60"], timeout=0.01)
 
 
-def test_a_failure_shows_no_key() -> None:
+def test_ceph_key_is_masked_in_the_error_of_a_failed_command() -> None:
     with pytest.raises(CephError, match=r"failed: --add-key \*+$"):
         client.run(["sh", "-c", "cat; false"], stdin=f"--add-key {DUMMY_KEY}")
 
@@ -40,14 +40,18 @@ def test_ok_to_stop_refusal_is_returned(tmp_path: Path, monkeypatch: pytest.Monk
     assert [client.find_objection("osd", "ok-to-stop", osd) for osd in "12"] == ["EBUSY: unsafe", ""]
 
 
-def test_state_is_read_in_one_session_without_the_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cluster_state_is_read_in_one_librados_session_without_the_cli(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     FakeCeph(tmp_path, monkeypatch).install("ceph", "#!/bin/sh\nexit 1\n")
     assert [osd.id for osd in client.read_state().osds_on("one1")] == [1]
     assert (tmp_path / "sessions").read_text() == "connected\n"
 
 
 @pytest.mark.parametrize("library", [True, False], ids=["librados", "command"])
-def test_librados_and_the_ceph_command_agree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: bool) -> None:
+def test_queries_give_the_same_results_through_librados_and_the_cli(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: bool
+) -> None:
     ceph = FakeCeph(tmp_path, monkeypatch)
     if not library:
         monkeypatch.setitem(sys.modules, "rados", None)

@@ -15,9 +15,9 @@ def commands(changes) -> list[str]:
     return [" ".join(change.words) for change in changes]
 
 
-def test_options_are_compared_as_ceph_stores_them() -> None:
-    wanted = {"auth_allow_insecure_global_id_reclaim": False, "mon_lease": 2, "osd_memory_target": 4 << 30}
-    assert commands(cluster.plan_options(wanted, load()["config dump"])) == []
+def test_only_options_that_differ_from_the_config_dump_are_set() -> None:
+    desired = {"auth_allow_insecure_global_id_reclaim": False, "mon_lease": 2, "osd_memory_target": 4 << 30}
+    assert commands(cluster.plan_options(desired, load()["config dump"])) == []
     assert commands(cluster.plan_options({"mon_lease": 5, "other": True}, load()["config dump"])) == [
         "config set global mon_lease 5",
         "config set global other true",
@@ -25,7 +25,7 @@ def test_options_are_compared_as_ceph_stores_them() -> None:
 
 
 @pytest.mark.parametrize("scope", [{"section": "osd"}, {"mask": "host:one1"}])
-def test_an_option_for_some_daemons_is_not_global(scope: dict[str, str]) -> None:
+def test_option_set_for_some_daemons_only_is_still_set_globally(scope: dict[str, str]) -> None:
     dump = [{"section": "global", "name": "x", "value": "1", **scope}]
     assert commands(cluster.plan_options({"x": 1}, dump)) == ["config set global x 1"]
 
@@ -40,10 +40,10 @@ def test_only_users_that_differ_are_imported_and_keys_stay_in_stdin() -> None:
     assert derive_key("s", "new") in change.stdin and "[same]" not in change.stdin
 
 
-def test_pools_are_created_once() -> None:
-    wanted = {"one": RBD, "one-fs-data": CEPHFS}
-    assert commands(cluster.plan_pools(wanted, load()["osd pool ls detail"])) == []
-    assert commands(cluster.plan_pools(wanted, [])) == [
+def test_only_missing_pools_are_created() -> None:
+    desired = {"one": RBD, "one-fs-data": CEPHFS}
+    assert commands(cluster.plan_pools(desired, load()["osd pool ls detail"])) == []
+    assert commands(cluster.plan_pools(desired, [])) == [
         "osd pool create one 32 --pg-num-min=32 --bulk",
         "osd pool application enable one rbd",
         "osd pool create one-fs-data 8 --pg-num-min=8",
@@ -59,7 +59,7 @@ def test_replica_counts_are_raised_but_not_lowered() -> None:
     ]
 
 
-def test_the_file_system_is_created_once() -> None:
+def test_cephfs_is_created_only_if_missing() -> None:
     assert commands(cluster.plan_file_system(FILE_SYSTEM, load()["fs dump"])) == []
     assert commands(cluster.plan_file_system(FILE_SYSTEM, {"filesystems": []})) == [
         "fs new one m d",

@@ -42,18 +42,18 @@ def disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return path
 
 
-def test_a_blank_disk_is_found_behind_its_link(disk: Path) -> None:
+def test_symlink_to_a_blank_disk_is_resolved(disk: Path) -> None:
     (disk.parent / "by-id").symlink_to(disk)
     assert devices.inspect(str(disk.parent / "by-id")) == Device(str(disk), SIZE)
 
 
 @pytest.mark.parametrize("offset", [0, devices.EDGE - 1, SIZE - devices.EDGE, SIZE - 1])
-def test_single_byte_at_either_end_counts_as_data(disk: Path, offset: int) -> None:
+def test_nonzero_byte_near_either_end_of_a_disk_counts_as_data(disk: Path, offset: int) -> None:
     write(disk, offset, b"x")
     assert devices.inspect(str(disk)).contents == "data of an unknown kind"
 
 
-def test_signatures_and_the_label_are_reported(disk: Path) -> None:
+def test_wipefs_signatures_and_the_bluestore_label_are_reported(disk: Path) -> None:
     found = [{"type": "gpt"}, {"type": "PMBR"}, {"type": "ext4", "label": "home"}, {"type": "swap", "label": None}]
     install_wipefs(disk, f"[ $1 = --no-act ] && echo '{json.dumps({'signatures': found})}'")
     write(disk, 0, LABEL)
@@ -73,7 +73,9 @@ def test_regular_file_is_rejected_as_a_disk(tmp_path: Path) -> None:
     assert devices.inspect(str(tmp_path / "file")).error == "it is not a block device"
 
 
-def test_a_claimed_disk_is_busy_and_not_written(disk: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_disk_opened_exclusively_elsewhere_is_busy_and_cannot_be_erased(
+    disk: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def refuse(_path: str, flags: int) -> int:
         assert flags & os.O_EXCL
         raise OSError(errno.EBUSY, "busy")
@@ -95,7 +97,7 @@ def test_an_erased_disk_is_blank_unless_wipefs_refuses(disk: Path) -> None:
     assert devices.inspect(str(disk)) == Device(str(disk), SIZE)
 
 
-def test_labels_are_searched_on_local_disks_only(disk: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_for_bluestore_labels_skips_rbd_devices(disk: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     files = {"/dev/sda": b"other", "/dev/cciss/c0d0": LABEL, "/dev/rbd0": LABEL}
     for name in ("sda", "gone", "cciss!c0d0", "rbd0"):
         (devices.BLOCK_DEVICES / name).mkdir()

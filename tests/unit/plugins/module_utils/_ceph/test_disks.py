@@ -25,9 +25,11 @@ def osd(uuid: str, fsid: str = "ours", path: str = "/dev/sdb") -> Device:
     return Device(path, 10 * GIB, "ceph_bluestore data", label=Label(uuid, fsid, 0 if fsid else None))
 
 
-def plan(*named: Device, others: tuple[Device, ...] = (), wipe: tuple[str, ...] = (), of: Cluster = CLUSTER) -> Plan:
+def plan(
+    *named: Device, others: tuple[Device, ...] = (), wipe: tuple[str, ...] = (), cluster: Cluster = CLUSTER
+) -> Plan:
     labelled = [one for one in (*named, *others) if one.label]
-    return plan_disks("one1", {one.path: one for one in named}, labelled, of, wipe)
+    return plan_disks("one1", {one.path: one for one in named}, labelled, cluster, wipe)
 
 
 def test_a_blank_disk_gets_an_osd() -> None:
@@ -48,7 +50,7 @@ def test_an_osd_of_this_cluster_is_never_wiped() -> None:
         (osd("a", ""), "it holds ceph_bluestore data"),
     ],
 )
-def test_data_is_erased_only_on_request(device: Device, problem: str) -> None:
+def test_disk_with_data_is_erased_only_with_one_ceph_wipe(device: Device, problem: str) -> None:
     (refusal,) = plan(device, wipe=("/dev/sdc",)).refusals
     assert (refusal.problem, refusal.fix) == (problem, "to erase it, run once with -e one_ceph_wipe=one1:/dev/sdb")
     assert plan(device, wipe=("/dev/sdb",)) == Plan(wipe=("/dev/sdb",), create=("/dev/sdb",))
@@ -68,13 +70,13 @@ def test_unusable_disk_blocks_the_whole_plan_despite_a_wipe(device: Device, prob
     assert ([one.problem for one in found.refusals], found.wipe, found.create) == ([problem], (), ())
 
 
-def test_an_interrupted_creation_is_repeated() -> None:
+def test_half_created_osd_is_wiped_and_created_again() -> None:
     assert plan(osd("new", "")) == Plan(wipe=("/dev/sdb",), create=("/dev/sdb",))
 
 
-def test_preflight_defers_checks_that_need_the_cluster() -> None:
-    assert plan(osd("gone"), of=Cluster("ours")) == Plan(keep=(osd("gone"),))
-    assert not plan(osd("any", ""), of=Cluster("ours")).refusals
+def test_osd_disk_is_not_refused_while_the_clusters_osds_are_unknown() -> None:
+    assert plan(osd("gone"), cluster=Cluster("ours")) == Plan(keep=(osd("gone"),))
+    assert not plan(osd("any", ""), cluster=Cluster("ours")).refusals
 
 
 def test_two_names_of_one_device_are_refused() -> None:
@@ -97,7 +99,7 @@ def test_the_paths_of_a_multipath_device_are_one_osd() -> None:
     assert plan(named, others=(osd("a"), osd("a", path="/dev/sdc"))) == Plan(keep=(named,))
 
 
-def test_a_wipe_applies_to_one_host() -> None:
+def test_wipe_request_applies_only_to_the_named_host() -> None:
     assert select_wipes("one1", ["one1:/dev/disk/by-path/pci-0:1", "one11:/dev/sdb"]) == ["/dev/disk/by-path/pci-0:1"]
 
 
@@ -113,10 +115,12 @@ KINDS = st.sampled_from(
 
 @settings(max_examples=100)
 @given(st.lists(st.tuples(KINDS, st.booleans(), st.booleans(), st.booleans()), max_size=4))
-def test_only_named_and_expendable_disks_are_written(drawn: list[tuple[Device, bool, bool, bool]]) -> None:
-    devices = [replace(kind, path=f"/dev/d{n}", busy=busy) for n, (kind, busy, *_rest) in enumerate(drawn)]
-    named = {one.path: one for one, (*_rest, is_named, _wipe) in zip(devices, drawn, strict=True) if is_named}
-    wipe = [one.path for one, (*_rest, wanted) in zip(devices, drawn, strict=True) if wanted]
+def test_only_declared_disks_that_are_blank_or_marked_for_wiping_are_written(
+    generated: list[tuple[Device, bool, bool, bool]],
+) -> None:
+    devices = [replace(kind, path=f"/dev/d{n}", busy=busy) for n, (kind, busy, *_rest) in enumerate(generated)]
+    named = {one.path: one for one, (*_rest, is_named, _wipe) in zip(devices, generated, strict=True) if is_named}
+    wipe = [one.path for one, (*_rest, desired) in zip(devices, generated, strict=True) if desired]
     found = plan_disks("one1", named, [one for one in devices if one.label], CLUSTER, wipe)
     assert {one.label for one in found.keep} == {one.label for one in devices if CLUSTER.owns(one)}
     for name in {*found.wipe, *found.create}:
@@ -132,7 +136,7 @@ def test_foreign_osd_on_the_host_blocks_osd_creation() -> None:
     assert plan(osd("a"), others=(foreign,)) == Plan(keep=(osd("a"),))
 
 
-def test_the_paths_of_a_multipath_device_do_not_prevent_its_wipe() -> None:
+def test_multipath_device_is_wiped_although_its_paths_show_a_foreign_osd() -> None:
     paths = (osd("a", "theirs", "/dev/sdb"), osd("a", "theirs", "/dev/sdc"))
     found = plan(osd("a", "theirs", "/dev/dm-0"), others=paths, wipe=("/dev/dm-0",))
     assert found == Plan(wipe=("/dev/dm-0",), create=("/dev/dm-0",))

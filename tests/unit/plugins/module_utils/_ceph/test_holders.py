@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A disk that LVM, RAID, dm-crypt or multipath holds is refused with the way to release it. sysfs is a directory."""
+"""The error for a disk in use by LVM, RAID, dm-crypt or multipath says how to release it. sysfs is simulated."""
 
 import json
 from dataclasses import asdict
@@ -56,7 +56,7 @@ def test_volume_group_of_an_earlier_osd_is_refused_with_a_release_command(host):
     )
 
 
-def test_stacked_devices_are_released_from_the_top(host):
+def test_release_command_stops_stacked_devices_from_the_top_down(host):
     host.partition("sdb", "sdb1")
     host.stack("sdb1", "md127")
     host.stack("md127", "dm-0", "data-plain", "LVM-abc")
@@ -72,7 +72,7 @@ def test_path_of_a_multipath_device_is_refused_in_favour_of_that_device(host):
 
 
 @pytest.mark.parametrize("mounted", ["dm-0", "dm-1", "dm-3"])
-def test_volume_group_with_a_mount_on_any_disk_gets_no_command(host, mounted):
+def test_no_release_command_is_suggested_for_a_volume_group_with_a_mount(host, mounted):
     host.stack("sdb", "dm-0", "system-spare", "LVM-abc")
     host.stack("sda", "dm-1", "system-root", "LVM-abd")
     host.stack("sda", "dm-2", "system-home", "LVM-abe")
@@ -81,7 +81,7 @@ def test_volume_group_with_a_mount_on_any_disk_gets_no_command(host, mounted):
     assert host.refusal().endswith("name a spare disk")
 
 
-def test_disk_with_a_mounted_partition_gets_no_command(host):
+def test_no_release_command_is_suggested_for_a_disk_with_a_mounted_partition(host):
     for name in ("sdb1", "sdb2"):
         host.partition("sdb", name)
     host.stack("sdb2", "dm-0", VOLUME, "LVM-abc")
@@ -89,6 +89,6 @@ def test_disk_with_a_mounted_partition_gets_no_command(host):
     assert host.refusal().endswith("name a spare disk")
 
 
-def test_unknown_holder_is_named(host):
+def test_error_names_an_unknown_device_that_holds_the_disk(host):
     host.stack("sdb", "bcache0")
     assert host.refusal().startswith("it is held by /dev/bcache0; if its data is obsolete, stop what holds it")

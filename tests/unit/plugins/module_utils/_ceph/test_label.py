@@ -21,7 +21,7 @@ def encode(meta: dict[str, str]) -> bytes:
     return LABEL[: LABEL.index(b"main") + 4] + struct.pack("<I", len(meta)) + pairs
 
 
-def test_a_real_label_is_read() -> None:
+def test_recorded_bluestore_label_is_parsed() -> None:
     assert parse_label(LABEL.ljust(4096, b"\0")) == Label(UUID, FSID, 1)
 
 
@@ -38,13 +38,13 @@ def test_an_unfinished_osd_belongs_to_no_cluster(missing: str) -> None:
     assert parse_label(encode(meta)) == Label(UUID)
 
 
-def test_truncated_label_counts_as_unfinished() -> None:
+def test_truncated_label_counts_as_an_unfinished_osd() -> None:
     assert {parse_label(LABEL[:length]) for length in range(len(MAGIC) + 36, len(LABEL))} == {Label(UUID)}
 
 
 @QUICK
 @given(st.dictionaries(st.text(max_size=8), st.text(max_size=20), max_size=4), st.integers(0, 9999))
-def test_unknown_entries_are_skipped(more: dict[str, str], number: int) -> None:
+def test_unknown_label_entries_are_ignored(more: dict[str, str], number: int) -> None:
     meta = {**more, "ready": "ready", "ceph_fsid": FSID, "whoami": str(number)}
     assert parse_label(encode(meta)) == Label(UUID, FSID, number)
 

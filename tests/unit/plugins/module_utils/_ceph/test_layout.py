@@ -15,13 +15,13 @@ def test_the_first_three_or_five_hosts_run_monitors(hosts: str, monitors: str) -
     assert select_monitors(list(hosts)) == list(monitors)
 
 
-def test_the_cluster_is_the_only_storage_by_default() -> None:
+def test_own_ceph_cluster_provides_all_storage_by_default() -> None:
     found = imply_settings({}, ["192.0.2.11"])
     assert [found[name] for name in IMPLIED] == [["192.0.2.11"], "", "default", "CephFS", "fuse.ceph-fuse"]
 
 
 @pytest.mark.parametrize(("given", "datastore"), [("", "ceph"), ("fast", "fast")])
-def test_other_shared_storage_is_kept(given: str, datastore: str) -> None:
+def test_declared_shared_storage_is_not_replaced_by_cephfs(given: str, datastore: str) -> None:
     found = imply_settings({"one_datastore_source": "nas:/one", "one_ceph_datastore": given}, [])
     assert found == {"one_ceph_monitors": [], "one_ceph_key": "", "one_ceph_datastore": datastore}
 

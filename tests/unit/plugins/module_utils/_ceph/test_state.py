@@ -10,7 +10,7 @@ from .recorded import UUID, load
 
 
 def cluster(*osds: tuple[str, int, int], down: tuple[int, ...] = (), out: tuple[int, ...] = ()) -> ClusterState:
-    """Return three monitors, and OSDs by host, size and use."""
+    """Build a cluster with three monitors. Each OSD is given as its host, size and used space."""
     found = tuple(
         Osd(n, "", host, n not in down, n not in out, not host, size * 1000, used * 1000)
         for n, (host, size, used) in enumerate(osds)
@@ -18,7 +18,7 @@ def cluster(*osds: tuple[str, int, int], down: tuple[int, ...] = (), out: tuple[
     return ClusterState(dict.fromkeys("abc", ""), tuple("abc"), found)
 
 
-def even(hosts: str, used: int = 10, **more: tuple[int, ...]) -> ClusterState:
+def uniform_cluster(hosts: str, used: int = 10, **more: tuple[int, ...]) -> ClusterState:
     return cluster(*((host, 100, used) for host in hosts), **more)
 
 
@@ -34,8 +34,8 @@ def test_recorded_cluster_state_is_parsed(tree: str, size: int, used: int) -> No
     assert state.osds[3] == Osd(3, "u", is_in=True, new=True)
 
 
-def test_a_hosts_missing_daemons_exclude_osds_that_are_out() -> None:
-    state = even("aab", down=(0, 1), out=(1,))
+def test_osd_marked_out_is_not_listed_among_a_hosts_down_daemons() -> None:
+    state = uniform_cluster("aab", down=(0, 1), out=(1,))
     assert (state.describe_missing("a"), state.describe_missing("b")) == ("osd.0 of a is down", "")
     assert replace(state, quorum=("b", "c")).describe_missing("a") == "mon.a, osd.0 of a are down"
 
@@ -44,13 +44,13 @@ def test_a_hosts_missing_daemons_exclude_osds_that_are_out() -> None:
     ("monitors", "quorum", "kept"),
     [("abc", "abc", True), ("abc", "ab", False), ("abc", "bc", True), ("abcd", "abc", False)],
 )
-def test_monitor_quorum_is_computed_without_a_given_host(monitors: str, quorum: str, kept: bool) -> None:
+def test_loss_of_monitor_quorum_is_predicted_for_a_host_that_stops(monitors: str, quorum: str, kept: bool) -> None:
     state = ClusterState(dict.fromkeys(monitors, ""), tuple(quorum))
     assert (state.describe_quorum_without(["a"]) == "") is kept
 
 
-def test_outages_on_other_hosts_are_named() -> None:
-    assert even("abc", down=(0, 1, 2), out=(2,)).describe_other_outages("a") == "osd.1 of b is down"
+def test_down_osds_on_other_hosts_are_reported_unless_marked_out() -> None:
+    assert uniform_cluster("abc", down=(0, 1, 2), out=(2,)).describe_other_outages("a") == "osd.1 of b is down"
 
 
 def test_an_osd_that_has_never_started_is_no_outage() -> None:
@@ -78,15 +78,15 @@ FULL = "the remaining OSDs would be more than 85% full"
 @pytest.mark.parametrize(
     ("state", "refusal"),
     [
-        (even("abcd"), ""),
-        (even("abcd", used=0), ""),
-        (even("aabc"), ""),
-        (even("abcd", down=(0,)), ""),
-        (even("abc"), "only b, c would have a working OSD, and 3 replicas need 3 hosts"),
-        (even("abcd", down=(1,)), "only c, d would have a working OSD, and 3 replicas need 3 hosts"),
-        (even("abcd", out=(1,)), "only c, d would have a working OSD, and 3 replicas need 3 hosts"),
-        (even("abcd", used=63), ""),
-        (even("abcd", used=64), FULL),
+        (uniform_cluster("abcd"), ""),
+        (uniform_cluster("abcd", used=0), ""),
+        (uniform_cluster("aabc"), ""),
+        (uniform_cluster("abcd", down=(0,)), ""),
+        (uniform_cluster("abc"), "only b, c would have a working OSD, and 3 replicas need 3 hosts"),
+        (uniform_cluster("abcd", down=(1,)), "only c, d would have a working OSD, and 3 replicas need 3 hosts"),
+        (uniform_cluster("abcd", out=(1,)), "only c, d would have a working OSD, and 3 replicas need 3 hosts"),
+        (uniform_cluster("abcd", used=63), ""),
+        (uniform_cluster("abcd", used=64), FULL),
         (cluster(("a", 900, 90), ("b", 900, 100), ("c", 900, 100), ("d", 100, 10)), FULL),
     ],
 )

@@ -20,7 +20,7 @@ from tests.support.guests import ipmi, redfish
 README = Path(__file__).resolve().parents[5] / "roles/vm_failover/README.md"
 WRAPPER = README.parents[2] / "plugins/daemons/vm_failover/ipmitool"
 LOOPBACK, PASSWORD = "127.0.0.1", "made-up-word"
-# The agents' defaults, from 3 to 20 s, are too short for a busy machine.
+# The agents' defaults, from 3 to 20 s, are too short under load.
 TIMEOUTS = dict.fromkeys(("login_timeout", "shell_timeout", "power_timeout"), 60)
 
 
@@ -48,7 +48,7 @@ def redfish_bmc(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("kind", ["ipmi_bmc", "redfish_bmc"])
-def test_a_node_is_powered_off_and_on(request, kind):
+def test_node_is_powered_off_and_on_through_its_bmc(request, kind):
     bmc = PowerFence(request.getfixturevalue(kind))
     assert (bmc.power_off(), bmc.is_on()) == ("", False)
     assert (bmc.power_on(), bmc.is_on()) == ("", True)
@@ -66,7 +66,7 @@ def test_a_node_is_powered_off_and_on(request, kind):
         ("redfish_bmc", {"password": None, "kennwort": PASSWORD}, "unknown option kennwort"),
     ],
 )
-def test_fence_agent_error_is_reported_without_noise(request, kind, change, cause):
+def test_fence_agent_error_omits_warnings_usage_and_the_password(request, kind, change, cause):
     with pytest.raises(BmcError, match=cause) as caught:
         PowerFence(request.getfixturevalue(kind) | change).is_on()
     assert not re.search(f"Warning|for usage|{PASSWORD}", str(caught.value))
@@ -87,21 +87,21 @@ def test_a_custom_ipmitool_still_gets_the_password(ipmi_bmc):
 
 
 @pytest.mark.parametrize("user", ["", getpass.getuser()])
-def test_proxy_variables_are_ignored(redfish_bmc, monkeypatch, user):
+def test_fence_agent_ignores_proxy_variables(redfish_bmc, monkeypatch, user):
     monkeypatch.setenv("no_proxy", "example.org")
     monkeypatch.setenv("https_proxy", f"http://{LOOPBACK}:{redfish_bmc['ipport']}")
     assert PowerFence(redfish_bmc, user=user).is_on()
 
 
 def test_password_is_masked_in_any_agent_output():
-    chance = random.Random(1)
+    rng = random.Random(1)
     for _ in range(200):
-        password = "".join(chance.choices(string.ascii_letters + string.punctuation, k=12))
+        password = "".join(rng.choices(string.ascii_letters + string.punctuation, k=12))
         lines = [
             "/usr/sbin/fence_x:5: DeprecationWarning: old\n  import pipes\n",
             "2026-01-01 10:00:00,000 ERROR: Please use '-h' for usage\n\n",
             f"2026-01-01 10:00:00,000 ERROR: {password} was rejected\n\n",
             f"ERROR:root:{password} was rejected\n",
         ]
-        chance.shuffle(lines)
+        rng.shuffle(lines)
         assert explain("".join(lines), {"password": password}) == "*** was rejected"

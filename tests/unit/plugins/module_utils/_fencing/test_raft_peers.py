@@ -9,138 +9,142 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import RaftSt
 from ansible_collections.nebula.ha.plugins.module_utils._fencing.raft_peers import Fence, PeerState, Snapshot
 
 NOW, LIMIT = 10.0, 0.8
-UP = {"one1": Fence("a", 5)}
+FENCED = {"one1": Fence("a", 5)}
 # The fenced leader has responded again, and all servers have been polled since.
-AWAKE = {"one1": Fence("a", 5, awake=9.5)}
+RESUMED = {"one1": Fence("a", 5, awake=9.5)}
 
 
 def raft(state: ServerState, term: int) -> RaftStatus:
     return RaftStatus(0, state, term, -1, 9, 9, term, -1)
 
 
-LED, FOLLOWED = raft(ServerState.LEADER, 5), raft(ServerState.FOLLOWER, 5)
-FOLLOWS, STANDS, LEADS = (raft(state, 6) for state in (ServerState.FOLLOWER, ServerState.CANDIDATE, ServerState.LEADER))
+OLD_LEADER, OLD_FOLLOWER = raft(ServerState.LEADER, 5), raft(ServerState.FOLLOWER, 5)
+NEW_FOLLOWER, CANDIDATE, NEW_LEADER = (
+    raft(state, 6) for state in (ServerState.FOLLOWER, ServerState.CANDIDATE, ServerState.LEADER)
+)
 
 
-def sight(heard: float, state: RaftStatus | None = LED, start: str = "a", refused: bool = False) -> PeerState:
+def old_leader(
+    heard: float, state: RaftStatus | None = OLD_LEADER, start: str = "a", refused: bool = False
+) -> PeerState:
     return PeerState("one1", state, heard, start, heard, 1.0, refused)
 
 
-def another(state: RaftStatus | None = FOLLOWED, heard: float = 9.9, since: float = 1.0) -> PeerState:
+def other_peer(state: RaftStatus | None = OLD_FOLLOWER, heard: float = 9.9, since: float = 1.0) -> PeerState:
     return PeerState("one2", state, heard, "b", heard, since)
 
 
-def look(*sights: PeerState, own: RaftStatus | None = FOLLOWED) -> Snapshot:
-    """Build the snapshot that the third of three servers has."""
-    return Snapshot(own, 9.9, sights, 2, NOW, LIMIT)
+def snapshot(*peers: PeerState, own: RaftStatus | None = OLD_FOLLOWER) -> Snapshot:
+    """Build the view that one3, the local server, has of its peers."""
+    return Snapshot(own, 9.9, peers, 2, NOW, LIMIT)
 
 
 @pytest.mark.parametrize(
-    ("seen", "expected"),
+    ("peer", "expected"),
     [
-        (sight(9.3), {}),
-        (sight(9.1), UP),
-        (sight(9.1, FOLLOWED), {}),
-        (sight(9.1, None), {}),
+        (old_leader(9.3), {}),
+        (old_leader(9.1), FENCED),
+        (old_leader(9.1, OLD_FOLLOWER), {}),
+        (old_leader(9.1, None), {}),
         # Without a start ID, the fence could never be lifted.
-        (sight(9.1, start=""), {}),
-        (sight(9.1, refused=True), {}),
+        (old_leader(9.1, start=""), {}),
+        (old_leader(9.1, refused=True), {}),
     ],
 )
-def test_only_an_unresponsive_leader_is_fenced(seen: PeerState, expected: dict[str, Fence]) -> None:
-    assert look(seen, another()).fences({}) == expected
+def test_only_an_unresponsive_leader_is_fenced(peer: PeerState, expected: dict[str, Fence]) -> None:
+    assert snapshot(peer, other_peer()).fences({}) == expected
 
 
 @pytest.mark.parametrize(
     "other",
     [
-        pytest.param(another(heard=9.2), id="just partitioned from both peers"),
-        pytest.param(another(since=9.9), id="reconnected, but only one peer has responded"),
-        pytest.param(another(heard=2.0), id="alone"),
+        pytest.param(other_peer(heard=9.2), id="just partitioned from both peers"),
+        pytest.param(other_peer(since=9.9), id="reconnected, but only one peer has responded"),
+        pytest.param(other_peer(heard=2.0), id="long partitioned from both peers"),
     ],
 )
 def test_isolated_server_fences_no_peer(other: PeerState) -> None:
-    assert look(sight(9.1), other).fences({}) == {}
+    assert snapshot(old_leader(9.1), other).fences({}) == {}
 
 
 @pytest.mark.parametrize(
-    ("seen", "other", "expected"),
+    ("peer", "other", "expected"),
     [
         # The old leader became unresponsive again.
-        (sight(2.0), FOLLOWED, UP),
-        (sight(2.0), LEADS, UP),
+        (old_leader(2.0), OLD_FOLLOWER, FENCED),
+        (old_leader(2.0), NEW_LEADER, FENCED),
         # The old leader resumed, and may have stepped down, but it is the same oned with the same records.
-        (sight(9.9), LEADS, AWAKE),
-        (sight(9.9, FOLLOWS), LEADS, AWAKE),
-        (sight(9.9, None), LEADS, AWAKE),
+        (old_leader(9.9), NEW_LEADER, RESUMED),
+        (old_leader(9.9, NEW_FOLLOWER), NEW_LEADER, RESUMED),
+        (old_leader(9.9, None), NEW_LEADER, RESUMED),
         # No successor was elected.
-        (sight(9.9), FOLLOWED, {}),
+        (old_leader(9.9), OLD_FOLLOWER, {}),
         # The old leader's oned restarted, or its host rebooted.
-        (sight(9.9, FOLLOWS, "b"), LEADS, {}),
-        (sight(9.9, None, ""), LEADS, {}),
-        (sight(2.0, refused=True), LEADS, {}),
+        (old_leader(9.9, NEW_FOLLOWER, "b"), NEW_LEADER, {}),
+        (old_leader(9.9, None, ""), NEW_LEADER, {}),
+        (old_leader(2.0, refused=True), NEW_LEADER, {}),
     ],
 )
 def test_fence_is_lifted_after_oned_restart_or_without_successor(
-    seen: PeerState, other: RaftStatus, expected: dict[str, Fence]
+    peer: PeerState, other: RaftStatus, expected: dict[str, Fence]
 ) -> None:
-    assert look(seen, another(other)).fences(AWAKE) == expected
+    assert snapshot(peer, other_peer(other)).fences(RESUMED) == expected
 
 
-Event = Literal["election", "one1 is asked", "one1 answers", "one2 is asked", "one3 is asked", "look"]
-EVENTS: tuple[Event, ...] = (*get_args(Event), "look")
+Event = Literal["election", "one1 is polled", "one1 responds", "one2 is polled", "one3 is polled", "snapshot"]
+EVENTS: tuple[Event, ...] = (*get_args(Event), "snapshot")
 
 
 def test_leader_that_resumes_after_an_election_stays_fenced_in_any_event_order() -> None:
     """On one3, the polls of one2 and of the local oned may predate the election while that of one1 follows it."""
-    slipped, let_in = [], 0
+    unsafe_orders, lifted = [], 0
     for order in set(permutations(EVENTS)):
-        asked = {"one1": 0.0, "one2": 0.0, "one3": 0.0}
-        known = {"one2": FOLLOWED, "one3": FOLLOWED}
-        heard, fences, elected, behind = -LIMIT * 100, UP, False, False
+        polled = {"one1": 0.0, "one2": 0.0, "one3": 0.0}
+        known = {"one2": OLD_FOLLOWER, "one3": OLD_FOLLOWER}
+        heard, fences, elected, behind = -LIMIT * 100, FENCED, False, False
         for now, event in enumerate(order, 1):
             server = event[:4]
             if event == "election":
                 elected = True
-            elif event == "one1 answers":
-                heard, behind = asked["one1"], elected
-            elif event == "look":
-                one1 = PeerState("one1", LED, heard, "a", heard, heard)
-                one2 = PeerState("one2", known["one2"], asked["one2"], "b", now, -100.0)
-                fences = Snapshot(known["one3"], asked["one3"], [one1, one2], 2, now, 50.0).fences(fences)
+            elif event == "one1 responds":
+                heard, behind = polled["one1"], elected
+            elif event == "snapshot":
+                one1 = PeerState("one1", OLD_LEADER, heard, "a", heard, heard)
+                one2 = PeerState("one2", known["one2"], polled["one2"], "b", now, -100.0)
+                fences = Snapshot(known["one3"], polled["one3"], [one1, one2], 2, now, 50.0).fences(fences)
                 if not fences:
-                    let_in += 1
-                    slipped += [order] if behind else []
+                    lifted += 1
+                    unsafe_orders += [order] if behind else []
             else:
-                asked[server] = now
+                polled[server] = now
                 if elected and server in known:
-                    known[server] = LEADS if server == "one2" else FOLLOWS
-    assert slipped == []
-    assert let_in > 0
+                    known[server] = NEW_LEADER if server == "one2" else NEW_FOLLOWER
+    assert unsafe_orders == []
+    assert lifted > 0
 
 
 def test_fence_is_dropped_when_server_leaves_inventory() -> None:
-    assert look(another(LEADS)).fences(UP) == {}
+    assert snapshot(other_peer(NEW_LEADER)).fences(FENCED) == {}
 
 
 @pytest.mark.parametrize(
-    ("own", "other", "over"),
+    ("own", "other", "must_stop"),
     [
-        (FOLLOWED, another(), False),
-        (FOLLOWS, another(LEADS), True),
-        (None, another(LEADS, heard=2.0), True),
+        (OLD_FOLLOWER, other_peer(), False),
+        (NEW_FOLLOWER, other_peer(NEW_LEADER), True),
+        (None, other_peer(NEW_LEADER, heard=2.0), True),
         # A quorum is in a newer term, so a leader may be elected before any poll shows it.
-        (FOLLOWS, another(STANDS), True),
-        (STANDS, another(), True),
-        # A lone candidate cannot win, and the resumed leader may have to keep leading.
-        (STANDS, another(None), False),
-        (STANDS, another(FOLLOWS, heard=9.1), False),
-        (None, another(STANDS), False),
+        (NEW_FOLLOWER, other_peer(CANDIDATE), True),
+        (CANDIDATE, other_peer(), True),
+        # A single candidate cannot win, and the resumed leader may have to keep leading.
+        (CANDIDATE, other_peer(None), False),
+        (CANDIDATE, other_peer(NEW_FOLLOWER, heard=9.1), False),
+        (None, other_peer(CANDIDATE), False),
     ],
 )
 def test_fenced_oned_must_stop_once_a_successor_is_possible(
-    own: RaftStatus | None, other: PeerState, over: bool
+    own: RaftStatus | None, other: PeerState, must_stop: bool
 ) -> None:
-    woke = look(sight(9.9), other, own=own)
-    assert woke.overtaken(AWAKE) == (("a",) if over else ())
-    assert ("one1" in woke.fences(AWAKE)) is over
+    resumed = snapshot(old_leader(9.9), other, own=own)
+    assert resumed.overtaken(RESUMED) == (("a",) if must_stop else ())
+    assert ("one1" in resumed.fences(RESUMED)) is must_stop

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation as zone_judge
+from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import KINDS
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.balancer import LEADER_BACKENDS
 from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation import CloudHealth, evaluate_cloud
@@ -21,7 +21,7 @@ from .messages import assert_well_formed, group_hosts, list_unused_steps
 
 NOW = 1_800_000_000.0
 DAY = 86400
-FLOATING = "10.0.0.100"
+VIP = "10.0.0.100"
 GROUPS = {
     **{f"fe{n}": ("frontends", "sunstones") for n in (1, 2, 3)},
     **{f"lb{n}": ("balancers",) for n in (1, 2)},
@@ -38,7 +38,7 @@ SERVICES = {
 }
 
 
-def good() -> dict[str, Any]:
+def success() -> dict[str, Any]:
     return {"failure": None}
 
 
@@ -50,82 +50,88 @@ def host(name: str, number: int, state: str = "MONITORED", error: str = "") -> d
     return {"id": number, "name": name, "state": state, "error": error, "vms": [1] if number == 0 else []}
 
 
-def follows(service: str, there: bool) -> dict[str, Any]:
-    return {"unit": SERVICES[service], "runs": there, "serves": there}
+def service_state(service: str, running: bool) -> dict[str, Any]:
+    return {"unit": SERVICES[service], "runs": running, "serves": running}
 
 
-class Scene:
+class Scenario:
     """The probe results of every host, which a test changes before they are evaluated."""
 
-    def __init__(self, groups: dict[str, tuple[str, ...]] | None = None, floating: str = FLOATING) -> None:
-        self.cloud = Cloud(floating_address=floating, share="10.0.0.51:/one")
+    def __init__(self, groups: dict[str, tuple[str, ...]] | None = None, vip: str = VIP) -> None:
+        self.cloud = Cloud(floating_address=vip, share="10.0.0.51:/one")
         self.groups = dict(groups or GROUPS)
         self.address = {name: ADDRESS.get(name, f"10.0.1.{n}") for n, name in enumerate(self.groups, 1)}
         self.results: dict[str, dict[str, Any] | None] = {name: {"looks": {}} for name in self.groups}
-        of = zone(len(self.of("frontends")))
-        self.answers = [up(0, ServerState.LEADER, of), *(up(n, ServerState.FOLLOWER, of) for n in (1, 2))]
+        document = zone(len(self.members("frontends")))
+        self.responses = [up(0, ServerState.LEADER, document), *(up(n, ServerState.FOLLOWER, document) for n in (1, 2))]
         self.zone_known = True
         for name, parts in self.groups.items():
-            own = {**good(), "addresses": ["127.0.0.1", self.address[name]]}
-            self.looks(name)["addresses"] = own
+            own = {**success(), "addresses": ["127.0.0.1", self.address[name]]}
+            self.probes(name)["addresses"] = own
             for part in parts:
-                self.looks(name).update(getattr(self, f"_{part}")(name))
-            if floating and name == next(iter(self.of("balancers")), None):
-                own["addresses"].append(floating)
+                self.probes(name).update(getattr(self, f"_{part}")(name))
+            if vip and name == next(iter(self.members("balancers")), None):
+                own["addresses"].append(vip)
 
-    def of(self, part: str) -> list[str]:
+    def members(self, part: str) -> list[str]:
         return [name for name, parts in self.groups.items() if part in parts]
 
-    def looks(self, name: str) -> dict[str, Any]:
+    def probes(self, name: str) -> dict[str, Any]:
         result = self.results[name]
         assert result is not None
-        looks: dict[str, Any] = result["looks"]
-        return looks
+        probes: dict[str, Any] = result["looks"]
+        return probes
 
     def _balancers(self, name: str) -> dict[str, Any]:
-        ends = {"web": "sunstones", **dict.fromkeys(("api", "api_read", "flow", "gate"), "frontends")}
-        servers = [server(end, one) for end, part in ends.items() for one in self.of(part)]
-        self.lead(servers, "fe1")
+        backends = {"web": "sunstones", **dict.fromkeys(("api", "api_read", "flow", "gate"), "frontends")}
+        entries = [server(backend, one) for backend, part in backends.items() for one in self.members(part)]
+        self.set_leaders(entries, "fe1")
         names = ["cloud.example.org", self.cloud.floating_address or self.address[name]]
         return {
-            "haproxy": {**good(), "servers": servers},
-            "certificate": {**good(), "not_after": NOW + 800 * DAY, "names": names},
-            "units": {**good(), "units": {"keepalived": "active"}},
+            "haproxy": {**success(), "servers": entries},
+            "certificate": {**success(), "not_after": NOW + 800 * DAY, "names": names},
+            "units": {**success(), "units": {"keepalived": "active"}},
         }
 
     @staticmethod
-    def lead(servers: list[dict[str, str]], *names: str, ways: tuple[str, ...] = LEADER_BACKENDS) -> None:
+    def set_leaders(entries: list[dict[str, str]], *names: str, backends: tuple[str, ...] = LEADER_BACKENDS) -> None:
         """Set HAProxy's server states as if the named hosts claimed leadership. Only the backend api has checks."""
-        for item in servers:
-            if item["backend"] in ways:
+        for item in entries:
+            if item["backend"] in backends:
                 up = item["server"] in names
                 check = "" if item["backend"] != "api" else "L7OK" if up else "Layer7 wrong status"
                 item.update(state="up" if up else "down", check=check)
 
     def _sunstones(self, name: str) -> dict[str, Any]:
-        interface = {**good(), "name": "sunstone"}
-        return {"web_interface": interface, **{look: good() for look in ("web", "consoles", "web_cache", "web_zone")}}
+        interface = {**success(), "name": "sunstone"}
+        return {
+            "web_interface": interface,
+            **{probe: success() for probe in ("web", "consoles", "web_cache", "web_zone")},
+        }
 
     def _caches(self, name: str) -> dict[str, Any]:
-        return {"cache": {**good(), "version": "1.6.18"}}
+        return {"cache": {**success(), "version": "1.6.18"}}
 
     def _frontends(self, name: str) -> dict[str, Any]:
-        hosts = [host(node, number) for number, node in enumerate(self.of("nodes"))]
+        pool = [host(node, number) for number, node in enumerate(self.members("nodes"))]
         return {
-            "package": {**good(), "version": "6.10.5-1"},
-            "hosts": {**good(), "hosts": hosts},
-            "services": {**good(), "services": {service: follows(service, name == "fe1") for service in SERVICES}},
-            "login": {**good(), "step": "done"},
-            "share": self.share(),
+            "package": {**success(), "version": "6.10.5-1"},
+            "hosts": {**success(), "hosts": pool},
+            "services": {
+                **success(),
+                "services": {service: service_state(service, name == "fe1") for service in SERVICES},
+            },
+            "login": {**success(), "step": "done"},
+            "share": self.storage(),
         }
 
     def _nodes(self, name: str) -> dict[str, Any]:
-        return {"libvirt": {**good(), "running": 0}, "share": self.share()}
+        return {"libvirt": {**success(), "running": 0}, "share": self.storage()}
 
     @staticmethod
-    def share() -> dict[str, Any]:
+    def storage() -> dict[str, Any]:
         return {
-            **good(),
+            **success(),
             "path": "/var/lib/one/datastores",
             "mounted": True,
             "source": "10.0.0.51:/one",
@@ -138,92 +144,92 @@ class Scene:
             "reason": None,
         }
 
-    def fail(self, name: str, look: str, why: str = "connection refused", **values: Any) -> None:
-        self.looks(name)[look] = {"failure": why, **values}
+    def fail(self, name: str, probe: str, reason: str = "connection refused", **values: Any) -> None:
+        self.probes(name)[probe] = {"failure": reason, **values}
 
     def unreachable(self, *names: str) -> None:
         for name in names:
-            why = "Failed to connect: ssh: connect to host x port 22: No route to host."
-            self.results[name] = {"unreachable": True, "msg": why}
+            reason = "Failed to connect: ssh: connect to host x port 22: No route to host."
+            self.results[name] = {"unreachable": True, "msg": reason}
 
     def only(self, names: Iterable[str]) -> None:
         self.results = {name: result if name in names else None for name, result in self.results.items()}
 
-    def machines(self) -> list[Host]:
+    def hosts(self) -> list[Host]:
         return [build_host(name, self.address[name], parts, self.results[name]) for name, parts in self.groups.items()]
 
     def zone(self) -> dict[str, Any] | None:
-        return zone_judge.evaluate_zone(self.answers, expected(3)).as_dict() if self.zone_known else None
+        return zone_evaluation.evaluate_zone(self.responses, expected(3)).as_dict() if self.zone_known else None
 
-    def verdict(self) -> CloudHealth:
-        return evaluate_cloud(self.cloud, self.machines(), self.zone(), NOW)
+    def evaluate(self) -> CloudHealth:
+        return evaluate_cloud(self.cloud, self.hosts(), self.zone(), NOW)
 
     def view(self) -> View:
         """Return the input of the checks."""
-        return View(self.cloud, self.machines(), self.zone(), NOW, "", KINDS)
+        return View(self.cloud, self.hosts(), self.zone(), NOW, "", KINDS)
 
-    def said(self, code: str) -> list[tuple[str | None, str]]:
+    def messages(self, code: str) -> list[tuple[str | None, str]]:
         """Return the host and message of each problem with this code."""
-        return [(item.machine, item.sentence) for item in self.verdict().problems if item.code == code]
+        return [(item.machine, item.sentence) for item in self.evaluate().problems if item.code == code]
 
 
 # -- fault injection ---------------------------------------------------------------------------------------------------
 
-Break = Callable[[Scene], None]
+Injection = Callable[[Scenario], None]
 
 
-def all_of(*breaks: Break) -> Break:
-    def every(scene: Scene) -> None:
-        for one in breaks:
-            one(scene)
+def all_of(*injections: Injection) -> Injection:
+    def inject_all(scenario: Scenario) -> None:
+        for injection in injections:
+            injection(scenario)
 
-    return every
+    return inject_all
 
 
-def fails(machine: str, look: str, why: str = "connection refused") -> Break:
+def probe_fails(hostname: str, probe: str, reason: str = "connection refused") -> Injection:
     """Make a host's probe fail."""
-    return lambda scene: scene.fail(machine, look, why)
+    return lambda scenario: scenario.fail(hostname, probe, reason)
 
 
-def says(machine: str, look: str, **values: Any) -> Break:
+def probe_returns(hostname: str, probe: str, **values: Any) -> Injection:
     """Override values in a host's probe result."""
-    return lambda scene: scene.looks(machine).setdefault(look, good()).update(values)
+    return lambda scenario: scenario.probes(hostname).setdefault(probe, success()).update(values)
 
 
-def servers(of: str, *changed: dict[str, str]) -> Break:
+def haproxy_servers(balancer: str, *changed: dict[str, str]) -> Injection:
     """Replace the given server entries in a balancer's HAProxy statistics."""
 
-    def breaks(scene: Scene) -> None:
-        said = scene.looks(of)["haproxy"]["servers"]
+    def inject(scenario: Scenario) -> None:
+        entries = scenario.probes(balancer)["haproxy"]["servers"]
         keys = {(item["backend"], item["server"]) for item in changed}
-        said[:] = [item for item in said if (item["backend"], item["server"]) not in keys] + list(changed)
+        entries[:] = [item for item in entries if (item["backend"], item["server"]) not in keys] + list(changed)
 
-    return breaks
+    return inject
 
 
-def leads(*names: str, ways: tuple[str, ...] = LEADER_BACKENDS, of: str = "lb1") -> Break:
+def haproxy_leaders(*names: str, backends: tuple[str, ...] = LEADER_BACKENDS, on: str = "lb1") -> Injection:
     """Make a balancer see the named hosts as leaders."""
-    return lambda scene: scene.lead(scene.looks(of)["haproxy"]["servers"], *names, ways=ways)
+    return lambda scenario: scenario.set_leaders(scenario.probes(on)["haproxy"]["servers"], *names, backends=backends)
 
 
-def hosts(*found: dict[str, Any]) -> Break:
+def host_pool(*found: dict[str, Any]) -> Injection:
     """Set the host pool that the front-ends report."""
 
-    def breaks(scene: Scene) -> None:
-        for name in scene.of("frontends"):
-            scene.looks(name)["hosts"]["hosts"] = list(found)
+    def inject(scenario: Scenario) -> None:
+        for name in scenario.members("frontends"):
+            scenario.probes(name)["hosts"]["hosts"] = list(found)
 
-    return breaks
+    return inject
 
 
-def login(step: str, *names: str, interface: str = "sunstone") -> Break:
+def login_fails(step: str, *names: str, interface: str = "sunstone") -> Injection:
     """Make logins fail at a step, from the named front-ends or from all."""
 
-    def breaks(scene: Scene) -> None:
-        for name in names or scene.of("frontends"):
-            scene.fail(name, "login", "it says no", step=step, interface=interface)
+    def inject(scenario: Scenario) -> None:
+        for name in names or scenario.members("frontends"):
+            scenario.fail(name, "login", "the request failed", step=step, interface=interface)
 
-    return breaks
+    return inject
 
 
 # -- assertions --------------------------------------------------------------------------------------------------------
@@ -232,7 +238,7 @@ def login(step: str, *names: str, interface: str = "sunstone") -> Break:
 class Case(NamedTuple):
     """A change to the healthy cloud, and the health report that it must produce."""
 
-    inject: Break
+    inject: Injection
     # The affected hosts by problem code, in report order. None stands for a problem of the whole cloud.
     problems: dict[str, list[str | None]]
     state: str
@@ -242,9 +248,9 @@ class Case(NamedTuple):
     phrases: Sequence[str] = ()
 
     def evaluate(self) -> CloudHealth:
-        scene = Scene()
-        self.inject(scene)
-        return scene.verdict()
+        scenario = Scenario()
+        self.inject(scenario)
+        return scenario.evaluate()
 
 
 def assert_reported(case: Case) -> None:

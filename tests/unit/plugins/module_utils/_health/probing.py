@@ -12,18 +12,18 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.probes import Op
 
 from tests.support.pace import TIMEOUT_S
 
-HERE = "127.0.0.1"
+LOOPBACK = "127.0.0.1"
 
 
-def ask(question: Callable[[Options], ProbeValues | None], **options: Any) -> ProbeValues:
+def run_probe(probe: Callable[[Options], ProbeValues | None], **options: Any) -> ProbeValues:
     """Run a probe with these options and return its result."""
-    return run_probes({"it": (partial(question, {"timeout": TIMEOUT_S, **options}), TIMEOUT_S)})["it"]
+    return run_probes({"it": (partial(probe, {"timeout": TIMEOUT_S, **options}), TIMEOUT_S)})["it"]
 
 
-def http(status: str, body: str) -> Callable[[socket.socket], None]:
+def http_responder(status: str, body: str) -> Callable[[socket.socket], None]:
     """Return a connection handler that sends this response to every request."""
 
-    def talk(connection: socket.socket) -> None:
+    def handle(connection: socket.socket) -> None:
         with connection.makefile("rb") as stream:  # read the whole request: unread data would reset the connection
             length = 0
             for line in iter(stream.readline, b"\r\n"):
@@ -32,4 +32,4 @@ def http(status: str, body: str) -> Callable[[socket.socket], None]:
             stream.read(length)
         connection.sendall(f"HTTP/1.1 {status}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
-    return talk
+    return handle

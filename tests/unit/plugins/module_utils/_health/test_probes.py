@@ -14,28 +14,28 @@ from ansible_collections.nebula.ha.plugins.module_utils._health import probes
 from tests.support.pace import TIMEOUT_S, growing_timeouts, wait_until
 
 
-def ask(question: Callable[[], probes.ProbeValues], seconds: float = TIMEOUT_S) -> probes.ProbeValues:
-    return probes.run_probes({"it": (question, seconds)})["it"]
+def run_probe(probe: Callable[[], probes.ProbeValues], seconds: float = TIMEOUT_S) -> probes.ProbeValues:
+    return probes.run_probes({"it": (probe, seconds)})["it"]
 
 
 def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> None:
     """Two of the probes share a FIFO, so they can only finish if they run at the same time."""
-    meeting = tmp_path / "meeting"
-    os.mkfifo(meeting)
+    fifo = tmp_path / "meeting"
+    os.mkfifo(fifo)
 
-    def reads() -> probes.ProbeValues:
-        return {"heard": meeting.read_text()}
+    def read_fifo() -> probes.ProbeValues:
+        return {"read": fifo.read_text()}
 
-    def writes() -> probes.ProbeValues:
-        return {"said": meeting.write_text("word")}
+    def write_fifo() -> probes.ProbeValues:
+        return {"written": fifo.write_text("word")}
 
-    def hangs() -> probes.ProbeValues:
+    def hang() -> probes.ProbeValues:
         time.sleep(600)
         return {}
 
-    assert probes.run_probes({"a": (reads, TIMEOUT_S), "b": (writes, TIMEOUT_S), "c": (hangs, 0.5)}) == {
-        "a": {"heard": "word", "failure": None},
-        "b": {"said": 4, "failure": None},
+    assert probes.run_probes({"a": (read_fifo, TIMEOUT_S), "b": (write_fifo, TIMEOUT_S), "c": (hang, 0.5)}) == {
+        "a": {"read": "word", "failure": None},
+        "b": {"written": 4, "failure": None},
         "c": {"failure": "no response within 0.5 s"},
     }
 
@@ -43,20 +43,20 @@ def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> 
 def test_long_result_is_read_completely_after_its_deadline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The result was ready, but is read only after a slower probe with a longer timeout."""
     monkeypatch.setattr(probes, "CHUNK_TIMEOUT", TIMEOUT_S)
-    words, meeting = "word " * 100_000, tmp_path / "meeting"
-    os.mkfifo(meeting)
+    text, fifo = "word " * 100_000, tmp_path / "meeting"
+    os.mkfifo(fifo)
 
-    def long() -> dict[str, str]:
-        meeting.write_text(str(os.getpid()))
-        return {"said": words}
+    def return_long_result() -> dict[str, str]:
+        fifo.write_text(str(os.getpid()))
+        return {"text": text}
 
-    def slow() -> dict[str, str]:
-        status = Path(f"/proc/{meeting.read_text()}/status")
+    def wait_for_full_pipe() -> dict[str, str]:
+        status = Path(f"/proc/{fifo.read_text()}/status")
         wait_until("the long result has filled its pipe", lambda: "(sleeping)" in status.read_text())
         return {}
 
-    answers = probes.run_probes({"slow": (slow, TIMEOUT_S), "long": (long, 0.0)})
-    assert answers["long"] == {"said": words, "failure": None}
+    results = probes.run_probes({"slow": (wait_for_full_pipe, TIMEOUT_S), "long": (return_long_result, 0.0)})
+    assert results["long"] == {"text": text, "failure": None}
 
 
 def command_line(pid: int) -> bytes:
@@ -72,7 +72,7 @@ def test_child_process_is_killed_with_its_probe(tmp_path: Path) -> None:
     script.write_text(f"#!/bin/sh\ncd {tmp_path}\necho $$ > new\nmv new pid\nexec sleep 600\n")
     script.chmod(0o755)
     for seconds in growing_timeouts(0.25):
-        assert ask(lambda: probes.output(str(script)), seconds)["failure"] == f"no response within {seconds:g} s"
+        assert run_probe(lambda: probes.output(str(script)), seconds)["failure"] == f"no response within {seconds:g} s"
         if (tmp_path / "pid").exists():
             break
     pid = int((tmp_path / "pid").read_text())
@@ -84,20 +84,20 @@ def test_probe_inherits_no_file_descriptors(tmp_path: Path) -> None:
     held = os.open(tmp_path / "held", os.O_CREAT | os.O_RDWR)
 
     try:
-        assert ask(lambda: {"held": Path(f"/proc/self/fd/{held}").exists()})["held"] is False
+        assert run_probe(lambda: {"held": Path(f"/proc/self/fd/{held}").exists()})["held"] is False
     finally:
         os.close(held)
 
 
 def test_crashed_probe_is_reported() -> None:
-    assert ask(lambda: os._exit(1))["failure"] == "the probe exited without a result"
-    nothing: probes.ProbeValues = {}
-    assert ask(lambda: nothing["said"])["failure"] == "the probe exited without a result"
+    assert run_probe(lambda: os._exit(1))["failure"] == "the probe exited without a result"
+    empty: probes.ProbeValues = {}
+    assert run_probe(lambda: empty["text"])["failure"] == "the probe exited without a result"
 
 
 def test_command_failures_have_readable_messages(tmp_path: Path) -> None:
-    assert ask(lambda: probes.output("no-such-program"))["failure"] == "no-such-program is not installed"
-    assert ask(lambda: probes.output("ls", str(tmp_path / "no")))["failure"].endswith("No such file or directory")
+    assert run_probe(lambda: probes.output("no-such-program"))["failure"] == "no-such-program is not installed"
+    assert run_probe(lambda: probes.output("ls", str(tmp_path / "no")))["failure"].endswith("No such file or directory")
 
 
 def test_probe_that_returns_none_has_no_result() -> None:
@@ -110,7 +110,7 @@ def test_package_version_is_none_unless_installed() -> None:
 
 
 @pytest.mark.parametrize(
-    ("said", "version"),
+    ("output", "version"),
     [
         ("ii  6.10.5-1", "6.10.5-1"),
         ("hi  6.10.5-1", "6.10.5-1"),  # on hold
@@ -119,9 +119,9 @@ def test_package_version_is_none_unless_installed() -> None:
     ],
 )
 def test_package_version_depends_on_status_not_selection(
-    monkeypatch: pytest.MonkeyPatch, said: str, version: str | None
+    monkeypatch: pytest.MonkeyPatch, output: str, version: str | None
 ) -> None:
-    monkeypatch.setattr(probes, "output", lambda *_command: said)
+    monkeypatch.setattr(probes, "output", lambda *_command: output)
     assert probes.package("opennebula") == version
 
 

@@ -27,8 +27,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     parse_raft,
     parse_zone,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._health import zone_checks
-from ansible_collections.nebula.ha.plugins.module_utils._health import zone_evaluation as judge_module
+from ansible_collections.nebula.ha.plugins.module_utils._health import zone_checks, zone_evaluation
 from ansible_collections.nebula.ha.plugins.module_utils._health.problems import KINDS
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import health_lines
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import (
@@ -46,9 +45,9 @@ from .messages import assert_well_formed, group_hosts, list_unused_steps
 
 SOLO, CANDIDATE, FOLLOWER, LEADER = ServerState.SOLO, ServerState.CANDIDATE, ServerState.FOLLOWER, ServerState.LEADER
 Z1, Z2, Z3, Z4, Z5 = (zone(n) for n in (1, 2, 3, 4, 5))
-EMPTY = Zone(0, "OpenNebula", True, "", ())
+NO_SERVERS = Zone(0, "OpenNebula", True, "", ())
 LOCAL = "http://localhost:2633/RPC2"
-DOUBLE = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endpoint(2))))
+DUPLICATE_ENTRY = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "fe3", endpoint(2))))
 
 # The affected servers by problem code, in report order. None stands for a problem of the whole zone.
 Problems = dict[str, list[str | None]]
@@ -214,7 +213,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"server_unreachable": ["fe4", "fe5"]},
     ),
-    "disabled": (
+    "a disabled zone": (
         [up(0, LEADER, zone(3, enabled=False)), *(up(i, FOLLOWER, zone(3, enabled=False)) for i in (1, 2))],
         [],
         Health.NO_SERVICE,
@@ -235,7 +234,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"server_missing": ["fe4"]},
     ),
-    "deleted from the zone and still running with its old document": (
+    "a removed server still runs with its old zone document": (
         [up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3)],
         expected(3),
         Health.DEGRADED,
@@ -243,28 +242,28 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         {"server_missing": ["fe3"], "even_servers": [None]},
     ),
     "a duplicate server entry": (
-        [up(0, LEADER, DOUBLE), up(1, FOLLOWER, DOUBLE), up(2, FOLLOWER, DOUBLE)],
+        [up(0, LEADER, DUPLICATE_ENTRY), up(1, FOLLOWER, DUPLICATE_ENTRY), up(2, FOLLOWER, DUPLICATE_ENTRY)],
         [],
         Health.DEGRADED,
         "fe1",
         {"duplicate_entry": ["fe3"], "even_servers": [None]},
     ),
     "a duplicate entry has no second vote": (
-        [up(0, LEADER, DOUBLE), down(1), up(2, FOLLOWER, DOUBLE)],
+        [up(0, LEADER, DUPLICATE_ENTRY), down(1), up(2, FOLLOWER, DUPLICATE_ENTRY)],
         [],
         Health.NO_SERVICE,
         None,
         {"no_quorum": [None], "duplicate_entry": ["fe3"], "server_unreachable": ["fe2"], "even_servers": [None]},
     ),
-    "solo as installed": (
-        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+    "a newly installed solo server": (
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
         {"single": ["localhost"]},
     ),
     "solo with three hosts in the inventory": (
-        [ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"), down(1), down(2)],
+        [ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5"), down(1), down(2)],
         expected(3),
         Health.DEGRADED,
         "fe1",
@@ -373,14 +372,14 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         },
     ),
     "no server was polled": ([], [], Health.NO_SERVICE, None, {"no_zone": [None]}),
-    "solo, and the others stopped with their records": (
+    "solo with stopped peers that have log records": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), down(1), down(2)],
         [],
         Health.NO_SERVICE,
         None,
         {"no_quorum": [None], "no_leader": [None], "diverged": ["fe1"], "server_unreachable": ["fe2", "fe3"]},
     ),
-    "solo, and another was elected once": (
+    "solo with a peer that has log records": (
         [up(0, SOLO, Z3, server_id=-1, term=0, index=-1), up(1, CANDIDATE, Z3, version=None), down(2)],
         [],
         Health.NO_SERVICE,
@@ -394,7 +393,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         None,
         {"no_quorum": [None], "no_leader": [None], "diverged": ["fe1"], "server_unreachable": ["fe2", "fe3"]},
     ),
-    "solo and others that started empty": (
+    "solo with peers whose logs are empty": (
         [
             up(0, SOLO, Z3, server_id=-1, term=0, index=-1),
             up(1, CANDIDATE, Z3, term=3, index=0),
@@ -415,7 +414,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
     "a new host and the seed of a bootstrap": (
         [
             up(0, SOLO, Z2, server_id=-1, term=0, index=-1),
-            ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5"),
+            ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5"),
         ],
         [],
         Health.NO_SERVICE,
@@ -507,7 +506,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         {"no_quorum": [None], "database_dead": ["fe2", "fe3"]},
     ),
     "a newly installed server with a dead database": (
-        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5")],
         [],
         Health.NO_SERVICE,
         "localhost",
@@ -548,14 +547,14 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"record_skipped": ["fe1"]},
     ),
-    "every database refuses a record": (
+    "every database rejects a record": (
         [up(0, LEADER, Z3, version="6.10.0.1"), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.0.1")],
         [],
         Health.NO_SERVICE,
         "fe1",
         {"record_refused": [None], "version_differs": ["fe2"]},
     ),
-    "a follower's database alone refuses a record": (
+    "only a follower's database rejects a record": (
         [up(n, LEADER if n == 0 else FOLLOWER, Z3, version="6.10.0.1") for n in range(3)],
         [],
         Health.DEGRADED,
@@ -624,7 +623,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         {"leader_unable": ["fe1"], "database_dead": ["fe1"], "single": ["fe1"]},
     ),
     "a single server on a healthy host": (
-        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), EMPTY, "6.10.5")],
+        [ServerResponse(LOCAL, raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5")],
         [],
         Health.DEGRADED,
         "localhost",
@@ -679,7 +678,7 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"database_dead": ["fe3"], "lagging": ["fe3"], "agent_silent": ["fe1", "fe2"]},
     ),
-    "solo, and the log of another cannot be read": (
+    "solo with a peer whose log cannot be read": (
         [up(0, SOLO, Z2, server_id=-1, term=0, index=-1), down(1, FailureKind.TIMEOUT)],
         [],
         Health.NO_SERVICE,
@@ -750,27 +749,27 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
     ),
 }
 
-FINE = HostFacts(disk_free=5 * 2**30, disk_total=10 * 2**30, log=LogFacts(1, 100, 100), credentials="a")
-DEAD = replace(FINE, database=DatabaseState.DEAD, database_detail="Connection refused")
-REFUSES = replace(FINE, database=DatabaseState.REFUSES_WRITES)
-FULL = replace(FINE, disk_free=3 * 2**20)
-OTHER = replace(FINE, credentials="b")
-SKIPPED = replace(FINE, log=LogFacts(1, 100, 100, (54,), 1))
-ELECTION = StartDelay(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
-LONELY = StartDelay(
+HEALTHY_HOST = HostFacts(disk_free=5 * 2**30, disk_total=10 * 2**30, log=LogFacts(1, 100, 100), credentials="a")
+DEAD_DATABASE = replace(HEALTHY_HOST, database=DatabaseState.DEAD, database_detail="Connection refused")
+READ_ONLY_DATABASE = replace(HEALTHY_HOST, database=DatabaseState.REFUSES_WRITES)
+FULL_DISK = replace(HEALTHY_HOST, disk_free=3 * 2**20)
+OTHER_CREDENTIALS = replace(HEALTHY_HOST, credentials="b")
+ONE_SKIPPED = replace(HEALTHY_HOST, log=LogFacts(1, 100, 100, (54,), 1))
+AWAITS_LEADER = StartDelay(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
+AWAITS_QUORUM = StartDelay(
     Awaited.MAJORITY, "Waiting for a quorum to verify unapplied record 101: fe2 and fe3 do not respond."
 )
-GAPS = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 70)), 31))
-STANDS = replace(FINE, log=LogFacts(1, 100, 95, tuple(range(96, 101)), 5))
+MANY_SKIPPED = replace(HEALTHY_HOST, log=LogFacts(1, 100, 100, tuple(range(50, 70)), 31))
+APPLY_BLOCKED = replace(HEALTHY_HOST, log=LogFacts(1, 100, 95, tuple(range(96, 101)), 5))
 
 
-def machines(*found: HostFacts | None) -> dict[str, HostFacts]:
+def host_facts(*found: HostFacts | None) -> dict[str, HostFacts]:
     return {endpoint(number): facts for number, facts in enumerate(found) if facts is not None}
 
 
 # Extra inputs for some situations: the previous poll, and the host facts from the health agents.
-BESIDE: dict[str, dict[str, Any]] = {
-    "solo, and the others stopped with their records": {"machines": machines(FINE, FINE)},
+EXTRA_INPUTS: dict[str, dict[str, Any]] = {
+    "solo with stopped peers that have log records": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST)},
     "a candidate in both polls": {
         "earlier": [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, CANDIDATE, Z3, term=8)],
     },
@@ -788,70 +787,74 @@ BESIDE: dict[str, dict[str, Any]] = {
     },
     "a stalled log within the leader's log window": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
-        "machines": machines(FINE, FINE, FINE),
+        "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, HEALTHY_HOST),
     },
     "a log that ends before the leader's begins": {
-        "machines": machines(replace(FINE, log=LogFacts(791, 900, 900)), FINE, FINE),
+        "machines": host_facts(replace(HEALTHY_HOST, log=LogFacts(791, 900, 900)), HEALTHY_HOST, HEALTHY_HOST),
     },
     "a stopped server whose log ends before the leader's begins": {
-        "machines": machines(replace(FINE, log=LogFacts(101, 900, 900)), FINE, FINE),
+        "machines": host_facts(replace(HEALTHY_HOST, log=LogFacts(101, 900, 900)), HEALTHY_HOST, HEALTHY_HOST),
     },
     "both followers' logs are stalled": {
         "earlier": [up(0, LEADER, Z3, index=126), up(1, FOLLOWER, Z3, index=125), up(2, FOLLOWER, Z3, index=125)],
     },
-    "a single solo server with a dead database": {"machines": machines(REFUSES)},
-    "a single Raft server with a dead database": {"machines": machines(REFUSES)},
-    "a single server on a healthy host": {"machines": {LOCAL: FINE}},
-    "the only follower's database is dead": {"machines": machines(FINE, DEAD)},
-    "a host reports no credentials": {"machines": machines(FINE, FINE, replace(FINE, credentials=None))},
-    "the leader of two servers has a dead database": {"machines": machines(DEAD, FINE)},
-    "a candidate has a dead database": {"machines": machines(FINE, FINE, DEAD)},
+    "a single solo server with a dead database": {"machines": host_facts(READ_ONLY_DATABASE)},
+    "a single Raft server with a dead database": {"machines": host_facts(READ_ONLY_DATABASE)},
+    "a single server on a healthy host": {"machines": {LOCAL: HEALTHY_HOST}},
+    "the only follower's database is dead": {"machines": host_facts(HEALTHY_HOST, DEAD_DATABASE)},
+    "a host reports no credentials": {
+        "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, replace(HEALTHY_HOST, credentials=None))
+    },
+    "the leader of two servers has a dead database": {"machines": host_facts(DEAD_DATABASE, HEALTHY_HOST)},
+    "a candidate has a dead database": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, DEAD_DATABASE)},
     "a log stalled by a dead database": {
         "earlier": [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)],
-        "machines": machines(None, None, replace(DEAD, log=None)),
+        "machines": host_facts(None, None, replace(DEAD_DATABASE, log=None)),
     },
-    "solo, and the log of another cannot be read": {
-        "machines": machines(replace(FINE, log=None), replace(DEAD, log=None)),
+    "solo with a peer whose log cannot be read": {
+        "machines": host_facts(replace(HEALTHY_HOST, log=None), replace(DEAD_DATABASE, log=None)),
     },
     "a solo server outside the leader's log window": {
-        "machines": machines(FINE, FINE, replace(FINE, log=LogFacts(0, 0, 0))),
+        "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, replace(HEALTHY_HOST, log=LogFacts(0, 0, 0))),
     },
-    "the leader's database is dead": {"machines": machines(DEAD, FINE, FINE)},
-    "a follower's database rejects writes": {"machines": machines(FINE, REFUSES, FINE)},
-    "both followers' databases are dead": {"machines": machines(FINE, DEAD, REFUSES)},
-    "a newly installed server with a dead database": {"machines": {LOCAL: DEAD}},
-    "all databases are dead": {"machines": machines(DEAD, replace(DEAD, disk_free=0))},
-    "a full disk": {"machines": machines(FINE, FULL, FINE)},
-    "a skipped record on a follower": {"machines": machines(FINE, FINE, SKIPPED)},
-    "many skipped records on the leader": {"machines": machines(GAPS, FINE, FINE)},
-    "every database refuses a record": {
-        "machines": machines(STANDS, FINE, STANDS),
+    "the leader's database is dead": {"machines": host_facts(DEAD_DATABASE, HEALTHY_HOST, HEALTHY_HOST)},
+    "a follower's database rejects writes": {"machines": host_facts(HEALTHY_HOST, READ_ONLY_DATABASE, HEALTHY_HOST)},
+    "both followers' databases are dead": {"machines": host_facts(HEALTHY_HOST, DEAD_DATABASE, READ_ONLY_DATABASE)},
+    "a newly installed server with a dead database": {"machines": {LOCAL: DEAD_DATABASE}},
+    "all databases are dead": {"machines": host_facts(DEAD_DATABASE, replace(DEAD_DATABASE, disk_free=0))},
+    "a full disk": {"machines": host_facts(HEALTHY_HOST, FULL_DISK, HEALTHY_HOST)},
+    "a skipped record on a follower": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, ONE_SKIPPED)},
+    "many skipped records on the leader": {"machines": host_facts(MANY_SKIPPED, HEALTHY_HOST, HEALTHY_HOST)},
+    "every database rejects a record": {
+        "machines": host_facts(APPLY_BLOCKED, HEALTHY_HOST, APPLY_BLOCKED),
         "record": Record(96, "a change of virtual machine 12 'web\\t1'"),
     },
-    "a follower's database alone refuses a record": {"machines": machines(FINE, FINE, STANDS)},
-    "other credentials on one server": {"machines": machines(OTHER, OTHER, FINE)},
-    "other credentials on the leader": {"machines": machines(OTHER, FINE, FINE)},
-    "other credentials on the only running follower": {"machines": machines(FINE, OTHER)},
-    "an agent does not respond": {"machines": machines(FINE)},
-    "the start guard waits for a leader": {"machines": machines(FINE, FINE, replace(FINE, held=ELECTION))},
-    "the start guard waits for a quorum": {"machines": machines(replace(FINE, held=LONELY))},
+    "only a follower's database rejects a record": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, APPLY_BLOCKED)},
+    "other credentials on one server": {"machines": host_facts(OTHER_CREDENTIALS, OTHER_CREDENTIALS, HEALTHY_HOST)},
+    "other credentials on the leader": {"machines": host_facts(OTHER_CREDENTIALS, HEALTHY_HOST, HEALTHY_HOST)},
+    "other credentials on the only running follower": {"machines": host_facts(HEALTHY_HOST, OTHER_CREDENTIALS)},
+    "an agent does not respond": {"machines": host_facts(HEALTHY_HOST)},
+    "the start guard waits for a leader": {
+        "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, replace(HEALTHY_HOST, held=AWAITS_LEADER))
+    },
+    "the start guard waits for a quorum": {"machines": host_facts(replace(HEALTHY_HOST, held=AWAITS_QUORUM))},
 }
 
 
-def judged(name: str, answers: list[ServerResponse] | None = None) -> ZoneHealth:
+def evaluate_situation(name: str, responses: list[ServerResponse] | None = None) -> ZoneHealth:
     """Evaluate a named situation, optionally with its responses in another order."""
-    return evaluate_zone(answers or SITUATIONS[name][0], SITUATIONS[name][1], **BESIDE.get(name, {}))
+    return evaluate_zone(responses or SITUATIONS[name][0], SITUATIONS[name][1], **EXTRA_INPUTS.get(name, {}))
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
 def test_zone_state_gives_expected_health_leader_and_problems(name: str) -> None:
-    _answers, _wanted, state, leader, problems = SITUATIONS[name]
-    verdict = judged(name)
-    assert (verdict.state, verdict.leader) == (state, leader), verdict.sentence
-    assert list(group_hosts(verdict.as_dict()["problems"], "server").items()) == list(problems.items())
-    assert verdict.healthy == (state is Health.HEALTHY)
-    assert verdict.serving == (state is not Health.NO_SERVICE)
-    _readable(verdict)
+    _responses, _expected, state, leader, problems = SITUATIONS[name]
+    health = evaluate_situation(name)
+    assert (health.state, health.leader) == (state, leader), health.sentence
+    assert list(group_hosts(health.as_dict()["problems"], "server").items()) == list(problems.items())
+    assert health.healthy == (state is Health.HEALTHY)
+    assert health.serving == (state is not Health.NO_SERVICE)
+    assert_readable(health)
 
 
 # What distinguishes the variants of a message, and the next step that belongs to each.
@@ -881,7 +884,7 @@ PHRASES = {
     "a wrong SERVER_ID": ["has SERVER_ID 7", "SERVER_ID = 2"],
     "one SERVER_ID twice": ["fe2 has the same SERVER_ID (1) as fe3"],
     "a solo server in a working zone": ["diverges", "from a fresh dump of the leader"],
-    "solo, and another was elected once": ["fe2 has log records", "keep a dump"],
+    "solo with a peer that has log records": ["fe2 has log records", "keep a dump"],
     "solo after it was a member": ["a Raft member before", "keep a dump"],
     "solo with two unresponsive peers": ["whether fe2 and fe3 have log records", "Bring fe2 and fe3 back"],
     "a follower far behind": ["200 records behind"],
@@ -890,7 +893,7 @@ PHRASES = {
     "a log that ends before the leader's begins": ["ends at index 790, but the leader's begins at 791"],
     "both followers' logs are stalled": ["Only 1 of 3 servers store", "Repair fe2 and fe3"],
     "four servers": ["4 servers, which tolerate no more failures than 3"],
-    "disabled": ["onezone enable 0"],
+    "a disabled zone": ["onezone enable 0"],
     "a server that is not in the inventory": ["onezone server-del 0 2"],
     "an inventory host that is not in the zone": ["to add the server to the zone"],
     "a duplicate server entry": ["as server 2 (fe3) and server 3 (fe3)"],
@@ -899,8 +902,8 @@ PHRASES = {
     "a full disk": ["3.0 MiB free"],
     "a skipped record on a follower": ["Rebuild fe3 from a fresh dump"],
     "many skipped records on the leader": ["skipped 31 records", "a server with complete data is elected"],
-    "every database refuses a record": ["fe1 and fe3 rejects log record 96, a change of virtual machine 12"],
-    "a follower's database alone refuses a record": ["rejects log record 96", "resume applying its log"],
+    "every database rejects a record": ["fe1 and fe3 rejects log record 96, a change of virtual machine 12"],
+    "only a follower's database rejects a record": ["rejects log record 96", "resume applying its log"],
     "other credentials on one server": ["differ from those on fe1 and fe2"],
     "the start guard waits for a leader": ["fe1 and fe2 are electing a leader", "Wait for the election"],
     "the start guard waits for a quorum": ["fe2 and fe3 do not respond", "Start the unresponsive front-ends"],
@@ -909,13 +912,13 @@ PHRASES = {
 
 @pytest.mark.parametrize("name", PHRASES)
 def test_problem_gives_its_cause_and_the_matching_next_step(name: str) -> None:
-    text = "\n".join(f"{problem.sentence} {problem.next_step}" for problem in judged(name).problems)
+    text = "\n".join(f"{problem.sentence} {problem.next_step}" for problem in evaluate_situation(name).problems)
     assert [phrase for phrase in PHRASES[name] if phrase not in text] == [], text
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
 def test_server_table_shows_the_raft_status_of_each_responding_server(name: str) -> None:
-    health = judged(name)
+    health = evaluate_situation(name)
     statuses = {response.endpoint: response.raft for response in SITUATIONS[name][0]}
     for row in health.servers:
         status = statuses.get(row.endpoint)
@@ -933,17 +936,17 @@ def test_server_table_shows_the_raft_status_of_each_responding_server(name: str)
         ("an old leader and a new one", 2, 3, 2),
         ("no leader", 2, 3, 0),
         ("a duplicate server entry", 3, 3, 3),
-        ("solo as installed", 1, 1, 1),
+        ("a newly installed solo server", 1, 1, 1),
         ("all databases are dead", 2, 2, 0),
     ],
 )
 def test_quorum_and_server_counts_are_reported(name: str, quorum: int, responding: int, following: int) -> None:
-    health = judged(name)
+    health = evaluate_situation(name)
     assert (health.quorum, health.answering, health.following) == (quorum, responding, following)
 
 
 def test_zone_json_has_the_released_keys() -> None:
-    health = judged("a follower is down").as_dict()
+    health = evaluate_situation("a follower is down").as_dict()
     assert (health["zone_id"], health["zone_name"], health["codes"]) == (0, "OpenNebula", ["server_unreachable"])
     assert set(health["problems"][0]) == {"code", "severity", "server", "sentence", "next_step"}
     assert health["servers"][0] == {
@@ -963,25 +966,25 @@ def test_zone_json_has_the_released_keys() -> None:
 
 
 def test_response_order_does_not_affect_health() -> None:
-    for name, (answers, *_rest) in SITUATIONS.items():
+    for name, (responses, *_rest) in SITUATIONS.items():
         if name == "two leaders of one term":  # this state has no single correct result
             continue
         for seed in range(5):
-            mixed = list(answers)
-            random.Random(seed).shuffle(mixed)
-            got, want = judged(name, mixed), judged(name)
+            shuffled = list(responses)
+            random.Random(seed).shuffle(shuffled)
+            got, want = evaluate_situation(name, shuffled), evaluate_situation(name)
             assert (got.state, got.leader, set(got.codes())) == (want.state, want.leader, set(want.codes())), name
 
 
 def test_every_problem_code_and_next_step_has_a_case() -> None:
-    problems = [problem for name in SITUATIONS for problem in judged(name).as_dict()["problems"]]
+    problems = [problem for name in SITUATIONS for problem in evaluate_situation(name).as_dict()["problems"]]
     assert list_unused_steps(KINDS, problems) == []
 
 
 def test_problem_codes_in_source_match_declared_codes() -> None:
     used = {
         node.args[0].value
-        for module in (judge_module, zone_checks)
+        for module in (zone_evaluation, zone_checks)
         for node in ast.walk(ast.parse(Path(module.__file__).read_text()))
         if isinstance(node, ast.Call)
         and getattr(node.func, "attr", getattr(node.func, "id", "")) == "problem"
@@ -990,29 +993,29 @@ def test_problem_codes_in_source_match_declared_codes() -> None:
     assert used == set(CODES)
 
 
-def _readable(verdict: ZoneHealth) -> None:
-    assert_well_formed(verdict.as_dict(), health_lines(verdict.as_dict()), "server")
-    assert verdict.as_dict()["problems"] == [problem.as_dict() for problem in verdict.problems]
+def assert_readable(health: ZoneHealth) -> None:
+    assert_well_formed(health.as_dict(), health_lines(health.as_dict()), "server")
+    assert health.as_dict()["problems"] == [problem.as_dict() for problem in health.problems]
 
 
 def test_two_leaders_problem_names_the_stale_leader() -> None:
-    answers = SITUATIONS["an old leader and a new one"][0]
-    (problem,) = evaluate_zone(answers).problems
+    responses = SITUATIONS["an old leader and a new one"][0]
+    (problem,) = evaluate_zone(responses).problems
     assert problem.server == "fe1"
     assert "fe1 is a stale leader from term 5: fe2 is the leader in term 6." in problem.sentence
 
 
 def test_healthy_zone_has_the_expected_summary() -> None:
-    verdict = evaluate_zone(SITUATIONS["three healthy servers"][0])
-    assert verdict.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
+    health = evaluate_zone(SITUATIONS["three healthy servers"][0])
+    assert health.sentence == ("Zone OpenNebula is healthy: fe1 leads 3 of 3 servers in term 5 at index 100.")
 
 
 def test_report_includes_quorum_term_index_and_lag() -> None:
-    verdict = evaluate_zone([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
-    assert (verdict.quorum, verdict.answering, verdict.following) == (2, 2, 2)
-    assert (verdict.term, verdict.index, verdict.leader_id, verdict.leader_endpoint) == (5, 120, 0, endpoint(0))
-    assert verdict.as_dict()["leader"] == {"name": "fe1", "id": 0, "endpoint": endpoint(0)}
-    assert [(row.name, row.state, row.lag) for row in verdict.servers] == [
+    health = evaluate_zone([up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=118), down(2)])
+    assert (health.quorum, health.answering, health.following) == (2, 2, 2)
+    assert (health.term, health.index, health.leader_id, health.leader_endpoint) == (5, 120, 0, endpoint(0))
+    assert health.as_dict()["leader"] == {"name": "fe1", "id": 0, "endpoint": endpoint(0)}
+    assert [(row.name, row.state, row.lag) for row in health.servers] == [
         ("fe1", "leader", 0),
         ("fe2", "follower", 2),
         ("fe3", "error", None),
@@ -1020,14 +1023,14 @@ def test_report_includes_quorum_term_index_and_lag() -> None:
 
 
 def test_lag_limit_is_configurable() -> None:
-    answers = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
-    assert evaluate_zone(answers, max_lag=10).healthy
-    assert evaluate_zone(answers, max_lag=9).codes() == ("lagging",)
+    responses = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
+    assert evaluate_zone(responses, max_lag=10).healthy
+    assert evaluate_zone(responses, max_lag=9).codes() == ("lagging",)
 
 
 def test_running_non_member_gets_advice_to_stop_oned() -> None:
-    verdict = evaluate_zone([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
-    problem = next(item for item in verdict.problems if item.code == "server_missing")
+    health = evaluate_zone([up(0, LEADER, Z2), up(1, FOLLOWER, Z2), up(2, LEADER, Z3, term=4)], expected(3))
+    problem = next(item for item in health.problems if item.code == "server_missing")
     assert "although it runs as leader in term 4" in problem.sentence
     assert problem.next_step.startswith("Stop oned on fe3")
 
@@ -1037,27 +1040,27 @@ def test_removed_server_that_still_leads_is_reported(fixtures: Path) -> None:
         return parse_raft((fixtures / "zone" / f"ha3-leader-deleted.raftstatus.{name}.payload.xml").read_text())
 
     left = zone(3, ids=(0, 2))
-    answers = [
+    responses = [
         ServerResponse(endpoint(0), status("ob1"), left, "6.10.5"),
         ServerResponse(endpoint(1), status("ob2"), left, "6.10.5"),
         ServerResponse(endpoint(2), status("ob3"), left, "6.10.5"),
     ]
-    verdict = evaluate_zone(answers, expected(3))
-    assert verdict.state == Health.NO_SERVICE
-    (problem,) = [item for item in verdict.problems if item.code == "no_leader"]
-    assert problem is verdict.problems[0]
+    health = evaluate_zone(responses, expected(3))
+    assert health.state == Health.NO_SERVICE
+    (problem,) = [item for item in health.problems if item.code == "no_leader"]
+    assert problem is health.problems[0]
     assert "fe2 (http://10.0.0.2:2633/RPC2), which is not a member, claims leadership in term 66." in problem.sentence
     assert problem.next_step.startswith("Stop oned on fe2")
 
 
 def test_removed_follower_is_not_reported_as_leader() -> None:
-    verdict = evaluate_zone([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
-    assert verdict.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
+    health = evaluate_zone([up(0, FOLLOWER, Z2), up(1, FOLLOWER, Z2), up(2, FOLLOWER, Z3), down(3)], expected(4))
+    assert health.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
 
 
 def test_first_polled_server_wins_among_equal_zone_documents() -> None:
     """Three freshly installed hosts are three single-server zones. The report is about the first one polled."""
-    fresh = [ServerResponse(endpoint(number), raft(-1, SOLO, 0, -1), EMPTY, "6.10.5") for number in range(3)]
+    fresh = [ServerResponse(endpoint(number), raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5") for number in range(3)]
     assert evaluate_zone(fresh, expected(3)).leader == "fe1"
     assert evaluate_zone(fresh[::-1], expected(3)).leader == "fe3"
 
@@ -1068,17 +1071,21 @@ def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) ->
 
     document = parse_zone(read("ha3-cut.zone.info.returned.payload.xml"))
     stale = parse_zone(read("ha3-cut.zone.info.cut.ex-leader.payload.xml"))
-    ends = [server.endpoint for server in document.servers]
+    endpoints = [server.endpoint for server in document.servers]
     during = [
-        ServerResponse(ends[0], parse_raft(read("ha3-cut.raftstatus.cut.ex-leader.payload.xml")), stale, "6.10.5"),
-        ServerResponse(ends[1], parse_raft(read("ha3-cut.raftstatus.cut.new-leader.payload.xml")), document, "6.10.5"),
-        ServerResponse(ends[2], parse_raft(read("ha3-cut.raftstatus.returned.fe3.payload.xml")), document, "6.10.5"),
+        ServerResponse(endpoints[0], parse_raft(read("ha3-cut.raftstatus.cut.ex-leader.payload.xml")), stale, "6.10.5"),
+        ServerResponse(
+            endpoints[1], parse_raft(read("ha3-cut.raftstatus.cut.new-leader.payload.xml")), document, "6.10.5"
+        ),
+        ServerResponse(
+            endpoints[2], parse_raft(read("ha3-cut.raftstatus.returned.fe3.payload.xml")), document, "6.10.5"
+        ),
     ]
-    verdict = evaluate_zone(during)
-    assert (verdict.state, verdict.leader, verdict.codes()) == (Health.DEGRADED, "fe2", ("two_leaders",))
+    health = evaluate_zone(during)
+    assert (health.state, health.leader, health.codes()) == (Health.DEGRADED, "fe2", ("two_leaders",))
     after = [
         ServerResponse(end, parse_raft(read(f"ha3-cut.raftstatus.returned.fe{number}.payload.xml")), document, "6.10.5")
-        for number, end in enumerate(ends, 1)
+        for number, end in enumerate(endpoints, 1)
     ]
     assert (
         evaluate_zone(after).sentence == "Zone OpenNebula is healthy: fe2 leads 3 of 3 servers in term 17 at index 761."
@@ -1095,15 +1102,15 @@ def test_recorded_leader_partition_and_recovery_are_evaluated(fixtures: Path) ->
 )
 def test_recorded_server_id_mismatches_are_reported(fixtures: Path, recording: str, code: str) -> None:
     status = parse_raft((fixtures / "zone" / f"{recording}.raftstatus.payload.xml").read_text())
-    verdict = evaluate_zone(
+    health = evaluate_zone(
         [
             up(0, LEADER, Z3, term=39, index=387),
             up(1, FOLLOWER, Z3, term=39, index=387),
             ServerResponse(endpoint(2), status, Z3, "6.10.5"),
         ]
     )
-    assert code in verdict.codes()
-    assert verdict.state == Health.DEGRADED
+    assert code in health.codes()
+    assert health.state == Health.DEGRADED
 
 
 def recorded_zone(fixtures: Path, *names: str) -> list[ServerResponse]:
@@ -1119,20 +1126,20 @@ def recorded_zone(fixtures: Path, *names: str) -> list[ServerResponse]:
 def test_recorded_partitioned_follower_is_reported_as_a_candidate(fixtures: Path) -> None:
     end = [f"ha3-lag.raftstatus.end.fe{n}" for n in (1, 2, 3)]
     assert evaluate_zone(recorded_zone(fixtures, *end)).healthy
-    answers = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
-    verdict = evaluate_zone(answers, max_lag=20, earlier=answers)
-    assert [(item.code, item.server) for item in verdict.problems] == [("candidate", "fe3")]
+    responses = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
+    health = evaluate_zone(responses, max_lag=20, earlier=responses)
+    assert [(item.code, item.server) for item in health.problems] == [("candidate", "fe3")]
     # The follower's log ends at 791, and the leader's may begin after that.
-    facts = {endpoint(0): replace(FINE, log=LogFacts(792, 812, 812))}
-    assert "out_of_window" in evaluate_zone(answers, earlier=answers, machines=facts).codes()
+    facts = {endpoint(0): replace(HEALTHY_HOST, log=LogFacts(792, 812, 812))}
+    assert "out_of_window" in evaluate_zone(responses, earlier=responses, machines=facts).codes()
 
 
 def test_recorded_follower_outside_the_log_window_is_reported(fixtures: Path) -> None:
     (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
-    lost = replace(follower, endpoint=endpoint(2))
+    stalled = replace(follower, endpoint=endpoint(2))
 
     def zone_at(index: int) -> list[ServerResponse]:
-        return [up(0, LEADER, Z3, term=41, index=index), up(1, FOLLOWER, Z3, term=41, index=index), lost]
+        return [up(0, LEADER, Z3, term=41, index=index), up(1, FOLLOWER, Z3, term=41, index=index), stalled]
 
     assert evaluate_zone(zone_at(730), earlier=zone_at(730)).codes() == ("lagging",)
     assert evaluate_zone(zone_at(731), earlier=zone_at(730)).codes() == ("out_of_window",)
@@ -1143,14 +1150,14 @@ def test_recorded_candidate_with_zero_commit_index_causes_no_extra_problem(fixtu
     """The candidate has a long log but reports COMMIT 0, which must not cause a problem of its own."""
     (candidate,) = recorded_zone(fixtures, "ha3-noleader.zone.raftstatus")
     assert candidate.raft is not None and candidate.raft.commit == 0
-    verdict = evaluate_zone([candidate, down(1), down(2)])
-    assert verdict.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
+    health = evaluate_zone([candidate, down(1), down(2)])
+    assert health.codes() == ("no_quorum", "no_leader", "server_unreachable", "candidate")
 
 
 def test_recorded_leader_without_quorum_is_reported(fixtures: Path) -> None:
     (leader,) = recorded_zone(fixtures, "ha3-down2.zone.raftstatus.leader-alone")
-    verdict = evaluate_zone([leader, down(1), down(2)])
-    assert (verdict.state, verdict.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
+    health = evaluate_zone([leader, down(1), down(2)])
+    assert (health.state, health.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
 
 
 def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None:
@@ -1163,79 +1170,81 @@ def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None
 def test_recorded_follower_with_different_credentials_is_reported(fixtures: Path) -> None:
     """The follower's oned still accepts the zone's password. Only the credential files differ."""
     (follower,) = recorded_zone(fixtures, "mismatch-one_auth.raftstatus-good-pw")
-    answers = [
+    responses = [
         up(0, LEADER, Z3, term=41, index=730),
         up(1, FOLLOWER, Z3, term=41, index=730),
         replace(follower, endpoint=endpoint(2)),
     ]
-    assert evaluate_zone(answers).healthy
-    assert evaluate_zone(answers, machines=machines(FINE, FINE, OTHER)).codes() == ("credentials_differ",)
+    assert evaluate_zone(responses).healthy
+    assert evaluate_zone(responses, machines=host_facts(HEALTHY_HOST, HEALTHY_HOST, OTHER_CREDENTIALS)).codes() == (
+        "credentials_differ",
+    )
 
 
-EMPTY_LOG = replace(FINE, log=LogFacts(0, 0, 0))
+EMPTY_LOG = replace(HEALTHY_HOST, log=LogFacts(0, 0, 0))
 
 
 @pytest.mark.parametrize(
     ("own", "other", "facts", "code"),
     [
-        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), machines(), "unfinished_bootstrap"),
-        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 1), machines(), "diverged"),
-        (raft(-1, SOLO, 1, -1), raft(1, FOLLOWER, 3, 0), machines(), "diverged"),
-        (replace(raft(-1, SOLO, 0, -1), commit=1), raft(1, FOLLOWER, 3, 0), machines(), "diverged"),
-        (raft(-1, SOLO, 0, -1), raft(1, LEADER, 3, 0), machines(), "diverged"),
-        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), machines(EMPTY_LOG, EMPTY_LOG), "unfinished_bootstrap"),
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), host_facts(), "unfinished_bootstrap"),
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 1), host_facts(), "diverged"),
+        (raft(-1, SOLO, 1, -1), raft(1, FOLLOWER, 3, 0), host_facts(), "diverged"),
+        (replace(raft(-1, SOLO, 0, -1), commit=1), raft(1, FOLLOWER, 3, 0), host_facts(), "diverged"),
+        (raft(-1, SOLO, 0, -1), raft(1, LEADER, 3, 0), host_facts(), "diverged"),
+        (raft(-1, SOLO, 0, -1), raft(1, FOLLOWER, 3, 0), host_facts(EMPTY_LOG, EMPTY_LOG), "unfinished_bootstrap"),
         (
             raft(-1, SOLO, 0, -1),
             raft(1, FOLLOWER, 3, 0),
-            machines(None, replace(FINE, log=None)),
+            host_facts(None, replace(HEALTHY_HOST, log=None)),
             "unfinished_bootstrap",
         ),
         (
             raft(-1, SOLO, 0, -1),
             raft(1, FOLLOWER, 3, 0),
-            machines(replace(FINE, log=LogFacts(0, 1, 1)), EMPTY_LOG),
+            host_facts(replace(HEALTHY_HOST, log=LogFacts(0, 1, 1)), EMPTY_LOG),
             "diverged",
         ),
-        (raft(-1, SOLO, 0, -1), raft(-1, SOLO, 0, -1), machines(), "diverged"),
-        (raft(-1, SOLO, 0, -1), None, machines(None, EMPTY_LOG), "unfinished_bootstrap"),
-        (raft(-1, SOLO, 0, -1), None, machines(), "solo_with_others"),
+        (raft(-1, SOLO, 0, -1), raft(-1, SOLO, 0, -1), host_facts(), "diverged"),
+        (raft(-1, SOLO, 0, -1), None, host_facts(None, EMPTY_LOG), "unfinished_bootstrap"),
+        (raft(-1, SOLO, 0, -1), None, host_facts(), "solo_with_others"),
     ],
 )
 def test_bootstrap_is_resumable_only_while_all_logs_are_empty(
     own: RaftStatus, other: RaftStatus | None, facts: dict[str, HostFacts], code: str
 ) -> None:
     second = down(1, FailureKind.TIMEOUT) if other is None else ServerResponse(endpoint(1), other, Z3)
-    verdict = evaluate_zone([ServerResponse(endpoint(0), own, Z3), second, down(2)], machines=facts)
-    assert {item.code for item in verdict.problems if item.server == "fe1"} - {"agent_silent"} == {code}
+    health = evaluate_zone([ServerResponse(endpoint(0), own, Z3), second, down(2)], machines=facts)
+    assert {item.code for item in health.problems if item.server == "fe1"} - {"agent_silent"} == {code}
 
 
 def test_solo_server_of_another_zone_is_not_divergence() -> None:
-    answers = [
+    responses = [
         ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
         ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
         down(2),
     ]
-    assert "unfinished_bootstrap" in evaluate_zone(answers).codes()
+    assert "unfinished_bootstrap" in evaluate_zone(responses).codes()
 
 
-REIGN = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)]
+FIRST_POLL = [up(0, LEADER, Z3, index=120), up(1, FOLLOWER, Z3, index=120), up(2, FOLLOWER, Z3, index=90)]
 
 
 @pytest.mark.parametrize(
     ("first", "codes"),
     [
-        (REIGN, ("out_of_window",)),
-        ([up(0, CANDIDATE, Z3, index=120), *REIGN[1:]], ()),
-        ([up(0, LEADER, Z3, term=4, index=120), *REIGN[1:]], ()),
-        ([*REIGN[:2], up(2, FOLLOWER, Z3, term=4, index=90)], ()),
-        ([*REIGN[:2], up(2, CANDIDATE, Z3, index=90)], ()),
-        ([*REIGN[:2], up(2, FOLLOWER, Z3, index=89)], ()),
-        ([*REIGN[:2], down(2)], ()),
-        ([down(0), *REIGN[1:]], ()),
-        ([up(0, LEADER, Z3, index=130), *REIGN[1:]], ()),
-        ([up(0, LEADER, Z3, index=90), *REIGN[1:]], ()),
-        ([up(0, LEADER, Z3, index=91), *REIGN[1:]], ("out_of_window",)),
-        ([up(0, LEADER, Z3, index=129), *REIGN[1:]], ("out_of_window",)),
+        (FIRST_POLL, ("out_of_window",)),
+        ([up(0, CANDIDATE, Z3, index=120), *FIRST_POLL[1:]], ()),
+        ([up(0, LEADER, Z3, term=4, index=120), *FIRST_POLL[1:]], ()),
+        ([*FIRST_POLL[:2], up(2, FOLLOWER, Z3, term=4, index=90)], ()),
+        ([*FIRST_POLL[:2], up(2, CANDIDATE, Z3, index=90)], ()),
+        ([*FIRST_POLL[:2], up(2, FOLLOWER, Z3, index=89)], ()),
+        ([*FIRST_POLL[:2], down(2)], ()),
+        ([down(0), *FIRST_POLL[1:]], ()),
+        ([up(0, LEADER, Z3, index=130), *FIRST_POLL[1:]], ()),
+        ([up(0, LEADER, Z3, index=90), *FIRST_POLL[1:]], ()),
+        ([up(0, LEADER, Z3, index=91), *FIRST_POLL[1:]], ("out_of_window",)),
+        ([up(0, LEADER, Z3, index=129), *FIRST_POLL[1:]], ("out_of_window",)),
         ([], ()),
     ],
 )
@@ -1246,29 +1255,29 @@ def test_stalled_log_is_detected_across_two_polls(first: list[ServerResponse], c
 
 def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, term=6, index=90)]
-    assert evaluate_zone(now, earlier=REIGN).codes() == ()
+    assert evaluate_zone(now, earlier=FIRST_POLL).codes() == ()
 
 
 @pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
 def test_follower_is_outside_the_log_window_once_its_last_record_is_purged(oldest: int, code: str) -> None:
     """To replicate a record, the leader must still have the preceding one to compare."""
-    answers = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
-    facts = machines(replace(FINE, log=LogFacts(oldest, 900, 900)), FINE, FINE)
-    assert evaluate_zone(answers, machines=facts).codes() == (code,)
+    responses = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
+    facts = host_facts(replace(HEALTHY_HOST, log=LogFacts(oldest, 900, 900)), HEALTHY_HOST, HEALTHY_HOST)
+    assert evaluate_zone(responses, machines=facts).codes() == (code,)
 
 
 def test_lag_is_reported_above_the_default_limit() -> None:
     for index, codes in ((100, ()), (99, ("lagging",))):
-        answers = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
-        assert evaluate_zone(answers).codes() == codes
+        responses = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
+        assert evaluate_zone(responses).codes() == codes
 
 
-@pytest.mark.parametrize(("count", "said"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
-def test_skipped_records_are_counted_and_first_five_listed(count: int, said: str) -> None:
-    answers = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
-    gaps = replace(FINE, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
-    (problem,) = evaluate_zone(answers, machines=machines(FINE, FINE, gaps)).problems
-    assert problem.server == "fe3" and said in problem.sentence
+@pytest.mark.parametrize(("count", "message"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
+def test_skipped_records_are_counted_and_first_five_listed(count: int, message: str) -> None:
+    responses = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
+    gaps = replace(HEALTHY_HOST, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
+    (problem,) = evaluate_zone(responses, machines=host_facts(HEALTHY_HOST, HEALTHY_HOST, gaps)).problems
+    assert problem.server == "fe3" and message in problem.sentence
 
 
 def test_zone_document_of_the_newest_leader_or_log_is_authoritative() -> None:
@@ -1279,55 +1288,55 @@ def test_zone_document_of_the_newest_leader_or_log_is_authoritative() -> None:
     assert authority([stale, fresh]) is fresh
     assert authority([fresh, stale]) is fresh
     # Without a leader, the most recent log wins, not the term, which only counts election attempts.
-    asking = ServerResponse(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
+    candidate = ServerResponse(endpoint(0), replace(raft(0, CANDIDATE, 9, 900), log_term=4), old)
     longer = ServerResponse(endpoint(1), replace(raft(1, CANDIDATE, 7, 800), log_term=5), new)
-    assert authority([asking, longer]) is longer
+    assert authority([candidate, longer]) is longer
     # A zone document without servers is the last choice.
-    nobody = ServerResponse(endpoint(0), raft(0, LEADER, 9, 900), EMPTY)
-    assert authority([nobody, asking]) is asking
-    assert authority([nobody, down(1)]) is nobody
+    serverless = ServerResponse(endpoint(0), raft(0, LEADER, 9, 900), NO_SERVERS)
+    assert authority([serverless, candidate]) is candidate
+    assert authority([serverless, down(1)]) is serverless
     assert authority([ServerResponse(endpoint(0), None, new), ServerResponse(endpoint(1), raft(1, LEADER))]) is None
 
 
 def test_health_result_is_immutable() -> None:
-    verdict = evaluate_zone(SITUATIONS["three healthy servers"][0])
+    health = evaluate_zone(SITUATIONS["three healthy servers"][0])
     with pytest.raises(AttributeError):
-        verdict.serving = False
+        health.serving = False
     with pytest.raises(AttributeError):
-        verdict.servers[0].name = "fe9"
-    assert judged("no leader").as_dict()["leader"] is None
+        health.servers[0].name = "fe9"
+    assert evaluate_situation("no leader").as_dict()["leader"] is None
 
 
 def test_never_healthy_without_a_leader_backed_by_a_quorum() -> None:
     """Compare 3,000 random zones of 1 to 7 servers with an independent quorum count."""
-    dice = random.Random(20261121)
+    rng = random.Random(20261121)
     healthy = 0
     for _round in range(3_000):
-        count = dice.randint(1, 7)
+        count = rng.randint(1, 7)
         document = zone(count)
-        answers: list[ServerResponse] = []
+        responses: list[ServerResponse] = []
         for number in range(count):
-            if dice.random() < 0.15:
-                answers.append(down(number, dice.choice(list(FailureKind))))
+            if rng.random() < 0.15:
+                responses.append(down(number, rng.choice(list(FailureKind))))
             else:
-                state = dice.choice((FOLLOWER, FOLLOWER, FOLLOWER, LEADER, CANDIDATE, SOLO))
-                answers.append(up(number, state, document, term=dice.randint(5, 6), index=dice.randint(99, 101)))
-        verdict = evaluate_zone(answers)
-        _readable(verdict)
-        held = any(
+                state = rng.choice((FOLLOWER, FOLLOWER, FOLLOWER, LEADER, CANDIDATE, SOLO))
+                responses.append(up(number, state, document, term=rng.randint(5, 6), index=rng.randint(99, 101)))
+        health = evaluate_zone(responses)
+        assert_readable(health)
+        has_quorum = any(
             sum(
                 1
-                for other in answers
+                for other in responses
                 if other.raft and other.raft.state is FOLLOWER and other.raft.term == leader.raft.term
             )
             >= count // 2
-            for leader in answers
+            for leader in responses
             if leader.raft and leader.raft.state is LEADER
         )
-        if count == 1 and answers[0].raft and answers[0].raft.state is SOLO:
-            assert verdict.serving and not verdict.healthy
+        if count == 1 and responses[0].raft and responses[0].raft.state is SOLO:
+            assert health.serving and not health.healthy
             continue
-        assert verdict.serving == held
-        assert not (verdict.healthy and not held)
-        healthy += verdict.healthy
+        assert health.serving == has_quorum
+        assert not (health.healthy and not has_quorum)
+        healthy += health.healthy
     assert healthy > 30

@@ -18,7 +18,7 @@ from tests.support.simulator.run import Case, Score, case, caught, differences, 
 ZONES = int(os.environ.get("SIMULATOR_ZONES", "10000"))
 FIRST = int(os.environ.get("SIMULATOR_SEED", "0"))
 # The minimum occurrences of each problem code in 10,000 zones.
-EACH = 200
+MIN_OCCURRENCES = 200
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +33,7 @@ def test_health_evaluation_matches_the_oracle(score: Score) -> None:
 
 @pytest.mark.parametrize("code", CODES)
 def test_every_problem_code_is_exercised_and_detected(score: Score, code: str) -> None:
-    assert score.expected[code] >= EACH
+    assert score.expected[code] >= MIN_OCCURRENCES
     assert (score.recall(code), score.precision(code)) == (1.0, 1.0)
 
 
@@ -45,7 +45,7 @@ def test_simulated_zones_cover_all_health_states(score: Score) -> None:
     assert all(score.undecided[code] < score.expected[code] for code in CODES)
 
 
-def test_seed_determines_the_world() -> None:
+def test_simulated_zone_is_determined_by_its_seed() -> None:
     assert case(17) == case(17)
     assert case(17) != case(18)
 
@@ -71,21 +71,23 @@ def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> No
     }
 
 
-def a_case(state: str) -> Case:
+def find_case(state: str) -> Case:
     return next(item for item in map(case, range(500)) if verdict_on(item, evaluate_zone).state.value == state)
 
 
 def test_faulty_evaluation_is_detected() -> None:
     """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
-    item = a_case("degraded")
-    verdict = verdict_on(item, evaluate_zone)
-    assert not faults(item, verdict)
-    silent = replace(verdict, problems=())
-    assert differences(item, silent)[0] == item.truth.must
-    other = a_case("no_service")
-    invented = replace(verdict, problems=verdict_on(other, evaluate_zone).problems)
-    assert any(differences(item, invented))
-    hopeful = replace(verdict_on(other, evaluate_zone), state=verdict_on(a_case("healthy"), evaluate_zone).state)
-    assert any("healthy" in fault for fault in faults(other, hopeful))
-    assert caught([item], lambda *_arguments, **_named: silent)
+    item = find_case("degraded")
+    health = verdict_on(item, evaluate_zone)
+    assert not faults(item, health)
+    omitting = replace(health, problems=())
+    assert differences(item, omitting)[0] == item.truth.must
+    other = find_case("no_service")
+    inventing = replace(health, problems=verdict_on(other, evaluate_zone).problems)
+    assert any(differences(item, inventing))
+    falsely_healthy = replace(
+        verdict_on(other, evaluate_zone), state=verdict_on(find_case("healthy"), evaluate_zone).state
+    )
+    assert any("healthy" in mistake for mistake in faults(other, falsely_healthy))
+    assert caught([item], lambda *_arguments, **_named: omitting)
     assert not caught([item, other], evaluate_zone)

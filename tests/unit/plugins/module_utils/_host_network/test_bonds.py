@@ -25,7 +25,7 @@ def declare(settings: str = "") -> str:
 
 
 @pytest.fixture(params=["ifupdown", "networkd"])
-def fresh(request: pytest.FixtureRequest) -> FakeHost:
+def host(request: pytest.FixtureRequest) -> FakeHost:
     return FakeHost({MAIN: INSTALLED} if request.param == "ifupdown" else {})
 
 
@@ -35,15 +35,15 @@ def add_bond(host: FakeHost) -> FakeHost:
 
 
 @pytest.fixture
-def bonded(fresh: FakeHost) -> FakeHost:
-    if MAIN in fresh.files:
-        fresh.files[MAIN] += STANZA + OPTIONS
-    fresh.netdevs["bond0"] = ("/etc/systemd/network/10-bond0.netdev", NETDEV + SETTINGS)
-    return add_bond(fresh)
+def bonded_host(host: FakeHost) -> FakeHost:
+    if MAIN in host.files:
+        host.files[MAIN] += STANZA + OPTIONS
+    host.netdevs["bond0"] = ("/etc/systemd/network/10-bond0.netdev", NETDEV + SETTINGS)
+    return add_bond(host)
 
 
 def check_settings(host: FakeHost, ifupdown: str, networkd: str) -> None:
-    """Assert all bond settings of the host's backend, which are given as lists with commas."""
+    """Assert all bond settings of the host's backend, given as one comma-separated string per backend."""
     if MAIN in host.files:
         (stanza,) = (stanza for stanza in parse(host.files[MAIN]) if stanza.interface == "bond0")
         found = [option[len("bond-") :] for option in stanza.options if option.startswith("bond")]
@@ -53,15 +53,15 @@ def check_settings(host: FakeHost, ifupdown: str, networkd: str) -> None:
         assert sorted(found) == sorted(networkd.split(", "))
 
 
-def test_new_bond_defaults_to_active_backup(fresh: FakeHost) -> None:
-    fresh.apply(declared=declare())
-    check_settings(fresh, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
+def test_new_bond_defaults_to_active_backup(host: FakeHost) -> None:
+    host.apply(declared=declare())
+    check_settings(host, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
 
 
-def test_new_bond_gets_its_options_and_is_verified(fresh: FakeHost) -> None:
-    plan = fresh.apply(declared=declare("mode: 802.3ad, lacp_rate: fast, xmit_hash_policy: layer3+4"))
+def test_new_bond_gets_its_options_and_is_verified(host: FakeHost) -> None:
+    plan = host.apply(declared=declare("mode: 802.3ad, lacp_rate: fast, xmit_hash_policy: layer3+4"))
     check_settings(
-        fresh,
+        host,
         "mode 802.3ad, miimon 100, lacp-rate fast, xmit-hash-policy layer3+4",
         "Mode=802.3ad, MIIMonitorSec=100ms, LACPTransmitRate=fast, TransmitHashPolicy=layer3+4",
     )
@@ -70,54 +70,54 @@ def test_new_bond_gets_its_options_and_is_verified(fresh: FakeHost) -> None:
 
 
 @pytest.mark.parametrize("running", [True, False])
-def test_existing_bond_keeps_its_mode_and_options(bonded: FakeHost, running: bool) -> None:
+def test_existing_bond_keeps_its_mode_and_options(bonded_host: FakeHost, running: bool) -> None:
     if not running:
-        bonded.links |= {"eno2": Link(), "eno3": Link()}
-        del bonded.links["bond0"]
-    plan = bonded.apply(declared=declare("mtu: 9000"))
+        bonded_host.links |= {"eno2": Link(), "eno3": Link()}
+        del bonded_host.links["bond0"]
+    plan = bonded_host.apply(declared=declare("mtu: 9000"))
     assert "active-backup" not in str(plan)
     check_settings(
-        bonded,
+        bonded_host,
         "mode 802.3ad, miimon 50, lacp_rate 1, xmit-hash-policy layer2+3",
         "Mode=802.3ad, MIIMonitorSec=50ms, LACPTransmitRate=fast, TransmitHashPolicy=layer2+3",
     )
-    bonded.links["bond0"] = replace(RUNNING, mtu=9000)
-    assert not bonded.plan(declared=declare("mtu: 9000")).changed
+    bonded_host.links["bond0"] = replace(RUNNING, mtu=9000)
+    assert not bonded_host.plan(declared=declare("mtu: 9000")).changed
 
 
-def test_bond_that_no_file_defines_keeps_the_kernels_options(fresh: FakeHost) -> None:
-    add_bond(fresh).apply(declared=declare())
+def test_bond_that_no_file_defines_keeps_the_kernels_options(host: FakeHost) -> None:
+    add_bond(host).apply(declared=declare())
     check_settings(
-        fresh,
+        host,
         "mode 802.3ad, miimon 100, lacp-rate fast, xmit-hash-policy layer2+3",
         "Mode=802.3ad, MIIMonitorSec=100ms, LACPTransmitRate=fast, TransmitHashPolicy=layer2+3",
     )
 
 
-def test_bond_without_ports_does_not_keep_the_kernels_mode(fresh: FakeHost) -> None:
+def test_bond_without_ports_does_not_keep_the_kernels_mode(host: FakeHost) -> None:
     """Loading the module bonding can create an empty bond0 in the mode balance-rr, which no switch expects."""
-    fresh.links["bond0"] = Link("bond", mode="balance-rr", up=False)
-    fresh.apply(declared=declare())
-    check_settings(fresh, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
+    host.links["bond0"] = Link("bond", mode="balance-rr", up=False)
+    host.apply(declared=declare())
+    check_settings(host, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
 
 
-@pytest.mark.parametrize("own", ["", " bond-primary eno3\n"])
-def test_bond_options_leave_the_ports_with_bond_master(own: str) -> None:
-    """ifenslave takes a stanza with bond-mode and without bond-master for that of a bond."""
+@pytest.mark.parametrize("bond_options", ["", " bond-primary eno3\n"])
+def test_bond_options_move_from_the_ports_stanzas_to_the_bonds(bond_options: str) -> None:
+    """ifenslave treats a stanza with bond-mode but without bond-master as a bond."""
     port = "auto {0}\niface {0} inet manual\n bond-master bond0\n bond-mode 1\n bond-primary eno2 eno3\n"
-    bond = f"auto bond0\niface bond0 inet manual\n bond-slaves none\n bond-mode 1\n{own}"
+    bond = f"auto bond0\niface bond0 inet manual\n bond-slaves none\n bond-mode 1\n{bond_options}"
     host = add_bond(FakeHost({MAIN: INSTALLED + port.format("eno2") + port.format("eno3") + bond}))
     host.links["bond0"] = Link("bond", mode="active-backup")
     host.apply(declared=declare())
-    check_settings(host, f"mode active-backup, miimon 100, primary {'eno3' if own else 'eno2 eno3'}", "")
+    check_settings(host, f"mode active-backup, miimon 100, primary {'eno3' if bond_options else 'eno2 eno3'}", "")
     ports = [stanza.options for stanza in parse(host.files[MAIN]) if stanza.interface in ("eno2", "eno3")]
     assert ports == [("mtu 1500",)] * 2
 
 
-def test_declared_option_changes_a_running_bond_and_is_rolled_back(bonded: FakeHost) -> None:
-    plan = bonded.apply(declared=declare("lacp_rate: slow"))
+def test_declared_option_changes_a_running_bond_and_is_rolled_back(bonded_host: FakeHost) -> None:
+    plan = bonded_host.apply(declared=declare("lacp_rate: slow"))
     check_settings(
-        bonded,
+        bonded_host,
         "mode 802.3ad, miimon 50, lacp-rate slow, xmit-hash-policy layer2+3",
         "Mode=802.3ad, MIIMonitorSec=50ms, LACPTransmitRate=slow, TransmitHashPolicy=layer2+3",
     )
@@ -127,17 +127,17 @@ def test_declared_option_changes_a_running_bond_and_is_rolled_back(bonded: FakeH
         assert f"ip link set dev bond0 type bond lacp_rate {rate}" in commands[down:]
 
 
-def test_new_mode_drops_only_the_options_that_it_lacks(bonded: FakeHost) -> None:
-    bonded.apply(declared=declare("mode: balance-xor"))
+def test_changing_the_bond_mode_drops_only_unsupported_options(bonded_host: FakeHost) -> None:
+    bonded_host.apply(declared=declare("mode: balance-xor"))
     check_settings(
-        bonded,
+        bonded_host,
         "mode balance-xor, miimon 50, xmit-hash-policy layer2+3",
         "Mode=balance-xor, MIIMonitorSec=50ms, TransmitHashPolicy=layer2+3",
     )
 
 
-def test_bond_option_requires_a_mode_that_supports_it(fresh: FakeHost) -> None:
-    (error,) = fresh.plan(declared=declare("lacp_rate: fast")).problems
+def test_bond_option_requires_a_mode_that_supports_it(host: FakeHost) -> None:
+    (error,) = host.plan(declared=declare("lacp_rate: fast")).problems
     assert error.problem == "bond0 has lacp_rate, which has no effect in the mode active-backup"
     assert error.fix == "set mode to 802.3ad, or remove lacp_rate"
 

@@ -15,13 +15,13 @@ BOND = "bond0: {type: bond, ports: [a, b]}"
 
 
 def test_alternative_spellings_are_normalized() -> None:
-    typed = """
+    raw = """
     bond0: {Type: Bond, ports: "eno1, eno2", mode: LACP, mtu: "9000", LACP-rate: 1}
     bond1: {type: bond, ports: eno3, xmit_hash_policy: Layer 3+4}
     " bond0.20 ": {networks: Storage, addresses: "2001:DB8::1/64"}
     eno4:
     """
-    assert parse(yaml.safe_load(typed)) == (
+    assert parse(yaml.safe_load(raw)) == (
         {
             "bond0": Interface("bond", ("eno1", "eno2"), "802.3ad", mtu=9000, lacp_rate="fast"),
             "bond1": Interface("bond", ("eno3",), xmit_hash_policy="layer3+4"),
@@ -33,7 +33,7 @@ def test_alternative_spellings_are_normalized() -> None:
 
 
 @pytest.mark.parametrize(
-    ("typed", "message"),
+    ("raw", "message"),
     [
         ("[br0]", "it is not a mapping"),
         ("br0: eno1", "br0 is not a mapping"),
@@ -65,8 +65,8 @@ def test_alternative_spellings_are_normalized() -> None:
         ("a: {mtu: 1500}\na.5: {mtu: 9000}", "a.5 has mtu 9000, but a below it has 1500; set mtu: 9000 for a"),
     ],
 )
-def test_error_is_reported_once_with_its_fix(typed: str, message: str) -> None:
-    (error,) = parse(yaml.safe_load(typed))[1]
+def test_invalid_interface_gives_one_error_with_its_fix(raw: str, message: str) -> None:
+    (error,) = parse(yaml.safe_load(raw))[1]
     assert message in f"{error.problem}; {error.fix}"
 
 
@@ -90,6 +90,6 @@ KEYS = st.sampled_from(["type", "ports", "mode", "lacp_rate", "parent", "id", "m
 
 @settings(max_examples=100)
 @given(st.dictionaries(NAMES | st.integers(), VALUES | st.dictionaries(KEYS, VALUES, max_size=3), max_size=4))
-def test_every_entry_is_accepted_or_reported(typed: dict[Any, Any]) -> None:
-    interfaces, problems = parse(typed)
-    assert problems or set(interfaces) == set(typed)
+def test_any_declared_interface_is_parsed_or_reported(raw: dict[Any, Any]) -> None:
+    interfaces, problems = parse(raw)
+    assert problems or set(interfaces) == set(raw)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Existing lines of a host's network configuration stay, move or are refused."""
+"""How the existing lines of a host's network configuration are kept, moved to another interface, or rejected."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def refusal(host: FakeHost, bridge: str = "br0", declared: str = "") -> str:
         "pre-up ip -family inet addr flush dev eno1",
     ],
 )
-def test_device_lines_stay_on_the_nic(line: str) -> None:
+def test_link_level_commands_stay_on_the_nic_when_it_is_bridged(line: str) -> None:
     host = FakeHost({MAIN: f"{STATIC}    {line}\n"})
     host.apply("br0")
     assert list_options(host, "eno1") == ["mtu 1500", line]
@@ -76,14 +76,14 @@ def test_device_lines_stay_on_the_nic(line: str) -> None:
         "dns {'nameservers': ['192.0.2.2'], 'search': []}",
     ],
 )
-def test_ip_commands_follow_the_address(line: str) -> None:
+def test_ip_level_commands_move_to_the_bridge_with_the_address(line: str) -> None:
     host = FakeHost({MAIN: f"{STATIC}    {line.replace('{}', 'eno1')}\n"})
     host.apply("br0")
     assert line.replace("{}", "br0") in list_options(host, "br0")
     assert list_options(host, "eno1") == ["mtu 1500"]
 
 
-def test_sysctl_keys_spell_a_vlan_with_a_slash() -> None:
+def test_sysctl_keys_write_the_dot_of_a_vlan_name_as_a_slash() -> None:
     host = FakeHost({MAIN: f"{STATIC}    up sysctl -w net.ipv4.conf.eno1.rp_filter=2\n"})
     host.apply(declared="eno1.5: {networks: management}")
     assert "up sysctl -w net.ipv4.conf.eno1/5.rp_filter=2" in list_options(host, "eno1.5")
@@ -124,7 +124,7 @@ UNKNOWN = [
 
 
 @pytest.mark.parametrize("line", UNKNOWN)
-def test_unknown_line_is_quoted_only_if_the_address_moves(line: str) -> None:
+def test_unknown_line_is_refused_only_if_its_address_moves_to_another_interface(line: str) -> None:
     host = FakeHost({MAIN: f"{STATIC}    {line}\n"})
     assert f"site does not know where `{line}` in {MAIN} belongs" in refusal(host)
     host.apply(declared="eno1: {mtu: 9000}")
@@ -153,7 +153,7 @@ def test_new_port_without_an_address_keeps_its_commands() -> None:
     assert list_options(host, "eno2") == ["mtu 1500", *lines]
 
 
-def test_flush_runs_before_the_address_that_moves_back_to_the_nic() -> None:
+def test_pre_up_flush_is_kept_when_the_address_moves_back_to_the_nic() -> None:
     host = FakeHost({MAIN: f"{STATIC}    pre-up ip addr flush dev eno1\n"})
     host.apply("br0")
     host.apply(declared="eno1: {networks: management}")
@@ -188,7 +188,7 @@ def test_standby_alias_stays_off_on_an_interface_that_keeps_its_address() -> Non
 @pytest.mark.parametrize(
     "start", ["auto eno1:standby", "allow-auto eno1:standby", "allow-hotplug eno1:standby", "auto"]
 )
-def test_started_alias_follows_the_address(start: str) -> None:
+def test_active_alias_moves_to_the_bridge_with_the_address(start: str) -> None:
     host = FakeHost({MAIN: f"{STATIC}{STANDBY}{start}\n"})
     host.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.50/24"))
     host.apply("br0")
@@ -227,7 +227,7 @@ def test_options_after_a_bare_auto_belong_to_the_stanza() -> None:
 
 
 @pytest.mark.parametrize("name", ["br0:standby", "eno3"])
-def test_operators_stanza_in_the_block_is_not_deleted(name: str) -> None:
+def test_operators_stanza_inside_the_managed_block_is_refused_instead_of_deleted(name: str) -> None:
     host = FakeHost({MAIN: STATIC})
     host.apply("br0")
     host.files[MAIN] = host.files[MAIN].replace(END, f"iface {name} inet static\n address 10.0.0.5/8\n{END}")
@@ -235,7 +235,7 @@ def test_operators_stanza_in_the_block_is_not_deleted(name: str) -> None:
 
 
 @pytest.mark.parametrize("files", [{MAIN: STATIC}, {}], ids=["ifupdown", "networkd"])
-def test_sysctl_file_must_cover_the_bridge(files: dict[str, str]) -> None:
+def test_bridging_is_refused_until_the_nics_sysctl_settings_exist_for_the_bridge(files: dict[str, str]) -> None:
     content = "# net.ipv4.conf.eno1.proxy_arp = 1\nnet.ipv4.conf.eno1.rp_filter = 2\nnet.ipv4.conf.eno2.rp_filter = 2\n"
     host = FakeHost({**files, SYSCTL: content})
     message = refusal(host)
@@ -245,7 +245,7 @@ def test_sysctl_file_must_cover_the_bridge(files: dict[str, str]) -> None:
     host.apply("br0")
 
 
-def test_networkd_renames_the_interface_in_rules() -> None:
+def test_networkd_routing_policy_rules_are_rewritten_for_the_bridge() -> None:
     host = FakeHost({})
     host.networks["eno1"] = (host.netplan, f"{NETPLAN}[RoutingPolicyRule]\nIncomingInterface=eno1\nTable=5\n")
     host.apply("br0")
@@ -281,7 +281,7 @@ def test_address_on_open_vswitch_is_refused(bridge: str, declared: str) -> None:
     assert ("remove one_bridge" in message) == bool(bridge)
 
 
-# Written by the release that moved every command without checking it.
+# Written by an earlier release, which moved every command to the bridge without checking it.
 CONVERTED = f"""\
 {BEGIN}
 auto eno1
@@ -327,7 +327,7 @@ WORDS = st.sampled_from(["ip addr", "ip link", "flush", "sysctl", "echo", "ethto
 
 @settings(max_examples=100)
 @given(st.sampled_from(["pre-up", "up", "post-down", "metric", "x"]), st.lists(WORDS, min_size=1, max_size=5))
-def test_every_line_is_kept_once_or_refused(key: str, words: list[str]) -> None:
+def test_any_ifupdown_option_is_kept_exactly_once_or_refused(key: str, words: list[str]) -> None:
     line = " ".join([key, *words])
     host = FakeHost({MAIN: f"{STATIC}{line} \n"})
     if not host.plan("br0").problems:

@@ -26,7 +26,7 @@ def test_disabling_an_interface_preserves_other_stanzas(content: str) -> None:
     assert ifupdown.disable(disabled, {"a"}) == disabled
 
 
-def test_includes_are_relative_to_their_file() -> None:
+def test_ifupdown_include_paths_are_relative_to_the_including_file() -> None:
     content = "source interfaces.d/*\nsource-directory /run/network/interfaces.d\n# source old\n"
     assert list(ifupdown.list_includes(ifupdown.MAIN, content)) == [
         ("/etc/network/interfaces.d/*", False),
@@ -36,7 +36,7 @@ def test_includes_are_relative_to_their_file() -> None:
 
 @QUICK
 @given(st.lists(st.sampled_from(["[Network]", "[Route]", " A = b ", "A=", "A=b=c \\", "#x", ";[Y]", "", "x"])))
-def test_networkd_sections_survive_formatting(lines: list[str]) -> None:
+def test_networkd_sections_round_trip_through_formatting(lines: list[str]) -> None:
     sections = [section for section in networkd.parse("\n".join([*lines, "", ""])) if section[1]]
     assert networkd.parse(networkd.format_sections(sections)) == sections
 

@@ -59,7 +59,7 @@ bond0.20: {networks: storage}
 
 @dataclass
 class FakeHost:
-    """A host whose kernel follows each plan."""
+    """A simulated host whose files and links change as each applied plan specifies."""
 
     files: dict[str, str]
     links: dict[str, Link] = field(default_factory=lambda: dict(NICS))
@@ -159,7 +159,7 @@ def test_one_bridge_goes_on_top_of_a_declared_bond(host: FakeHost) -> None:
     assert (host.links["eno1"].master, "bond0" in host.links) == ("br0", False)
 
 
-def test_no_command_touches_a_vm_or_deletes_its_bridge(host: FakeHost) -> None:
+def test_plan_and_rollback_leave_vm_taps_and_their_bridge_in_place(host: FakeHost) -> None:
     host.apply("br0")
     host.links["one-1-0"] = Link("tun", master="br0")
     plan = host.apply(declared=BONDED)
@@ -171,7 +171,7 @@ def test_no_command_touches_a_vm_or_deletes_its_bridge(host: FakeHost) -> None:
     assert {"ip link delete dev bond0", "ip link set dev eno1 mtu 1500"} <= set(list_commands(plan.back))
 
 
-def test_an_unrelated_nic_does_not_interrupt_the_bridge(host: FakeHost) -> None:
+def test_changing_another_nic_does_not_restart_the_bridge(host: FakeHost) -> None:
     host.apply("br0")
     assert host.apply("br0", "eno3: {networks: storage, mtu: 9000}").restarted == ["eno3"]
     assert "198.51.100.11/24" in str(host.files.values())
@@ -192,7 +192,7 @@ def test_rollback_restores_runtime_only_addresses_and_routes(host: FakeHost) -> 
     assert route.endswith("default via 192.0.2.1 dev eno1")
 
 
-def test_drift_in_the_kernel_is_repaired(host: FakeHost) -> None:
+def test_vlan_deleted_at_runtime_is_recreated(host: FakeHost) -> None:
     host.apply(declared=BONDED)
     del host.links["bond0.20"]
     assert host.apply(declared=BONDED).restarted == ["bond0.20"]
@@ -204,7 +204,7 @@ def test_the_mac_address_does_not_move_to_another_nic(host: FakeHost) -> None:
     assert host.links["eno1"].addresses == ()
 
 
-def test_keepalived_follows_the_address_and_the_vip_is_not_persisted(host: FakeHost) -> None:
+def test_keepalived_moves_to_the_bridge_and_the_vip_is_not_persisted(host: FakeHost) -> None:
     host.files[KEEPALIVED] = "vrrp_instance floating {\n    interface eno1\n    192.0.2.10/32\n}\n"
     host.links["eno1"] = replace(NICS["eno1"], addresses=("192.0.2.11/24", "192.0.2.10/32"))
     assert host.apply("br0").stops_keepalived
@@ -241,7 +241,7 @@ def test_declaration_that_does_not_fit_the_host_is_refused(
     assert not plan.changed
 
 
-def test_a_file_that_would_override_ours_is_refused() -> None:
+def test_networkd_file_that_would_override_the_managed_one_is_refused() -> None:
     (problem,) = FakeHost({}, netplan="/etc/systemd/network/00-eno1.network").plan("br0").problems
     assert "00-eno1.network sorts before" in problem.problem
 
@@ -255,7 +255,7 @@ def test_a_bridge_with_vms_is_not_removed(host: FakeHost) -> None:
     assert "br0" not in host.links
 
 
-def test_peers_are_probed_with_the_smaller_of_both_mtus(host: FakeHost) -> None:
+def test_peer_is_pinged_with_the_smaller_of_its_mtu_and_the_local_one(host: FakeHost) -> None:
     peers: list[dict[str, Any]] = [
         {"network": "management", "address": "192.0.2.12", "mtu": 9000},
         {"network": "storage", "address": "198.51.100.12", "mtu": 9000},
@@ -298,7 +298,7 @@ def test_the_operators_bond_starts_before_the_managed_vlan_on_it() -> None:
     assert list_boot_order(host) == ["bond0", "vlan5", "br0"]
 
 
-def test_the_stanzas_of_a_bonds_ports_run_at_boot() -> None:
+def test_bond_ports_are_started_at_boot_between_the_bond_and_the_bridge() -> None:
     host = FakeHost({MAIN: INSTALLED})
     plan = host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     started = [command[-1] for command in plan.forward.after if command[0] == "ifup"]
@@ -318,7 +318,7 @@ def configure_second_nic(host: FakeHost) -> None:
         host.files[MAIN] += " gateway 203.0.113.1\n dns-nameservers 203.0.113.2\n"
 
 
-def list_users(host: FakeHost, address: str) -> list[str]:
+def list_interfaces_with(host: FakeHost, address: str) -> list[str]:
     """Return the managed interfaces whose configuration has an address."""
     if MAIN in host.files:
         found = [(stanza.interface, " ".join(stanza.options)) for stanza in parse(host.files[MAIN])]
@@ -327,7 +327,7 @@ def list_users(host: FakeHost, address: str) -> list[str]:
     return [name for name, text in found if name in host.links and address in re.split(r"[\s=/]", text)]
 
 
-def test_gateway_and_dns_follow_a_declared_address(host: FakeHost) -> None:
+def test_gateway_and_dns_move_to_the_interface_that_gets_their_address(host: FakeHost) -> None:
     configure_second_nic(host)
     for declared, holder in (
         (PUBLIC, "br1"),
@@ -335,7 +335,7 @@ def test_gateway_and_dns_follow_a_declared_address(host: FakeHost) -> None:
         ("eno2: {}\neno3: {addresses: 203.0.113.11/24}", "eno3"),
     ):
         host.apply(declared=declared)
-        assert [list_users(host, f"203.0.113.{number}") for number in (11, 1, 2)] == [[holder]] * 3
+        assert [list_interfaces_with(host, f"203.0.113.{number}") for number in (11, 1, 2)] == [[holder]] * 3
 
 
 def test_the_routes_of_all_restarted_interfaces_are_verified(host: FakeHost) -> None:
@@ -355,7 +355,7 @@ def test_an_address_is_removed_only_when_no_route_needs_it(host: FakeHost) -> No
     assert "br1 would lose the route to default via 203.0.113.1" in plan.problems[0].problem
     host.routes.pop()
     host.apply(declared="br1: {type: bridge, ports: eno2}")
-    assert list_users(host, "203.0.113.11") == []
+    assert list_interfaces_with(host, "203.0.113.11") == []
 
 
 def test_an_mtu_is_not_lowered_below_that_of_an_unmanaged_vlan(host: FakeHost) -> None:
@@ -368,7 +368,7 @@ def test_an_mtu_is_not_lowered_below_that_of_an_unmanaged_vlan(host: FakeHost) -
     host.apply(declared=f"{bridge}\neno1: {{mtu: 9000}}")
 
 
-def test_a_bridge_never_gets_a_lower_mtu_than_its_vlans(host: FakeHost) -> None:
+def test_bridge_mtu_is_never_lowered_temporarily_during_a_change(host: FakeHost) -> None:
     host.apply("br0")
     plan = host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     for transition in (plan.forward, plan.back):
@@ -393,7 +393,7 @@ def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Pa
         }
 
 
-def test_netplans_wait_at_boot_follows_the_address() -> None:
+def test_wait_online_override_names_the_interface_that_has_the_address() -> None:
     directory = "systemd/system/systemd-networkd-wait-online.service.d"
     host = FakeHost({f"/run/{directory}/10-netplan.conf": "[Service]\n"})
     for bridge in ("br0", "br1"):

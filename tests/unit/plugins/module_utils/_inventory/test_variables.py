@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How user input for a variable is parsed for preflight and the roles."""
+"""How the values that users give to variables are parsed for preflight and the roles."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
 
 
 @pytest.mark.parametrize(
-    ("variable", "typed", "clean"),
+    ("variable", "raw", "normalized"),
     [
         ("one_rpc_connections", "400", 400),
         ("one_rpc_connections", " 400\r\n", 400),
@@ -61,16 +61,16 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
         ("one_db_password", " kept as it is ", " kept as it is "),
     ],
 )
-def test_input_is_normalized(variable: str, typed: Any, clean: Any) -> None:
-    found = read(variable, typed)
-    assert (found, type(found)) == (clean, type(clean))
+def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
+    found = read(variable, raw)
+    assert (found, type(found)) == (normalized, type(normalized))
 
 
 @pytest.mark.parametrize(
-    ("variable", "typed", "words"),
+    ("variable", "raw", "phrase"),
     [
         # Ambiguous: 250000 or 250, depending on the locale. INI inventories turn it into a float or a tuple.
-        *(("one_log_retention", typed, "only digits") for typed in ("250.000", 250.0, "250,000", (250, 0))),
+        *(("one_log_retention", raw, "only digits") for raw in ("250.000", 250.0, "250,000", (250, 0))),
         ("one_rpc_port", 65536, "from 1 to 65535"),
         ("one_rpc_port", "9" * 5000, "only digits"),
         ("one_adopt", "maybe", "write true or false"),
@@ -107,18 +107,18 @@ def test_input_is_normalized(variable: str, typed: Any, clean: Any) -> None:
         ("one_zone_name", "Z\udcfcrich", "save the file as UTF-8"),
     ],
 )
-def test_invalid_value_is_rejected_with_a_fix(variable: str, typed: Any, words: str) -> None:
-    found = read(variable, typed)
+def test_invalid_value_is_rejected_with_a_fix(variable: str, raw: Any, phrase: str) -> None:
+    found = read(variable, raw)
     assert isinstance(found, InvalidSetting)
-    assert found.fault.variable == variable and words in found.fault.sentence
+    assert found.fault.variable == variable and phrase in found.fault.sentence
 
 
-@pytest.mark.parametrize("nothing", [None, "", " \r\n", "\ufeff", "''", [], [None, ""]])
-def test_an_empty_value_is_the_default(nothing: Any) -> None:
-    assert {name: read(name, nothing) for name in OPTIONAL} == {name: SETTINGS[name].default for name in OPTIONAL}
+@pytest.mark.parametrize("empty", [None, "", " \r\n", "\ufeff", "''", [], [None, ""]])
+def test_empty_value_selects_the_default(empty: Any) -> None:
+    assert {name: read(name, empty) for name in OPTIONAL} == {name: SETTINGS[name].default for name in OPTIONAL}
 
 
-ODD = st.recursive(
+ANY_INPUT = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats() | st.text() | st.from_regex(r"[\w.:/@\[\]' -]{1,30}"),
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=3), inner, max_size=2),
     max_leaves=4,
@@ -126,9 +126,9 @@ ODD = st.recursive(
 
 
 @settings(max_examples=400)
-@given(st.sampled_from(OPTIONAL), ODD)
-def test_any_input_is_parsed_or_rejected(variable: str, typed: Any) -> None:
-    found = read(variable, typed)
+@given(st.sampled_from(OPTIONAL), ANY_INPUT)
+def test_any_input_is_parsed_or_rejected(variable: str, raw: Any) -> None:
+    found = read(variable, raw)
     if isinstance(found, InvalidSetting):
         assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()
     else:
@@ -137,7 +137,7 @@ def test_any_input_is_parsed_or_rejected(variable: str, typed: Any) -> None:
 
 def test_unknown_variable_warning_suggests_the_closest_name() -> None:
     known = [*SETTINGS, "one_db_password_before"]
-    slips = {
+    typos = {
         "one_datastore_sorce": "one_datastore_source",
         "one_ntp_server": "one_ntp_servers",
         "one_api_prot": "one_api_port",
@@ -146,38 +146,38 @@ def test_unknown_variable_warning_suggests_the_closest_name() -> None:
         "one_time_zone": "one_timezone",
         "one_servicename": "one_service_name",
     }
-    for name, meant in slips.items():
-        (sentence,) = warn_about_variables([name, "onerous", "common_packages", *known], known)
-        assert f" {name};" in sentence and f"did you mean {meant}?" in sentence
-    (sentence,) = warn_about_variables(["one_xyz"], known)
-    assert "one_xyz" in sentence and "did you mean" not in sentence
+    for name, suggestion in typos.items():
+        (message,) = warn_about_variables([name, "onerous", "common_packages", *known], known)
+        assert f" {name};" in message and f"did you mean {suggestion}?" in message
+    (message,) = warn_about_variables(["one_xyz"], known)
+    assert "one_xyz" in message and "did you mean" not in message
 
 
 @pytest.mark.parametrize(
-    ("name", "meant"),
+    ("name", "suggestion"),
     [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "web_hosts")],
 )
-def test_group_synonym_gets_a_warning(name: str, meant: str) -> None:
-    (sentence,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
-    assert name in sentence and f"did you mean {meant}?" in sentence
-    assert warn_about_groups({"frontends": ["a"], name: ["b"], meant: ["b"]}) == []
+def test_group_synonym_gets_a_warning(name: str, suggestion: str) -> None:
+    (message,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
+    assert name in message and f"did you mean {suggestion}?" in message
+    assert warn_about_groups({"frontends": ["a"], name: ["b"], suggestion: ["b"]}) == []
     assert warn_about_groups({"frontends": ["a"], name: []}) == []
 
 
 @pytest.mark.parametrize(
-    ("variable", "typed", "clean"),
+    ("variable", "raw", "normalized"),
     [
         ("one_ceph_disks", "sdb, /dev/sdb nvme0n1", ["/dev/sdb", "/dev/nvme0n1"]),
         ("one_ceph_disks", ["/dev/disk/by-path/pci-0:1.2"], ["/dev/disk/by-path/pci-0:1.2"]),
         ("one_ceph_wipe", "one1:sdb,one2:/dev/by-path/pci-0:1", ["one1:/dev/sdb", "one2:/dev/by-path/pci-0:1"]),
-        *(("one_ceph_disks", typed, None) for typed in ("/dev/sd*", "/dev/sd[bc]1", "/srv/disk", "dev/sdb", True)),
-        *(("one_ceph_wipe", typed, None) for typed in (True, "true", "/dev/sdb", "/dev/a:b", "one1:", "one1:sd?")),
-        *(("one_ceph_wipe", typed, None) for typed in ("one1:''", "one1:[,one2:sdb")),
+        *(("one_ceph_disks", raw, None) for raw in ("/dev/sd*", "/dev/sd[bc]1", "/srv/disk", "dev/sdb", True)),
+        *(("one_ceph_wipe", raw, None) for raw in (True, "true", "/dev/sdb", "/dev/a:b", "one1:", "one1:sd?")),
+        *(("one_ceph_wipe", raw, None) for raw in ("one1:''", "one1:[,one2:sdb")),
     ],
 )
-def test_ceph_disks_must_be_single_device_paths(variable: str, typed: Any, clean: list[str] | None) -> None:
-    found = read(variable, typed)
-    assert isinstance(found, InvalidSetting) if clean is None else found == clean
+def test_ceph_disks_must_be_single_device_paths(variable: str, raw: Any, normalized: list[str] | None) -> None:
+    found = read(variable, raw)
+    assert isinstance(found, InvalidSetting) if normalized is None else found == normalized
 
 
 DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"]), max_size=6).map("".join)
@@ -185,7 +185,7 @@ DISK_TEXT = st.lists(st.sampled_from(["one1:", "sdb", "/dev/", *":/*[], '\"\n"])
 
 @settings(max_examples=150)
 @given(DISK_TEXT | st.lists(DISK_TEXT | st.none() | st.integers(), max_size=3))
-def test_any_disk_input_gives_single_devices_or_is_rejected(typed: Any) -> None:
+def test_any_disk_input_gives_single_devices_or_is_rejected(raw: Any) -> None:
     for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):
-        found = read(variable, typed)
+        found = read(variable, raw)
         assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)

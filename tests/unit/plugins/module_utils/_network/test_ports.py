@@ -12,58 +12,58 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series impor
 # The series with the most ports.
 PORTS = SERIES["6.10"].ports
 ADDRESS = "192.0.2.11"
-FLOATING = "192.0.2.100"
+VIP = "192.0.2.100"
 
 
-def claims(*groups: str, floating: str = "", **values: Any) -> list[ports.Claim]:
-    found: list[ports.Claim] = ports.claims(PORTS, set(groups), ADDRESS, floating, values)
+def claims(*groups: str, vip: str = "", **values: Any) -> list[ports.Claim]:
+    found: list[ports.Claim] = ports.claims(PORTS, set(groups), ADDRESS, vip, values)
     return found
 
 
-def where(found: list[ports.Claim], role: str) -> set[tuple[int, str | None]]:
+def listeners(found: list[ports.Claim], role: str) -> set[tuple[int, str | None]]:
     return {(claim.number, claim.address) for claim in found if claim.port.role == role}
 
 
-def clashes(found: list[ports.Claim]) -> list[tuple[str, str, int]]:
+def conflicts(found: list[ports.Claim]) -> list[tuple[str, str, int]]:
     return [(one.port.role, other.port.role, one.number) for one, other in ports.collisions(found)]
 
 
 @pytest.mark.parametrize("port", of_every("ports"), ids=lambda port: f"{port.role}-{port.number}")
 def test_every_port_has_valid_groups_sources_and_listener(port: ports.Port) -> None:
-    places = {ports.ALL, ports.OWN, ports.VIRTUAL_IP, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
-    assert port.listens in places
+    bind_targets = {ports.ALL, ports.OWN, ports.VIRTUAL_IP, ports.LOOPBACK, ports.YIELDING, ports.OUTSIDE}
+    assert port.listens in bind_targets
     assert set(port.groups) <= set(ports.GROUPS) and port.groups
     assert port.sources
     assert set(port.sources) <= {*ports.GROUPS, ports.USERS, ports.CONTROLLER, ports.ITSELF, ports.SCRAPERS}
-    # A port is for the host itself exactly if other hosts cannot reach it.
+    # A port has the host itself as its only source if and only if other hosts cannot reach it.
     assert (port.sources == (ports.ITSELF,)) == (port.listens in {ports.LOOPBACK, ports.OUTSIDE})
 
 
 def test_oned_does_not_bind_the_vip_on_a_balancer() -> None:
-    assert (2633, None) in where(claims("frontends"), "frontend")
-    assert (2633, ADDRESS) in where(claims("frontends", "balancers", floating=FLOATING), "frontend")
-    assert (2633, "127.0.0.1") in where(claims("frontends", "balancers", floating=FLOATING), "loopback_proxy")
-    assert where(claims("frontends"), "loopback_proxy") == set()
+    assert (2633, None) in listeners(claims("frontends"), "frontend")
+    assert (2633, ADDRESS) in listeners(claims("frontends", "balancers", vip=VIP), "frontend")
+    assert (2633, "127.0.0.1") in listeners(claims("frontends", "balancers", vip=VIP), "loopback_proxy")
+    assert listeners(claims("frontends"), "loopback_proxy") == set()
 
 
 def test_host_with_all_roles_has_no_port_conflict() -> None:
-    assert clashes(claims(*ports.GROUPS, floating=FLOATING)) == []
-    carried = {claim.port.role for claim in claims(*ports.GROUPS, floating=FLOATING)}
-    assert carried >= {"frontend", "balancer", "memcached", "sunstone", "loopback_proxy"}
+    assert conflicts(claims(*ports.GROUPS, vip=VIP)) == []
+    roles = {claim.port.role for claim in claims(*ports.GROUPS, vip=VIP)}
+    assert roles >= {"frontend", "balancer", "memcached", "sunstone", "loopback_proxy"}
 
 
 def test_balancer_on_a_front_end_conflicts_without_a_vip() -> None:
-    assert clashes(claims("frontends", "balancers")) == [
+    assert conflicts(claims("frontends", "balancers")) == [
         ("frontend", "balancer", 2633),
         ("leader_services", "balancer", 2474),
         ("leader_services", "balancer", 5030),
     ]
-    assert clashes(claims("frontends", "balancers", one_api_port=2634, one_flow_port=2475, one_gate_port=5031)) == []
-    assert clashes(claims("balancers")) == []
+    assert conflicts(claims("frontends", "balancers", one_api_port=2634, one_flow_port=2475, one_gate_port=5031)) == []
+    assert conflicts(claims("balancers")) == []
 
 
 @pytest.mark.parametrize(
-    ("groups", "values", "clash"),
+    ("groups", "values", "conflict"),
     [
         (("balancers",), {"one_web_port": 80}, ("balancer", "balancer", 80)),
         (("web_hosts", "caches"), {"one_memcached_port": 9869}, ("memcached", "sunstone", 9869)),
@@ -73,15 +73,17 @@ def test_balancer_on_a_front_end_conflicts_without_a_vip() -> None:
     ],
 )
 def test_port_used_twice_is_a_conflict(
-    groups: tuple[str, ...], values: dict[str, Any], clash: tuple[str, str, int]
+    groups: tuple[str, ...], values: dict[str, Any], conflict: tuple[str, str, int]
 ) -> None:
-    assert clash in clashes(claims(*groups, floating=FLOATING, **values))
+    assert conflict in conflicts(claims(*groups, vip=VIP, **values))
 
 
 def test_loopback_and_host_address_do_not_conflict() -> None:
     found = claims("web_hosts", "caches")
-    assert {(11211, ADDRESS), (11211, "127.0.0.1")} <= where(found, "memcached") | where(found, "loopback_proxy")
-    assert clashes(found) == []
+    assert {(11211, ADDRESS), (11211, "127.0.0.1")} <= listeners(found, "memcached") | listeners(
+        found, "loopback_proxy"
+    )
+    assert conflicts(found) == []
 
 
 def test_udp_and_tcp_do_not_conflict() -> None:
@@ -100,6 +102,6 @@ def test_host_outside_the_cloud_claims_no_port() -> None:
     assert claims("printers") == []
 
 
-def test_ranges_of_on_demand_ports_are_not_claimed() -> None:
+def test_on_demand_port_ranges_are_left_out_of_conflict_checks() -> None:
     assert {port.number for port in PORTS if port.last} == {5900, 6800, 49152}
     assert not {5900, 49152} & {claim.number for claim in claims("nodes")}

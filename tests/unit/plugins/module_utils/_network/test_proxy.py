@@ -42,7 +42,7 @@ def test_other_urls_use_the_proxy(url):
     assert Proxy().for_url(url) == ""
 
 
-def test_new_host_in_a_listed_network_changes_nothing():
+def test_proxy_exception_inside_an_excepted_network_is_dropped():
     assert Proxy.build(URL, ["192.0.2.0/24", "192.0.2.11"]) == Proxy.build(URL, ["192.0.2.0/24"])
 
 
@@ -51,7 +51,7 @@ def test_repr_omits_the_password():
 
 
 @pytest.mark.parametrize(
-    ("typed", "expected"),
+    ("raw", "expected"),
     [
         ("proxy:3128", "http://proxy:3128"),
         (" HTTP://Proxy.example.org/ ", "http://proxy.example.org:80"),
@@ -60,16 +60,16 @@ def test_repr_omits_the_password():
         ("ops:p%40ss@proxy:8080", "http://ops:p%40ss@proxy:8080"),
     ],
 )
-def test_proxy_url_is_normalized(typed, expected):
-    assert proxy_url(typed) == expected
+def test_proxy_url_is_normalized(raw, expected):
+    assert proxy_url(raw) == expected
 
 
 @pytest.mark.parametrize(
-    "typed", ["socks5://ops:hunter2@proxy:1080", "http://ops:hunter2", "http://wpad/proxy.pac", "proxy:0", "a:1 b:2"]
+    "raw", ["socks5://ops:hunter2@proxy:1080", "http://ops:hunter2", "http://wpad/proxy.pac", "proxy:0", "a:1 b:2"]
 )
-def test_invalid_proxy_url_is_rejected_without_quoting_it(typed):
+def test_invalid_proxy_url_is_rejected_without_quoting_it(raw):
     with pytest.raises(InvalidValueError) as error:
-        proxy_url(typed)
+        proxy_url(raw)
     assert "hunter2" not in str(error.value)
 
 

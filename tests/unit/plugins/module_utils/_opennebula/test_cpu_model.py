@@ -15,11 +15,11 @@ BROKEN = Node("broken", "auto", (), error="libvirt is down", joining=True)
 NEW, RUNNING = Cluster("default"), Cluster("default", has_vms=True)
 
 
-def ours(model):
+def managed_model(model):
     return {"MODEL": model, "NEBULA_HA": model}
 
 
-def member(node, setting="auto"):
+def registered(node, setting="auto"):
     return replace(node, joining=False, setting=setting)
 
 
@@ -33,9 +33,9 @@ def member(node, setting="auto"):
         ([MILAN, EMULATED], "Westmere", "RHEL 10"),
     ],
 )
-def test_new_cluster_gets_the_best_shared_model(nodes, model, remark):
+def test_new_cluster_gets_the_best_cpu_model_that_all_nodes_support(nodes, model, remark):
     plan = plan_cluster(NEW, nodes)
-    assert (plan.cpu_model, plan.errors) == (ours(model), {})
+    assert (plan.cpu_model, plan.errors) == (managed_model(model), {})
     text = " ".join(plan.messages)
     assert remark in text if remark else text.endswith(f"default: {model}.")
 
@@ -46,24 +46,24 @@ def test_nodes_without_a_shared_model_are_registered_with_advice():
     assert "share no x86-64-v2" in plan.messages[0]
 
 
-def test_cluster_with_vms_gets_advice_only():
-    plan = plan_cluster(RUNNING, [member(ICELAKE), HASWELL])
+def test_cpu_model_is_only_suggested_for_a_cluster_with_vms():
+    plan = plan_cluster(RUNNING, [registered(ICELAKE), HASWELL])
     assert (plan.cpu_model, plan.errors) == ({}, {})
     assert "kvm_node_cpu_model: Haswell-noTSX" in plan.messages[0]
-    assert plan_cluster(replace(RUNNING, others=("haswell",)), [member(ICELAKE)]).messages == []
+    assert plan_cluster(replace(RUNNING, others=("haswell",)), [registered(ICELAKE)]).messages == []
 
 
 @pytest.mark.parametrize(
     "cluster",
     [
-        replace(NEW, cpu_model=ours("Westmere")),
+        replace(NEW, cpu_model=managed_model("Westmere")),
         replace(NEW, cpu_model={"MODEL": "Westmere"}),
         replace(NEW, evc_mode="Westmere"),
         replace(RUNNING, driver_default=True),
         replace(NEW, driver_default=True),
     ],
 )
-def test_existing_choice_is_kept_when_a_better_model_fits(cluster):
+def test_existing_cpu_model_is_kept_although_a_better_one_is_supported(cluster):
     plan = plan_cluster(cluster, [ICELAKE])
     assert (plan.cpu_model, plan.errors, plan.messages) == (cluster.cpu_model, {}, [])
 
@@ -72,26 +72,26 @@ def test_existing_choice_is_kept_when_a_better_model_fits(cluster):
     ("node", "text"), [(HASWELL, "kvm_node_cpu_model: Haswell-noTSX"), (BROKEN, "libvirt is down")]
 )
 def test_node_without_the_model_is_refused_if_new_and_reported_if_registered(node, text):
-    cluster = replace(RUNNING, cpu_model=ours("Icelake-Server-noTSX"))
-    plan = plan_cluster(cluster, [member(ICELAKE), node])
+    cluster = replace(RUNNING, cpu_model=managed_model("Icelake-Server-noTSX"))
+    plan = plan_cluster(cluster, [registered(ICELAKE), node])
     assert (plan.cpu_model, list(plan.errors)) == (cluster.cpu_model, [node.name])
     assert text in plan.errors[node.name]
-    reported = plan_cluster(cluster, [member(ICELAKE), member(node)])
+    reported = plan_cluster(cluster, [registered(ICELAKE), registered(node)])
     assert (reported.errors, reported.messages) == ({}, [f"Warning: {plan.errors[node.name]}"])
 
 
 @pytest.mark.parametrize("setting", ["auto", "Westmere"])
-def test_no_model_is_set_while_a_member_is_unchecked(setting):
-    node = member(ICELAKE, setting)
-    for plan in (plan_cluster(replace(NEW, others=("broken",)), [node]), plan_cluster(NEW, [node, member(BROKEN)])):
+def test_no_cpu_model_is_set_while_a_node_of_the_cluster_is_unchecked(setting):
+    node = registered(ICELAKE, setting)
+    for plan in (plan_cluster(replace(NEW, others=("broken",)), [node]), plan_cluster(NEW, [node, registered(BROKEN)])):
         assert plan.cpu_model == {}
         assert "could not check broken" in plan.messages[0]
 
 
 def test_named_model_applies_to_a_cluster_with_vms_and_keeps_features():
     cluster = replace(RUNNING, cpu_model={"MODEL": "Westmere", "FEATURES": "pcid"})
-    plan = plan_cluster(cluster, [member(ICELAKE, " haswell-notsx"), member(HASWELL)])
-    assert plan.cpu_model == {**ours("Haswell-noTSX"), "FEATURES": "pcid"}
+    plan = plan_cluster(cluster, [registered(ICELAKE, " haswell-notsx"), registered(HASWELL)])
+    assert plan.cpu_model == {**managed_model("Haswell-noTSX"), "FEATURES": "pcid"}
     assert "next power-on" in plan.messages[0]
 
 
@@ -103,14 +103,14 @@ def test_named_model_applies_to_a_cluster_with_vms_and_keeps_features():
         (("Westmere", "Nehalem"), ["icelake", "haswell"]),
     ],
 )
-def test_unsupported_or_conflicting_names_change_nothing(settings, failed):
-    plan = plan_cluster(RUNNING, [member(ICELAKE, settings[0]), member(HASWELL, settings[1])])
+def test_unsupported_or_conflicting_cpu_models_are_errors_and_change_nothing(settings, failed):
+    plan = plan_cluster(RUNNING, [registered(ICELAKE, settings[0]), registered(HASWELL, settings[1])])
     assert (plan.cpu_model, list(plan.errors)) == ({}, failed)
 
 
 @pytest.mark.parametrize("setting", ["none", "None", "False", "off", ""])
-def test_none_removes_only_our_model_and_checks_nothing(setting):
+def test_setting_none_removes_the_managed_cpu_model_but_keeps_the_operators(setting):
     nodes = [replace(PENRYN, setting=setting), ICELAKE]
-    edited = {**ours("Westmere"), "MODEL": "Haswell"}
-    plans = [plan_cluster(replace(NEW, cpu_model=found), nodes) for found in ({}, ours("Westmere"), edited)]
+    edited = {**managed_model("Westmere"), "MODEL": "Haswell"}
+    plans = [plan_cluster(replace(NEW, cpu_model=found), nodes) for found in ({}, managed_model("Westmere"), edited)]
     assert [(plan.cpu_model, plan.errors) for plan in plans] == [({}, {}), ({}, {}), (edited, {})]

@@ -88,7 +88,7 @@ def test_sample_is_parsed_and_rendered_unchanged() -> None:
     assert render(SAMPLE, parse(SAMPLE)) == SAMPLE
 
 
-def test_one_key_of_a_vector_changes_one_line() -> None:
+def test_editing_one_key_of_a_vector_changes_one_line() -> None:
     after = edit(SAMPLE, {"FEDERATION": {"SERVER_ID": 2}})
     assert changed_lines(SAMPLE, after) == [
         ("    SERVER_ID = -1, # changed by hand", "    SERVER_ID = 2, # changed by hand")
@@ -96,7 +96,7 @@ def test_one_key_of_a_vector_changes_one_line() -> None:
     assert edit(after, {"FEDERATION": {"SERVER_ID": "2"}}) == after
 
 
-def test_a_scalar_keeps_its_quotes() -> None:
+def test_edited_scalar_keeps_its_quoting_style() -> None:
     after = edit(SAMPLE, {"PORT": 2634, "LISTEN_ADDRESS": "10.0.0.1"})
     assert changed_lines(SAMPLE, after) == [
         ("PORT = 2633", "PORT = 2634"),
@@ -149,7 +149,7 @@ def test_a_key_is_removed_with_its_comma(text: str, key: str, after: str) -> Non
     parse(after)
 
 
-def test_a_vector_is_removed_whole() -> None:
+def test_removing_a_vector_removes_all_its_lines() -> None:
     text = 'A = 1\nHOOK = [\n    COMMAND = "x", # why\n    ARGUMENTS = "y" ]\nB = 2\n'
     assert edit(text, {"HOOK": None}) == "A = 1\nB = 2\n"
     assert edit("A = 1\nB = 2\n", {"HOOK": None}) == "A = 1\nB = 2\n"
@@ -165,14 +165,14 @@ def test_a_repeated_section_is_addressed_by_its_key() -> None:
     ]
 
 
-def test_new_section_follows_those_of_the_same_name() -> None:
+def test_new_section_is_inserted_after_the_last_one_of_the_same_name() -> None:
     section = Section("VM_MAD", {"NAME": "lxc"}, {"TYPE": "xml"}, None, True)
     after = edit(SAMPLE, {}, [section])
     assert '0" ]\nVM_MAD = [\n    NAME = "lxc",\n    TYPE = "xml"\n]\n\nVM_RESTRICTED_ATTR' in after
     assert edit(after, {}, [section]) == after
-    gone = Section("VM_MAD", {"NAME": "lxc"}, {}, None, False)
-    assert edit(after, {}, [gone]) == SAMPLE
-    assert edit(SAMPLE, {}, [gone]) == SAMPLE
+    removed = Section("VM_MAD", {"NAME": "lxc"}, {}, None, False)
+    assert edit(after, {}, [removed]) == SAMPLE
+    assert edit(SAMPLE, {}, [removed]) == SAMPLE
 
 
 def test_repeated_attribute_is_added_and_removed_by_value() -> None:
@@ -180,12 +180,15 @@ def test_repeated_attribute_is_added_and_removed_by_value() -> None:
     after = edit(SAMPLE, {}, [one])
     assert 'VLAN_ID"   # why\nVM_RESTRICTED_ATTR = "NIC/BRIDGE"\n' in after
     assert edit(after, {}, [one]) == after
-    less = edit(after, {}, [Section("VM_RESTRICTED_ATTR", {}, {}, "NIC/MAC", False)])
-    assert [entry.value for entry in parse(less) if entry.name == "VM_RESTRICTED_ATTR"] == ["NIC/VLAN_ID", "NIC/BRIDGE"]
+    reduced = edit(after, {}, [Section("VM_RESTRICTED_ATTR", {}, {}, "NIC/MAC", False)])
+    assert [entry.value for entry in parse(reduced) if entry.name == "VM_RESTRICTED_ATTR"] == [
+        "NIC/VLAN_ID",
+        "NIC/BRIDGE",
+    ]
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    ("text", "phrase"),
     [
         ("A", "line 1: '=' was expected after A"),
         ("A = 1\nB = [ X = 1", "line 2: the bracket that opens B is never closed"),
@@ -200,17 +203,17 @@ def test_repeated_attribute_is_added_and_removed_by_value() -> None:
         ("A = [ X 1 ]", "line 1: '=' was expected after A/X"),
     ],
 )
-def test_syntax_error_names_its_line(text: str, words: str) -> None:
+def test_syntax_error_names_its_line(text: str, phrase: str) -> None:
     if "Y = 2" in text:
         # Without a comma, the rest of the line is the value of X, as in oned.
         assert find(text, "B").get("X") == "1 Y = 2"
         return
-    with pytest.raises(ConfError, match=words):
+    with pytest.raises(ConfError, match=phrase):
         parse(text)
 
 
 @pytest.mark.parametrize(
-    ("wanted", "words"),
+    ("edits", "phrase"),
     [
         ({"A": {"X": 'a"b'}}, "A/X: a value in oned.conf cannot contain a double quote"),
         ({"A": "a\\"}, "A: a value in oned.conf cannot contain a backslash"),
@@ -225,13 +228,13 @@ def test_syntax_error_names_its_line(text: str, words: str) -> None:
         ({"LOG": 1}, "LOG is a vector"),
     ],
 )
-def test_invalid_edits_are_rejected(wanted: dict[str, object], words: str) -> None:
-    with pytest.raises(ConfError, match=words):
-        edit(SAMPLE, wanted)
+def test_invalid_edits_are_rejected(edits: dict[str, object], phrase: str) -> None:
+    with pytest.raises(ConfError, match=phrase):
+        edit(SAMPLE, edits)
 
 
 @pytest.mark.parametrize(
-    ("given_section", "words"),
+    ("given_section", "phrase"),
     [
         ({"name": "VM_MAD"}, "needs either 'key'"),
         ({"name": "VM_MAD", "key": {"NAME": "a"}, "value": "b"}, "needs either 'key'"),
@@ -239,8 +242,8 @@ def test_invalid_edits_are_rejected(wanted: dict[str, object], words: str) -> No
         ({"name": "VM_MAD", "key": {"NAME": "a"}, "values": {"name": "b"}}, "in both"),
     ],
 )
-def test_invalid_sections_are_rejected(given_section: dict[str, object], words: str) -> None:
-    with pytest.raises(ConfError, match=words):
+def test_invalid_sections_are_rejected(given_section: dict[str, object], phrase: str) -> None:
+    with pytest.raises(ConfError, match=phrase):
         oned_conf.section_from(given_section)
 
 
@@ -251,14 +254,14 @@ def test_booleans_are_compared_case_insensitively() -> None:
 
 def test_partial_raft_block_is_an_error() -> None:
     partial = edit("", {"RAFT": {"ELECTION_TIMEOUT_MS": 4000}})
-    (fault,) = oned_conf.find_errors(partial)
-    assert "lacks LIMIT_PURGE, LOG_RETENTION" in fault and "ELECTION" not in fault
+    (error,) = oned_conf.find_errors(partial)
+    assert "lacks LIMIT_PURGE, LOG_RETENTION" in error and "ELECTION" not in error
     assert oned_conf.find_errors(edit(partial, {"RAFT": RAFT})) == []
 
 
 def test_mysql_backend_requires_credentials() -> None:
-    (fault,) = oned_conf.find_errors(edit(SAMPLE, {"DB": {"BACKEND": "mysql"}}))
-    assert "lacks SERVER, USER, PASSWD, DB_NAME" in fault
+    (error,) = oned_conf.find_errors(edit(SAMPLE, {"DB": {"BACKEND": "mysql"}}))
+    assert "lacks SERVER, USER, PASSWD, DB_NAME" in error
     assert oned_conf.find_errors(SAMPLE) == []
 
 
@@ -273,7 +276,7 @@ def test_secrets_are_masked() -> None:
     assert oned_conf.secret_values({"DB": {"PASSWD": "x", "USER": 2}, "A_TOKEN": 1, "B": 3}) == ["x", 1]
 
 
-def test_changes_name_the_section() -> None:
+def test_change_list_identifies_a_repeated_section_by_its_key() -> None:
     after = edit(SAMPLE, {}, [Section("VM_MAD", {"NAME": "qemu"}, {"ARGUMENTS": "-t 1", "X": "y"}, None, True)])
     assert oned_conf.changes(SAMPLE, after) == [
         "VM_MAD[qemu]/ARGUMENTS: -t 15 # no comment, 0 -> -t 1",
@@ -293,8 +296,8 @@ BARE = st.from_regex(r"[A-Za-z0-9:/.-]{1,10}", fullmatch=True)
 
 
 @dataclass(frozen=True)
-class Made:
-    """A generated piece of oned.conf, and the expected result of parsing it."""
+class Fragment:
+    """A generated fragment of oned.conf, and the expected result of parsing it."""
 
     text: str
     name: str
@@ -302,42 +305,42 @@ class Made:
     items: tuple[tuple[str, str], ...]
 
 
-def meaning(spelled: str) -> str:
-    return spelled[1:-1] if spelled.startswith('"') else spelled
+def unquote(literal: str) -> str:
+    return literal[1:-1] if literal.startswith('"') else literal
 
 
 @st.composite
-def scalars(draw: st.DrawFn) -> Made:
-    name, spelled = draw(NAMES), draw(st.one_of(QUOTED, BARE))
+def scalars(draw: st.DrawFn) -> Fragment:
+    name, literal = draw(NAMES), draw(st.one_of(QUOTED, BARE))
     tail = draw(st.one_of(st.just(""), COMMENTS.map(lambda text: " " + text[:-1])))
-    text = f"{draw(BLANKS)}{name}{draw(BLANKS)}={draw(BLANKS)}{spelled}{tail}{draw(BLANKS)}\n"
-    return Made(text, name, meaning(spelled), ())
+    text = f"{draw(BLANKS)}{name}{draw(BLANKS)}={draw(BLANKS)}{literal}{tail}{draw(BLANKS)}\n"
+    return Fragment(text, name, unquote(literal), ())
 
 
 @st.composite
-def vectors(draw: st.DrawFn) -> Made:
+def vectors(draw: st.DrawFn) -> Fragment:
     name = draw(NAMES)
     keys = draw(st.lists(NAMES, max_size=4, unique=True))
     parts, items = [], []
     for number, key in enumerate(keys):
-        spelled = draw(st.one_of(QUOTED, BARE))
+        literal = draw(st.one_of(QUOTED, BARE))
         comma = "," if number < len(keys) - 1 else ""
         before = draw(st.one_of(BLANKS, GAPS.map("\n{}".format)))
         after = draw(st.one_of(BLANKS, COMMENTS.map(lambda text: " " + text)))
         middle = draw(st.one_of(BLANKS, st.just(" # inside, ]\n")))
         if "#" in after or "\n" in middle:
-            parts.append(f"{before} {key} = {spelled}{middle}{comma}{after}")
+            parts.append(f"{before} {key} = {literal}{middle}{comma}{after}")
         else:
-            parts.append(f"{before} {key}{draw(BLANKS)}={draw(BLANKS)}{spelled}{comma}{after}")
-        items.append((key, meaning(spelled)))
+            parts.append(f"{before} {key}{draw(BLANKS)}={draw(BLANKS)}{literal}{comma}{after}")
+        items.append((key, unquote(literal)))
     text = f"{name} ={draw(BLANKS)}[{''.join(parts)}{draw(st.sampled_from(['', ' ', chr(10)]))}]{draw(BLANKS)}\n"
-    return Made(text, name, None, tuple(items))
+    return Fragment(text, name, None, tuple(items))
 
 
 @st.composite
-def files(draw: st.DrawFn) -> tuple[str, list[Made]]:
-    made = draw(st.lists(st.one_of(scalars(), vectors()), max_size=5))
-    return draw(GAPS) + "".join(piece.text + draw(GAPS) for piece in made), made
+def files(draw: st.DrawFn) -> tuple[str, list[Fragment]]:
+    fragments = draw(st.lists(st.one_of(scalars(), vectors()), max_size=5))
+    return draw(GAPS) + "".join(fragment.text + draw(GAPS) for fragment in fragments), fragments
 
 
 QUICK = settings(max_examples=60)
@@ -345,15 +348,15 @@ QUICK = settings(max_examples=60)
 
 @QUICK
 @given(files())
-def test_generated_files_round_trip(file: tuple[str, list[Made]]) -> None:
-    text, made = file
-    assert values(text) == [(piece.name, piece.value, piece.items) for piece in made]
+def test_generated_files_round_trip(file: tuple[str, list[Fragment]]) -> None:
+    text, fragments = file
+    assert values(text) == [(fragment.name, fragment.value, fragment.items) for fragment in fragments]
     assert render(text, parse(text)) == text
 
 
 @QUICK
 @given(st.text(string.ascii_uppercase[:4] + ' =[]",#\\\n1', max_size=40))
-def test_any_text_is_read_or_refused(text: str) -> None:
+def test_any_text_round_trips_or_is_rejected_with_a_line_number(text: str) -> None:
     try:
         entries = parse(text)
     except ConfError as error:
@@ -366,73 +369,73 @@ def test_any_text_is_read_or_refused(text: str) -> None:
 @QUICK
 @given(files(), st.data(), NEW_VALUES)
 def test_an_edit_of_a_key_changes_that_value_and_nothing_else(
-    file: tuple[str, list[Made]], data: st.DataObject, value: str
+    file: tuple[str, list[Fragment]], data: st.DataObject, value: str
 ) -> None:
-    text, made = file
-    names = [piece.name for piece in made]
-    editable = [piece for piece in made if piece.items and names.count(piece.name) == 1]
+    text, fragments = file
+    names = [fragment.name for fragment in fragments]
+    editable = [fragment for fragment in fragments if fragment.items and names.count(fragment.name) == 1]
     assume(editable)
-    piece = data.draw(st.sampled_from(editable))
-    key = data.draw(st.sampled_from([key for key, _value in piece.items]))
-    after = edit(text, {piece.name: {key: value}})
-    want = [
+    fragment = data.draw(st.sampled_from(editable))
+    key = data.draw(st.sampled_from([key for key, _value in fragment.items]))
+    after = edit(text, {fragment.name: {key: value}})
+    expected = [
         (
             other.name,
             other.value,
-            tuple((k, value if other is piece and k == key else v) for k, v in other.items),
+            tuple((k, value if other is fragment and k == key else v) for k, v in other.items),
         )
-        for other in made
+        for other in fragments
     ]
-    assert values(after) == want
-    item = find(text, piece.name).find(key)[0]
+    assert values(after) == expected
+    item = find(text, fragment.name).find(key)[0]
     assert after.startswith(text[: item.value_start]) and after.endswith(text[item.end :])
-    assert edit(after, {piece.name: {key: value}}) == after
+    assert edit(after, {fragment.name: {key: value}}) == after
 
 
 @QUICK
 @given(files(), st.data(), NEW_VALUES)
 def test_a_new_key_is_added_and_removing_it_changes_nothing_else(
-    file: tuple[str, list[Made]], data: st.DataObject, value: str
+    file: tuple[str, list[Fragment]], data: st.DataObject, value: str
 ) -> None:
-    text, made = file
-    names = [piece.name for piece in made]
-    editable = [piece for piece in made if piece.value is None and names.count(piece.name) == 1]
+    text, fragments = file
+    names = [fragment.name for fragment in fragments]
+    editable = [fragment for fragment in fragments if fragment.value is None and names.count(fragment.name) == 1]
     assume(editable)
-    piece = data.draw(st.sampled_from(editable))
-    after = edit(text, {piece.name: {"BRAND_NEW": value}})
-    want = [
-        (other.name, other.value, (*other.items, ("BRAND_NEW", value)) if other is piece else other.items)
-        for other in made
+    fragment = data.draw(st.sampled_from(editable))
+    after = edit(text, {fragment.name: {"BRAND_NEW": value}})
+    expected = [
+        (other.name, other.value, (*other.items, ("BRAND_NEW", value)) if other is fragment else other.items)
+        for other in fragments
     ]
-    assert values(after) == want
-    assert edit(after, {piece.name: {"BRAND_NEW": value}}) == after
-    back = edit(after, {piece.name: {"BRAND_NEW": None}})
+    assert values(after) == expected
+    assert edit(after, {fragment.name: {"BRAND_NEW": value}}) == after
+    back = edit(after, {fragment.name: {"BRAND_NEW": None}})
     assert values(back) == values(text)
     assert back.count("#") == text.count("#")
 
 
 @QUICK
 @given(files(), st.data())
-def test_removing_a_key_leaves_the_others(file: tuple[str, list[Made]], data: st.DataObject) -> None:
-    text, made = file
-    names = [piece.name for piece in made]
-    editable = [piece for piece in made if piece.items and names.count(piece.name) == 1]
+def test_removing_a_key_leaves_the_others(file: tuple[str, list[Fragment]], data: st.DataObject) -> None:
+    text, fragments = file
+    names = [fragment.name for fragment in fragments]
+    editable = [fragment for fragment in fragments if fragment.items and names.count(fragment.name) == 1]
     assume(editable)
-    piece = data.draw(st.sampled_from(editable))
-    key = data.draw(st.sampled_from([key for key, _value in piece.items]))
-    after = edit(text, {piece.name: {key: None}})
-    want = [
-        (other.name, other.value, tuple(pair for pair in other.items if not (other is piece and pair[0] == key)))
-        for other in made
+    fragment = data.draw(st.sampled_from(editable))
+    key = data.draw(st.sampled_from([key for key, _value in fragment.items]))
+    after = edit(text, {fragment.name: {key: None}})
+    expected = [
+        (other.name, other.value, tuple(pair for pair in other.items if not (other is fragment and pair[0] == key)))
+        for other in fragments
     ]
-    assert values(after) == want
-    assert after.count("#") >= text.count("#") - dict(piece.items)[key].count("#")
+    assert values(after) == expected
+    assert after.count("#") >= text.count("#") - dict(fragment.items)[key].count("#")
 
 
 @QUICK
 @given(files(), NEW_VALUES)
-def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list[Made]], value: str) -> None:
-    text, _made = file
+def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list[Fragment]], value: str) -> None:
+    text, _fragments = file
     section = Section("BRAND_NEW_TOO", {"NAME": value}, {"A": value}, None, True)
     after = edit(text, {"BRAND_NEW": value}, [section])
     assert values(after) == [
@@ -442,8 +445,8 @@ def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list
     ]
     assert after.startswith(text)
     assert edit(after, {"BRAND_NEW": value}, [section]) == after
-    gone = edit(after, {"BRAND_NEW": None}, [Section("BRAND_NEW_TOO", {"NAME": value}, {}, None, False)])
-    assert gone == text
+    removed = edit(after, {"BRAND_NEW": None}, [Section("BRAND_NEW_TOO", {"NAME": value}, {}, None, False)])
+    assert removed == text
 
 
 @pytest.mark.parametrize(
@@ -454,7 +457,7 @@ def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list
         ('VM_MAD = [ NAME = "kvm", ARGUMENTS = "stock" ]\n', False),
     ],
 )
-def test_only_if_spares_a_vector_that_was_changed_or_removed(text, edited):
+def test_edit_with_only_if_skips_a_vector_that_the_operator_changed_or_removed(text, edited):
     given = {
         "name": "VM_MAD",
         "key": {"NAME": "qemu"},

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which release a cloud gets."""
+"""Parsing of OpenNebula releases, and the choice of one release for all hosts."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def release(text: str) -> Release:
     return found
 
 
-def machine(version: str = "", *, frontend: bool = False, zone: bool = False, **others: str) -> PackageHost:
+def package_host(version: str = "", *, frontend: bool = False, zone: bool = False, **others: str) -> PackageHost:
     packages = {"opennebula": f"{version}-1"} if version else {}
     return PackageHost(
         {**packages, **{f"opennebula-{name}": f"{text}-1" for name, text in others.items()}}, frontend, zone
@@ -67,18 +67,21 @@ def test_release_maps_to_its_upstream_repository_directories() -> None:
 
 def test_running_release_is_the_newest_among_zone_members() -> None:
     new = release("6.10.5")
-    zone = [machine("6.10.4", frontend=True, zone=True), machine("6.10.4", sunstone="6.10.5", frontend=True, zone=True)]
+    zone = [
+        package_host("6.10.4", frontend=True, zone=True),
+        package_host("6.10.4", sunstone="6.10.5", frontend=True, zone=True),
+    ]
     assert running(zone) == new
-    assert running([*zone, machine("6.10.9", frontend=True), machine("6.10.9")]) == new
-    assert running([machine("6.10.9")]) is None
+    assert running([*zone, package_host("6.10.9", frontend=True), package_host("6.10.9")]) == new
+    assert running([package_host("6.10.9")]) is None
     assert outdated({"opennebula": "6.10.4-1", "opennebula-flow": "6.10.5-1", "ruby": "3"}, new) == ["opennebula"]
 
 
 def test_only_hosts_that_may_need_packages_query_the_repository() -> None:
     cloud = {
-        "fe1": machine("6.10.5", frontend=True),
-        "old": machine("6.10.5", sunstone="6.10.4"),
-        "new": machine(),
+        "fe1": package_host("6.10.5", frontend=True),
+        "old": package_host("6.10.5", sunstone="6.10.4"),
+        "new": package_host(),
     }
     assert select_hosts_to_query(None, cloud) == select_hosts_to_query(release("6.10.5"), cloud) == {"old", "new"}
     assert select_hosts_to_query(release("6.10"), cloud) == set(cloud)
@@ -94,23 +97,23 @@ CLOUDS = st.dictionaries(
 
 
 @settings(max_examples=300)
-@given(cloud=CLOUDS, wanted=st.sampled_from(["", NEWEST.name, f"{NEWEST.name}.4", f"{NEWEST.name}.0.1"]))
+@given(cloud=CLOUDS, desired=st.sampled_from(["", NEWEST.name, f"{NEWEST.name}.4", f"{NEWEST.name}.0.1"]))
 def test_all_hosts_get_one_release_and_never_a_downgrade(
-    cloud: dict[str, tuple[Release | None, list[Release]]], wanted: str
+    cloud: dict[str, tuple[Release | None, list[Release]]], desired: str
 ) -> None:
     """Hypothesis generates the installed, offered and declared releases."""
-    machines = {
-        name: machine(str(installed or ""), frontend=name.startswith("fe"))
+    hosts = {
+        name: package_host(str(installed or ""), frontend=name.startswith("fe"))
         for name, (installed, _offer) in cloud.items()
     }
     offers = {
         name: offer
         for name, (_installed, offer) in cloud.items()
-        if name in select_hosts_to_query(declared(wanted), machines)
+        if name in select_hosts_to_query(declared(desired), hosts)
     }
-    chosen, current = choose(declared(wanted), machines, offers), running(machines.values())
-    if wanted.count(".") > 1:
-        assert str(chosen) == wanted
+    chosen, current = choose(declared(desired), hosts, offers), running(hosts.values())
+    if desired.count(".") > 1:
+        assert str(chosen) == desired
         return
     if current is None:
         # A new cloud gets the newest release that every host can install.
@@ -119,8 +122,8 @@ def test_all_hosts_get_one_release_and_never_a_downgrade(
         return
     assert chosen is not None and chosen >= current
     if chosen != current:
-        assert wanted == NEWEST.name and all(chosen in offer for offer in offers.values())
+        assert desired == NEWEST.name and all(chosen in offer for offer in offers.values())
     # Once all hosts have the release and nothing newer is offered, the choice is stable.
-    after = {name: machine(str(chosen), frontend=one.frontend) for name, one in machines.items()}
-    assert choose(declared(wanted), after, offers) == chosen
-    assert not wanted or select_hosts_to_query(None, after) == set()
+    after = {name: package_host(str(chosen), frontend=one.frontend) for name, one in hosts.items()}
+    assert choose(declared(desired), after, offers) == chosen
+    assert not desired or select_hosts_to_query(None, after) == set()

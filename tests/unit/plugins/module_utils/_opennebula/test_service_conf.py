@@ -38,7 +38,7 @@ TEXT = """\
 """
 
 
-def loaded(text: str) -> dict[str, Any]:
+def load_yaml(text: str) -> dict[str, Any]:
     """Parse the file as YAML, which reads Ruby symbols as strings with a leading colon."""
     values: dict[str, Any] = yaml.safe_load(text)
     return {name.strip(":"): value for name, value in values.items()}
@@ -63,10 +63,10 @@ def loaded(text: str) -> dict[str, Any]:
         ("new", "~"),
     ],
 )
-def test_one_value_changes_and_nothing_else(name: str, value: Any) -> None:
+def test_edit_changes_one_setting_and_no_other_line(name: str, value: Any) -> None:
     after = edit(TEXT, {name: value})
-    assert loaded(after) == {**loaded(TEXT), name: value}
-    assert type(loaded(after)[name]) is type(value)
+    assert load_yaml(after) == {**load_yaml(TEXT), name: value}
+    assert type(load_yaml(after)[name]) is type(value)
     assert edit(after, {name: value}) == after
     untouched = [line for line in TEXT.splitlines() if not line.startswith(f":{name}:")]
     assert [line for line in after.splitlines() if not line.startswith(f":{name}:")] == untouched
@@ -82,7 +82,7 @@ def test_trailing_comments_are_kept() -> None:
 @pytest.mark.parametrize(
     ("name", "value"), [("port", 9869), ("sessions", "memory"), ("env", "prod"), ("endpoint", "http://localhost:2616")]
 )
-def test_unchanged_value_keeps_its_spelling(name: str, value: Any) -> None:
+def test_unchanged_value_keeps_its_quoting(name: str, value: Any) -> None:
     assert edit(TEXT, {name: value}) == TEXT
 
 
@@ -97,7 +97,7 @@ def test_non_scalar_setting_is_refused(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "settings", "said"),
+    ("text", "settings", "message"),
     [
         (":a: 1\n:a: 2\n", {"a": 3}, r"a: it occurs 2 times \(lines 1, 2\)"),
         (":a: 1\nb = 2\n", {"a": 3}, "line 2: ':name: value' was expected"),
@@ -107,8 +107,8 @@ def test_non_scalar_setting_is_refused(name: str) -> None:
         ("", {"a": "x\ny"}, "a: a value cannot contain a line break"),
     ],
 )
-def test_refusals_name_the_setting(text: str, settings: dict[str, Any], said: str) -> None:
-    with pytest.raises(ServiceConfError, match=said):
+def test_error_names_the_invalid_setting_or_line(text: str, settings: dict[str, Any], message: str) -> None:
+    with pytest.raises(ServiceConfError, match=message):
         edit(text, settings)
 
 
@@ -131,7 +131,7 @@ def test_missing_list_items_are_appended(text: str, after: str) -> None:
 
 
 @pytest.mark.parametrize("text", [":r: [one]\n", ":r: one\n"])
-def test_a_list_on_one_line_is_refused(text: str) -> None:
+def test_adding_items_to_an_inline_list_or_scalar_is_refused(text: str) -> None:
     with pytest.raises(ServiceConfError, match="r: line 1 is not a list"):
         add_items(text, "r", ["two"])
 
@@ -147,7 +147,7 @@ langs:
 """
 
 
-def test_fireedge_has_plain_keys() -> None:
+def test_fireedge_configuration_with_plain_yaml_keys_is_edited() -> None:
     after = edit(PLAIN, {"host": "10.0.0.1", "port": 9869, "tmpdir": "/srv"})
     assert yaml.safe_load(after) == {**yaml.safe_load(PLAIN), "host": "10.0.0.1", "port": 9869, "tmpdir": "/srv"}
     assert changes(PLAIN, after) == ["host: '0.0.0.0' -> '10.0.0.1'", "port: 2616 -> 9869", "tmpdir: added '/srv'"]

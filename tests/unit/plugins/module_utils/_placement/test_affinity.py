@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Placement keeps the rules of VM groups, and repairs restore them."""
+"""VM group affinity rules in placement, and the migrations that restore a broken rule."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_groups_are_parsed_and_affine_rules_merge() -> None:
     assert (found.strict, found.together["a"], found.apart["d"]) == (True, {"a", "b", "c"}, {"a"})
 
 
-def test_anti_affine_vms_run_with_the_fewest_conflicts_unless_strict() -> None:
+def test_anti_affine_vm_goes_to_the_node_with_fewest_conflicts_unless_strict() -> None:
     residents = [vm(2, 2), vm(3, 2), vm(4, 3)]
     plan = place(NODES[0], NODES, [vm(1)], residents=residents, groups=group("ANTI_AFFINED", 1, 2, 3, 4))
     assert targets(plan) == {1: 3}
@@ -56,7 +56,7 @@ def test_anti_affine_vms_run_with_the_fewest_conflicts_unless_strict() -> None:
     assert plan.causes == {vm(1): "group"}
 
 
-def test_conflict_with_a_stopped_vm_is_preferred() -> None:
+def test_anti_affine_vm_prefers_the_node_whose_conflicting_vm_is_stopped() -> None:
     residents = [vm(2, 2), replace(vm(3, 3), vm_state=POWEROFF)]
     assert targets(place(NODES[0], NODES, [vm(1)], residents=residents, groups=group("ANTI_AFFINED", 1, 2, 3))) == {
         1: 3
@@ -76,13 +76,13 @@ def test_affine_vms_that_fit_nowhere_are_split_unless_strict() -> None:
     assert plan.causes == dict.fromkeys(guests, "group")
 
 
-def test_an_affine_partner_does_not_displace_a_higher_priority() -> None:
+def test_affine_partner_does_not_take_the_capacity_of_a_higher_priority_vm() -> None:
     guests = [vm(1, priority=9), vm(2, memory=7), vm(3, memory=7, priority=5)]
     assert set(targets(place(NODES[0], NODES, guests, groups=group("AFFINED", 1, 2)))) == {1, 3}
 
 
 @pytest.mark.parametrize("rule", [{"hosts": frozenset({1, 3})}, {"avoided_hosts": frozenset({2})}])
-def test_host_rules_are_kept_reported_and_repaired(rule: dict[str, frozenset[int]]) -> None:
+def test_host_affinity_is_respected_and_a_violation_is_reported_and_repaired(rule: dict[str, frozenset[int]]) -> None:
     groups = [VmGroup(0, "shop", (replace(Role("db", frozenset({1})), **rule),))]
     assert targets(place(NODES[0], NODES, [vm(1)], groups=groups)) == {1: 3}
     (conflict,) = find_conflicts(NODES, [vm(1, 2)], groups)
@@ -92,12 +92,12 @@ def test_host_rules_are_kept_reported_and_repaired(rule: dict[str, frozenset[int
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_repairs_terminate_and_strict_rules_hold(seed: int) -> None:
-    chance = random.Random(seed)
-    nodes = [Node(number, f"n{number}", 0, True, chance.randrange(12), 100) for number in range(4)]
-    guests = [vm(number, chance.randrange(4), chance.randint(1, 3)) for number in range(9)]
+def test_each_affinity_repair_reduces_conflicts_and_strict_placement_adds_none(seed: int) -> None:
+    rng = random.Random(seed)
+    nodes = [Node(number, f"n{number}", 0, True, rng.randrange(12), 100) for number in range(4)]
+    guests = [vm(number, rng.randrange(4), rng.randint(1, 3)) for number in range(9)]
     policies = ["", "AFFINED", "ANTI_AFFINED"]
-    roles = tuple(Role(name, frozenset(range(i, 9, 3)), chance.choice(policies)) for i, name in enumerate("abc"))
+    roles = tuple(Role(name, frozenset(range(i, 9, 3)), rng.choice(policies)) for i, name in enumerate("abc"))
     groups = [VmGroup(0, "g", roles, anti_affined=(frozenset("ab"),))]
 
     own, others = [one for one in guests if one.node == 0], [one for one in guests if one.node]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Placement requirements have the meaning that OpenNebula's scheduler gives them."""
+"""Placement requirements are evaluated as OpenNebula's scheduler evaluates them."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ SEEDED = settings(max_examples=150)
         ('"DS/ID" @> 101 & "/HOST/TEMPLATE/NAME" = other & "DS[ID=101]/FREE_MB" > 800 & "//RACK" = a1', True),
         ("CURRENT_VMS = 8 & CURRENT_VMS != 9", True),
         ("CURRENT_VMS != 8 | CURRENT_VMS = 9", False),
-        # Characters without a meaning are skipped.
+        # Characters outside the grammar are ignored.
         ("HYPERVISOR='kvm'\n& RACK = $a1", True),
         pytest.param("(" * 5000 + "ID = 2" + ")" * 5000, True, id="nested"),
     ],
@@ -117,7 +117,7 @@ WORDS = st.sampled_from(["ID", "CURRENT_VMS", '"//*"', '""', "2", "1.5", "@>", "
 @given(
     st.lists(WORDS, min_size=1, max_size=7).map(" ".join) | st.text("[]^!*\\-az:", max_size=8).map('NAME="{}"'.format)
 )
-def test_any_input_is_evaluated_or_rejected(text: str) -> None:
+def test_any_requirement_text_is_evaluated_or_rejected(text: str) -> None:
     try:
         result = HOST.satisfies(text)
     except ExpressionError:

@@ -23,55 +23,55 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 GIB = 1024 * 1024
-OLD = Node(1, "old", 0, True, 0, 0)
+SOURCE = Node(1, "old", 0, True, 0, 0)
 LARGE = Node(2, "large", 0, True, 8 * GIB, 400)
 SMALL = Node(3, "small", 0, True, 4 * GIB, 400)
 WEB = Guest(7, "web", 1, 3, 3 * GIB, 100)
 
 
 def test_vm_goes_to_node_with_most_free_capacity() -> None:
-    found = evacuate("old", [OLD, SMALL, LARGE], [WEB, replace(WEB, id=8, memory=GIB), replace(WEB, id=9, node=2)])
+    found = evacuate("old", [SOURCE, SMALL, LARGE], [WEB, replace(WEB, id=8, memory=GIB), replace(WEB, id=9, node=2)])
     assert [(guest.id, target.name) for guest, target in found.moves] == [(7, "large"), (8, "large")]
-    full = evacuate("old", [OLD, SMALL, LARGE], [replace(WEB, id=number, memory=5 * GIB) for number in (7, 8)])
+    full = evacuate("old", [SOURCE, SMALL, LARGE], [replace(WEB, id=number, memory=5 * GIB) for number in (7, 8)])
     assert [(guest.id, target.name) for guest, target in full.moves] == [(7, "large")]
     assert full.sentence == ("web (8) needs 5120 MiB and 1 CPU, and no other node in its cluster has that capacity")
 
 
 @pytest.mark.parametrize("change", [{"serves": False}, {"cluster": 100}, {"cpu": 50}])
 def test_unsuitable_node_is_not_a_target(change: dict[str, int]) -> None:
-    assert evacuate("old", [OLD, replace(LARGE, **change)], [WEB]).moves == ()
+    assert evacuate("old", [SOURCE, replace(LARGE, **change)], [WEB]).moves == ()
 
 
 def test_host_bound_or_unresponsive_vm_is_not_moved() -> None:
-    silent, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
-    found = evacuate("old", [OLD, LARGE], [silent, bound])
-    assert (found.moves, set(found.stays)) == ((), {silent, bound})
+    unresponsive, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
+    found = evacuate("old", [SOURCE, LARGE], [unresponsive, bound])
+    assert (found.moves, set(found.stays)) == ((), {unresponsive, bound})
 
 
 def test_locked_vm_is_not_moved(fixtures: Path) -> None:
     lock = "<LOCK><LOCKED>2</LOCKED><OWNER>4</OWNER><TIME>1</TIME><REQ_ID>1</REQ_ID></LOCK>"
     (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</VM>", f"{lock}</VM>"))
     assert guest.lock == Lock(2, 4)
-    assert evacuate("old", [replace(OLD, id=5), LARGE], [guest]).sentence == "tiny-4 (3) is locked (onevm unlock 3)"
+    assert evacuate("old", [replace(SOURCE, id=5), LARGE], [guest]).sentence == "tiny-4 (3) is locked (onevm unlock 3)"
 
 
-ROOM = st.integers(0, 9)
+CAPACITY = st.integers(0, 9)
 
 
 @given(
-    st.lists(st.builds(Node, st.integers(2, 9), st.just("n"), st.integers(0, 1), st.booleans(), ROOM, ROOM)),
-    st.lists(st.builds(Guest, st.integers(), st.just("g"), st.integers(1, 2), st.just(3), ROOM, ROOM)),
+    st.lists(st.builds(Node, st.integers(2, 9), st.just("n"), st.integers(0, 1), st.booleans(), CAPACITY, CAPACITY)),
+    st.lists(st.builds(Guest, st.integers(), st.just("g"), st.integers(1, 2), st.just(3), CAPACITY, CAPACITY)),
 )
 def test_placement_never_exceeds_node_capacity(nodes: list[Node], guests: list[Guest]) -> None:
-    nodes = [OLD, *{node.id: node for node in nodes}.values()]
+    nodes = [SOURCE, *{node.id: node for node in nodes}.values()]
     guests = list({guest.id: guest for guest in guests}.values())
     found = evacuate("old", nodes, guests)
     assert {guest for guest, _ in found.moves} | set(found.stays) == {guest for guest in guests if guest.node == 1}
     for node in nodes:
-        come = [guest for guest, target in found.moves if target.id == node.id]
-        assert not come or (node.serves and node.cluster == OLD.cluster)
-        assert sum(guest.memory for guest in come) <= node.memory
-        assert sum(guest.cpu for guest in come) <= node.cpu
+        arriving = [guest for guest, target in found.moves if target.id == node.id]
+        assert not arriving or (node.serves and node.cluster == SOURCE.cluster)
+        assert sum(guest.memory for guest in arriving) <= node.memory
+        assert sum(guest.cpu for guest in arriving) <= node.cpu
 
 
 def test_parse_recorded_host_and_vm_pools(fixtures: Path) -> None:
@@ -89,7 +89,7 @@ def test_parse_recorded_host_and_vm_pools(fixtures: Path) -> None:
 
 
 @pytest.mark.parametrize(("attribute", "pool"), [("<POOL_NAME>fast</POOL_NAME>", "fast"), ("", "one")])
-def test_a_volatile_ceph_disk_is_found_in_its_pool(fixtures: Path, attribute: str, pool: str) -> None:
+def test_rbd_image_of_a_volatile_disk_is_named_with_its_pool(fixtures: Path, attribute: str, pool: str) -> None:
     disk = f"<DISK><DISK_ID>9</DISK_ID><TM_MAD>ceph</TM_MAD>{attribute}</DISK>"
     text = (fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", f"{disk}</TEMPLATE>")
     assert parse_guests(text)[0].own_images == (f"{pool}/one-sys-3-9",)
@@ -102,12 +102,12 @@ def test_vm_with_fireedge_default_requirements_is_placed(fixtures: Path) -> None
     pool = pool.replace("<USER_TEMPLATE>", "<USER_TEMPLATE><SCHED_REQUIREMENTS>HYPERVISOR=kvm</SCHED_REQUIREMENTS>")
     # The VM's automatic requirements still name a cluster that its host has left.
     (guest,) = parse_guests(pool.replace("CLUSTER_ID = 0", "CLUSTER_ID = 100"))
-    assert place(OLD, [node], [guest]).moves == ((guest, node),)
+    assert place(SOURCE, [node], [guest]).moves == ((guest, node),)
     assert node.vms == {3}
     (pinned,) = parse_nodes(
         hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR><PIN_POLICY>PINNED</PIN_POLICY>")
     )
-    assert "has AUTOMATIC_REQUIREMENTS that no other node" in place(OLD, [pinned], [guest]).sentence
+    assert "has AUTOMATIC_REQUIREMENTS that no other node" in place(SOURCE, [pinned], [guest]).sentence
 
 
 @pytest.mark.parametrize(
@@ -117,52 +117,52 @@ def test_vm_with_fireedge_default_requirements_is_placed(fixtures: Path) -> None
         ("NAME =", "has SCHED_REQUIREMENTS that cannot be evaluated (NAME =): expected a value at the end"),
     ],
 )
-def test_unmet_requirements_are_quoted(requirements: str, reason: str) -> None:
-    plan = place(OLD, [LARGE], [replace(WEB, requirements=requirements)])
+def test_reason_for_an_unplaced_vm_quotes_its_requirements(requirements: str, reason: str) -> None:
+    plan = place(SOURCE, [LARGE], [replace(WEB, requirements=requirements)])
     assert (plan.stays, plan.causes) == ({WEB: reason}, {WEB: "requirements"})
 
 
-def test_a_vm_follows_the_vm_that_it_requires() -> None:
+def test_vm_with_a_current_vms_requirement_goes_to_that_vms_new_node() -> None:
     guests = [replace(WEB, requirements="CURRENT_VMS = 8"), replace(WEB, id=8, memory=GIB, requirements="ID = 3")]
-    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, SMALL]
+    assert [node for _guest, node in place(SOURCE, [LARGE, SMALL], guests).moves] == [SMALL, SMALL]
 
 
 def test_higher_priority_vm_gets_scarce_capacity() -> None:
     urgent = replace(WEB, id=8, memory=2 * GIB, priority=1)
-    plan = place(OLD, [SMALL], [WEB, urgent])
+    plan = place(SOURCE, [SMALL], [WEB, urgent])
     assert (plan.moves, plan.causes) == (((urgent, SMALL),), {WEB: "capacity"})
 
 
 def test_placement_keeps_another_vms_only_eligible_node_free() -> None:
     guests = [replace(WEB, memory=4 * GIB), replace(WEB, id=8, cpu=400, requirements="NAME = large")]
-    assert [node for _guest, node in place(OLD, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
+    assert [node for _guest, node in place(SOURCE, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
 
 
-def test_avoided_nodes_are_skipped() -> None:
-    assert place(OLD, [LARGE, SMALL], [WEB], avoid={7: {2}}).moves == ((WEB, SMALL),)
-    assert place(OLD, [LARGE], [WEB], avoid={7: {2}}).stays == {WEB: "has no suitable node left to try"}
+def test_vm_is_not_placed_on_a_node_that_it_must_avoid() -> None:
+    assert place(SOURCE, [LARGE, SMALL], [WEB], avoid={7: {2}}).moves == ((WEB, SMALL),)
+    assert place(SOURCE, [LARGE], [WEB], avoid={7: {2}}).stays == {WEB: "has no suitable node left to try"}
 
 
 @pytest.mark.parametrize(
     ("driver", "live", "moves"),
     [("kvm", True, True), ("qemu", False, True), ("qemu", True, False), ("lxc", False, False)],
 )
-def test_target_driver_must_be_compatible(driver: str, live: bool, moves: bool) -> None:
-    assert bool(place(replace(OLD, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
+def test_target_node_must_have_a_compatible_hypervisor_driver(driver: str, live: bool, moves: bool) -> None:
+    assert bool(place(replace(SOURCE, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
 
 
 def test_a_filesystem_disk_prevents_only_live_migration(fixtures: Path) -> None:
     (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("[FILE]", "[FILESYSTEM]"))
-    assert place(OLD, [LARGE], [guest]).moves
-    assert place(OLD, [LARGE], [guest], live=True).causes == {guest: "bound"}
+    assert place(SOURCE, [LARGE], [guest]).moves
+    assert place(SOURCE, [LARGE], [guest], live=True).causes == {guest: "bound"}
 
 
-def test_huge_pages_are_counted(fixtures: Path) -> None:
+def test_vm_is_placed_only_where_enough_huge_pages_are_free(fixtures: Path) -> None:
     pages = "<NODE><HUGEPAGE><PAGES>30</PAGES><SIZE>2048</SIZE><USAGE>10</USAGE></HUGEPAGE><NODE_ID>0</NODE_ID></NODE>"
     hosts = (fixtures / "zone/placement/hostpool.xml").read_text().replace("<NUMA_NODES>", f"<NUMA_NODES>{pages}")
     topology = "<TOPOLOGY><HUGEPAGE_SIZE>2</HUGEPAGE_SIZE></TOPOLOGY></TEMPLATE>"
     (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", topology))
-    plan = place(OLD, [LARGE, *parse_nodes(hosts)], [guest, replace(guest, id=4)])
+    plan = place(SOURCE, [LARGE, *parse_nodes(hosts)], [guest, replace(guest, id=4)])
     assert [(one.id, node.id) for one, node in plan.moves] == [(3, 5)]
     assert plan.sentence.startswith("tiny-4 (4) needs 32 MiB in huge pages of 2 MiB")
 
@@ -216,6 +216,6 @@ def test_node_affinity_needs_memory_on_that_numa_node(fixtures: Path) -> None:
     hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
     (node,) = parse_nodes(hosts.replace("</HOST_SHARE>", f"<NUMA_NODES>{numa}</NUMA_NODES></HOST_SHARE>"))
     first, second = (replace(WEB, id=number, cpu=10, numa_node=7) for number in (7, 8))
-    found = place(OLD, [replace(LARGE, memory=64 * GIB), node], [first, second])
+    found = place(SOURCE, [replace(LARGE, memory=64 * GIB), node], [first, second])
     assert found.moves == ((first, node),)
     assert "web (8) needs 3072 MiB on NUMA node 7 and" in found.sentence

@@ -21,15 +21,15 @@ HOME = Node(1, "home", 0, True, 8, 100)
 WEB = Guest(5, "web", 2, 3, 4, 1)
 
 
-def visits(*nodes: int) -> tuple[HistoryRecord, ...]:
+def history(*nodes: int) -> tuple[HistoryRecord, ...]:
     return tuple(HistoryRecord(seq, node) for seq, node in enumerate(nodes))
 
 
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        ({"history": visits(3, 1, 2, 2)}, ""),
-        ({"history": visits(3, 1, 2, 3, 2)}, "was moved since the evacuation"),
+        ({"history": history(3, 1, 2, 2)}, ""),
+        ({"history": history(3, 1, 2, 3, 2)}, "was moved since the evacuation"),
         ({"node": 3}, "was moved since the evacuation"),
         ({"lock": Lock(1, 0)}, "is locked"),
         ({"state": 16}, "is busy or unresponsive (LCM_STATE 16)"),

@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records i
 
 
 @pytest.mark.parametrize(
-    ("statement", "words"),
+    ("statement", "description"),
     [
         # The first three statements were recorded from OpenNebula 6.10.0.1.
         (
@@ -32,21 +32,23 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records i
         ("DO 0", "a change of the database"),
     ],
 )
-def test_sql_statement_is_described_by_the_object_it_changes(statement: str, words: str) -> None:
-    assert described(statement) == words
+def test_sql_statement_is_described_by_the_object_it_changes(statement: str, description: str) -> None:
+    assert described(statement) == description
 
 
 def test_any_object_name_is_described_on_one_printable_line() -> None:
-    dice = random.Random(7025)
-    signs = "a'\\\"\n\r\t\0\x1aü😀\u2028(),;= "
+    rng = random.Random(7025)
+    characters = "a'\\\"\n\r\t\0\x1aü😀\u2028(),;= "
     for _ in range(500):
-        name = "".join(dice.choices(signs, k=dice.randrange(90)))
-        escaped = "".join({"'": "\\'", "\\": "\\\\", "\n": "\\n", "\0": "\\0"}.get(sign, sign) for sign in name)
-        words = described(f"UPDATE vm_pool SET name = '{escaped}', body = '{escaped}' WHERE oid = 4")
-        assert words.startswith("a change of virtual machine 4"), (name, words)
-        assert words.isprintable() and len(words) < 300
-        shown = "".join(sign if sign.isprintable() else repr(sign)[1:-1] for sign in name[:60])
-        assert not name or f"'{shown}" in words
+        name = "".join(rng.choices(characters, k=rng.randrange(90)))
+        escaped = "".join(
+            {"'": "\\'", "\\": "\\\\", "\n": "\\n", "\0": "\\0"}.get(character, character) for character in name
+        )
+        description = described(f"UPDATE vm_pool SET name = '{escaped}', body = '{escaped}' WHERE oid = 4")
+        assert description.startswith("a change of virtual machine 4"), (name, description)
+        assert description.isprintable() and len(description) < 300
+        shown = "".join(character if character.isprintable() else repr(character)[1:-1] for character in name[:60])
+        assert not name or f"'{shown}" in description
 
 
 def test_statement_round_trips_through_log_encoding() -> None:

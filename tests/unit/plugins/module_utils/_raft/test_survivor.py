@@ -18,25 +18,27 @@ RAFT = (
 SURVIVOR = "http://10.98.0.2:2633/RPC2"
 
 
-def test_the_zone_keeps_everything_but_the_lost_servers() -> None:
-    before, founding = parse_zone(ZONE), reduce_zone(ZONE, RAFT, SURVIVOR, 5)
-    after = parse_zone(founding.zone)
-    assert after.servers == (ZoneServer(1, "ob2", SURVIVOR),) == (founding.server,)
+def test_recovery_removes_the_lost_servers_and_keeps_the_rest_of_the_zone() -> None:
+    before, changes = parse_zone(ZONE), reduce_zone(ZONE, RAFT, SURVIVOR, 5)
+    after = parse_zone(changes.zone)
+    assert after.servers == (ZoneServer(1, "ob2", SURVIVOR),) == (changes.server,)
     assert (after.id, after.name, after.enabled, after.endpoint) == (0, "OpenNebula", True, before.endpoint)
-    assert [server.name for server in founding.lost] == ["ob1", "ob3"]
+    assert [server.name for server in changes.lost] == ["ob1", "ob3"]
 
 
-@pytest.mark.parametrize(("last_term", "term"), [(5, 7 + LEAP), (9, 9 + LEAP)], ids=["voted since", "old state"])
+@pytest.mark.parametrize(
+    ("last_term", "term"), [(5, 7 + LEAP), (9, 9 + LEAP)], ids=["Raft state is newer", "log is newer"]
+)
 def test_new_term_exceeds_any_term_of_the_lost_servers(last_term: int, term: int) -> None:
-    founding = reduce_zone(ZONE, RAFT, SURVIVOR, last_term)
-    assert founding.term == term
-    assert f"<TERM>{term}</TERM><VOTEDFOR>-1</VOTEDFOR>" in founding.raft
-    assert "bootstrap state" in founding.raft
+    changes = reduce_zone(ZONE, RAFT, SURVIVOR, last_term)
+    assert changes.term == term
+    assert f"<TERM>{term}</TERM><VOTEDFOR>-1</VOTEDFOR>" in changes.raft
+    assert "bootstrap state" in changes.raft
 
 
 def test_reducing_a_single_server_zone_removes_no_server() -> None:
-    founding = reduce_zone(ZONE, RAFT, SURVIVOR, 5)
-    assert reduce_zone(founding.zone, founding.raft, SURVIVOR, founding.term).lost == ()
+    changes = reduce_zone(ZONE, RAFT, SURVIVOR, 5)
+    assert reduce_zone(changes.zone, changes.raft, SURVIVOR, changes.term).lost == ()
 
 
 def test_survivor_must_be_in_the_zone() -> None:

@@ -46,27 +46,27 @@ def document(attributes: Attributes) -> str:
 @settings(max_examples=100)
 @given(ATTRIBUTES)
 def test_resource_stored_as_declared_needs_no_update(attributes: dict[str, Any]) -> None:
-    wanted = declared({"small": attributes})["small"]
-    (found,) = parse(KINDS["templates"], document(wanted))
-    assert select_updates(KINDS["templates"], wanted, found.attributes) == {}
-    assert select_updates(KINDS["templates"], wanted, {}) == wanted
-    assert declared({"small": wanted})["small"] == wanted
+    desired = declared({"small": attributes})["small"]
+    (found,) = parse(KINDS["templates"], document(desired))
+    assert select_updates(KINDS["templates"], desired, found.attributes) == {}
+    assert select_updates(KINDS["templates"], desired, {}) == desired
+    assert declared({"small": desired})["small"] == desired
 
 
 @settings(max_examples=100)
 @given(ANYTHING)
 def test_any_value_is_accepted_or_rejected_with_a_fix(value: Any) -> None:
-    said = "nothing"
+    message = "accepted"
     try:
         template({name: [value] for attributes in declared(value).values() for name, (value, *_) in attributes.items()})
-    except InvalidValueError as unfit:
-        said = unfit.problem and unfit.fix
-    assert said
+    except InvalidValueError as error:
+        message = error.problem and error.fix
+    assert message
 
 
 def test_empty_values_are_dropped() -> None:
-    typed: dict[str, Any] = {"gateway": None, "DNS": "", "NIC": [], "PCI": {"IP": "192.0.2.1", "MAC": None}}
-    assert declared({"lan": typed, "other": None}) == {"lan": {"PCI": [{"IP": "192.0.2.1"}]}, "other": {}}
+    raw: dict[str, Any] = {"gateway": None, "DNS": "", "NIC": [], "PCI": {"IP": "192.0.2.1", "MAC": None}}
+    assert declared({"lan": raw, "other": None}) == {"lan": {"PCI": [{"IP": "192.0.2.1"}]}, "other": {}}
 
 
 def test_quotes_and_brackets_in_values_are_escaped() -> None:
@@ -83,10 +83,10 @@ def test_invalid_pool_document_is_rejected(text: str) -> None:
 
 def test_creation_time_attributes_of_an_image_are_compared() -> None:
     image = Resource(0, "a", 0, 1, "600", properties={"TYPE": "1", "PERSISTENT": "0", "PATH": "/a", "SIZE": "9"})
-    wanted = declared(
+    desired = declared(
         {"same": {"TYPE": "cdrom", "PERSISTENT": False, "SIZE": 1}, "other": {"PATH": "/b", "TYPE": "OS"}}
     )
-    assert [find_image_drift(item, image) for item in wanted.values()] == [[], ["PATH", "TYPE"]]
+    assert [find_image_drift(item, image) for item in desired.values()] == [[], ["PATH", "TYPE"]]
 
 
 def test_octal_permissions_convert_to_api_bits() -> None:

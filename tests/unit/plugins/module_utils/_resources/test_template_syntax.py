@@ -20,20 +20,20 @@ VALUES = st.one_of(STRINGS, st.dictionaries(NAMES, STRINGS, min_size=1))
 
 
 @pytest.mark.parametrize(
-    "typed",
+    "raw",
     [
         TEXT,
         TEXT.replace("\n", "\r\n"),
         f"\ufeff{TEXT}",
         TEXT.replace("\n", " # comment\r"),
-        # YAML joins the lines without a |.
+        # YAML joins the lines of a multi-line value that lacks the | indicator.
         TEXT.replace("\n", " "),
         "# web\nname=web\ncpu=1 # one\nLOGO=\nmemory=2G\ndisk=[ # root\n image=debian\n]",
         {"managed": True, "template": TEXT},
     ],
 )
-def test_text_gives_the_same_result_as_yaml(typed):
-    assert declared({"web": typed}) == declared({"web": {"CPU": 1, "MEMORY": 2048, "DISK": {"IMAGE": "debian"}}})
+def test_template_syntax_gives_the_same_resource_as_yaml(raw):
+    assert declared({"web": raw}) == declared({"web": {"CPU": 1, "MEMORY": 2048, "DISK": {"IMAGE": "debian"}}})
 
 
 def test_vm_group_can_be_declared_in_template_syntax():
@@ -42,7 +42,7 @@ def test_vm_group_can_be_declared_in_template_syntax():
 
 
 @pytest.mark.parametrize(
-    ("typed", "message"),
+    ("raw", "message"),
     [
         ('CPU = 1\nCONTEXT = [ PASSWORD = "secret ]', "web has a syntax error in line 2"),
         ("CPU = 1\nPASSWORD = my secret", "line 2"),
@@ -56,9 +56,9 @@ def test_vm_group_can_be_declared_in_template_syntax():
         ({"DISK": '[ IMAGE = "debian" ]'}, "DISK of web mixes OpenNebula's syntax with YAML"),
     ],
 )
-def test_errors_are_located_without_quoting_secrets(typed, message):
+def test_syntax_error_names_its_location_without_quoting_secrets(raw, message):
     with pytest.raises(InvalidValueError) as caught:
-        declared({"web": typed})
+        declared({"web": raw})
     assert message in str(caught.value)
     assert "secret" not in str(caught.value)
 
@@ -71,7 +71,7 @@ def test_serialized_attributes_are_read_back(attributes):
 
 @settings(max_examples=300)
 @given(st.text('A=[],"\\# \n'))
-def test_any_text_is_refused_or_has_a_stable_result(text):
+def test_any_template_text_is_rejected_or_parsed_idempotently(text):
     with contextlib.suppress(InvalidValueError):
         found = declared({"web": text})
         assert declared(found) == found

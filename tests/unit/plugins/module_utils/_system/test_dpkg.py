@@ -8,8 +8,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import inst
 
 
 @pytest.mark.parametrize(
-    ("state", "there"),
+    ("state", "expected"),
     [("ii", True), ("hi", True), ("rc", False), ("un", False), ("iU", False), ("iF", False), ("", False)],
 )
-def test_held_package_counts_as_installed_and_half_installed_does_not(state: str, there: bool) -> None:
-    assert installed(state) is there
+def test_held_package_counts_as_installed_and_half_installed_does_not(state: str, expected: bool) -> None:
+    assert installed(state) is expected

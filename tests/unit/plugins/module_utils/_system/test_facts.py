@@ -12,10 +12,10 @@ from plugins.module_utils._system.facts import host_keys, ssh_port, virtualizati
 
 
 def test_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
-    folder = tmp_path / "etc/ssh"
-    folder.mkdir(parents=True)
-    (folder / "ssh_host_ed25519_key.pub").write_text("ssh-ed25519 AAAAC3Nz root@fe1\n")
-    (folder / "ssh_host_rsa_key.pub").write_text("")
+    directory = tmp_path / "etc/ssh"
+    directory.mkdir(parents=True)
+    (directory / "ssh_host_ed25519_key.pub").write_text("ssh-ed25519 AAAAC3Nz root@fe1\n")
+    (directory / "ssh_host_rsa_key.pub").write_text("")
     assert host_keys(str(tmp_path)) == {
         "ssh_host_key_ed25519_public_keytype": "ssh-ed25519",
         "ssh_host_key_ed25519_public": "AAAAC3Nz",
@@ -23,7 +23,7 @@ def test_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("said", "role", "kind"),
+    ("output", "role", "kind"),
     [
         ("none", "", ""),
         ("lxc", "guest", "lxc"),
@@ -31,9 +31,9 @@ def test_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
         ("systemd-nspawn", "guest", "systemd-nspawn"),
     ],
 )
-def test_container_types_are_detected(tmp_path: Path, said: str, role: str, kind: str) -> None:
+def test_container_types_are_detected(tmp_path: Path, output: str, role: str, kind: str) -> None:
     program = tmp_path / "detect"
-    program.write_text(f"#!/bin/sh\necho {said}\n")
+    program.write_text(f"#!/bin/sh\necho {output}\n")
     program.chmod(0o755)
     assert virtualization(str(program)) == {"virtualization_role": role, "virtualization_type": kind}
 

@@ -11,12 +11,12 @@ import pytest
 from ansible_collections.nebula.ha.plugins.filter.next_steps import next_steps
 from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import Secrets, Start, next_lines
 
-from tests.unit.plugins.module_utils._health.clouds import Scene
+from tests.unit.plugins.module_utils._health.clouds import Scenario
 
 HOME = "/home/ann/nebula.ha"
 START = Start(f"{HOME}/.venv/bin/ansible-playbook", HOME, [f"{HOME}/inventories/mine"], environment=f"{HOME}/.venv")
-BESIDE = f"{HOME}/inventories/mine/group_vars/all"
-SECRETS = Secrets(f"{BESIDE}/vault.yml", "", f"{BESIDE}/ca.crt")
+GROUP_VARS = f"{HOME}/inventories/mine/group_vars/all"
+SECRETS = Secrets(f"{GROUP_VARS}/vault.yml", "", f"{GROUP_VARS}/ca.crt")
 
 
 def commands(lines: list[str]) -> list[str]:
@@ -24,7 +24,7 @@ def commands(lines: list[str]) -> list[str]:
 
 
 def test_login_instructions_come_first() -> None:
-    assert next_lines(Scene().verdict().as_dict(), START, SECRETS) == [
+    assert next_lines(Scenario().evaluate().as_dict(), START, SECRETS) == [
         "OpenNebula   6.10.5-1",
         "Certificate  signed by the cloud's CA: import inventories/mine/group_vars/all/ca.crt into browsers",
         "",
@@ -37,7 +37,7 @@ def test_login_instructions_come_first() -> None:
 
 
 def test_command_to_start_a_first_vm_is_shown() -> None:
-    lines = next_lines(Scene().verdict().as_dict(), START, SECRETS, ["it's small", "large"])
+    lines = next_lines(Scenario().evaluate().as_dict(), START, SECRETS, ["it's small", "large"])
     at = lines.index("Start a VM from the template it's small:")
     command = shlex.split(lines[at + 1])
     assert command[:-1] == ["ansible", "fe1", "-i", "inventories/mine", "-b", "-a"]
@@ -46,47 +46,47 @@ def test_command_to_start_a_first_vm_is_shown() -> None:
     assert not any("large" in line for line in lines)
 
 
-def test_without_a_vault_the_password_is_on_a_front_end() -> None:
-    lines = next_lines(Scene().verdict().as_dict(), START, Secrets(certificate="/etc/ssl/cloud.pem"))
+def test_without_a_vault_the_password_command_reads_one_auth() -> None:
+    lines = next_lines(Scenario().evaluate().as_dict(), START, Secrets(certificate="/etc/ssl/cloud.pem"))
     assert "Certificate  user-supplied, /etc/ssl/cloud.pem" in lines
     assert commands(lines)[0] == "sudo cat /var/lib/one/.one/one_auth"
 
 
 def test_repairable_problem_shows_the_recover_command() -> None:
-    scene = Scene()
-    scene.fail("cache1", "cache")
-    assert commands(next_lines(scene.verdict().as_dict(), START, SECRETS))[1:] == [
+    scenario = Scenario()
+    scenario.fail("cache1", "cache")
+    assert commands(next_lines(scenario.evaluate().as_dict(), START, SECRETS))[1:] == [
         "ansible-playbook -i inventories/mine nebula.ha.recover --check",
         "ansible-playbook -i inventories/mine nebula.ha.recover",
     ]
 
 
 def test_advised_playbook_is_shown_as_a_command() -> None:
-    scene = Scene()
-    scene.unreachable("node2")
+    scenario = Scenario()
+    scenario.unreachable("node2")
     advised = "ansible-playbook -i inventories/mine nebula.ha.site"
-    assert commands(next_lines(scene.verdict().as_dict(), START, SECRETS))[1:] == [advised]
+    assert commands(next_lines(scenario.evaluate().as_dict(), START, SECRETS))[1:] == [advised]
     limited = {"code": "machine_unknown", "next_step": "Fix the error and check again: nebula.ha.health --limit fe2"}
-    verdict = {**scene.verdict().as_dict(), "problems": [limited, limited]}
-    assert commands(next_lines(verdict, START))[1:] == [f"{advised[:-4]}health --limit fe2"]
+    health = {**scenario.evaluate().as_dict(), "problems": [limited, limited]}
+    assert commands(next_lines(health, START))[1:] == [f"{advised[:-4]}health --limit fe2"]
 
 
 def test_login_is_omitted_when_the_cloud_is_out_of_service() -> None:
-    scene = Scene()
-    scene.unreachable(*scene.groups)
-    scene.zone_known = False
-    assert "oneadmin" not in "\n".join(next_lines(scene.verdict().as_dict(), START, SECRETS))
+    scenario = Scenario()
+    scenario.unreachable(*scenario.groups)
+    scenario.zone_known = False
+    assert "oneadmin" not in "\n".join(next_lines(scenario.evaluate().as_dict(), START, SECRETS))
 
 
 def test_next_steps_name_only_existing_files(tmp_path: Path) -> None:
-    verdict = Scene().verdict().as_dict()
-    nowhere = next_steps(verdict, None)
-    assert commands(nowhere)[0].startswith("sudo cat ")
-    assert not any(line.startswith("Certificate") for line in nowhere)
-    beside = tmp_path / "group_vars" / "all"
-    beside.mkdir(parents=True)
-    (beside / "vault.yml").touch()
-    assert f"view {beside}/vault.yml |" in commands(next_steps(verdict, str(tmp_path)))[0]
+    health = Scenario().evaluate().as_dict()
+    without_inventory = next_steps(health, None)
+    assert commands(without_inventory)[0].startswith("sudo cat ")
+    assert not any(line.startswith("Certificate") for line in without_inventory)
+    group_vars = tmp_path / "group_vars" / "all"
+    group_vars.mkdir(parents=True)
+    (group_vars / "vault.yml").touch()
+    assert f"view {group_vars}/vault.yml |" in commands(next_steps(health, str(tmp_path)))[0]
 
 
 @pytest.mark.parametrize(

@@ -5,22 +5,22 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._health.repairs import r
 
 
 def problem(code: str) -> dict[str, str]:
-    return {"code": code, "severity": "warning", "sentence": f"{code} it is.", "next_step": f"Mend {code}."}
+    return {"code": code, "severity": "warning", "sentence": f"Found {code}.", "next_step": f"Fix {code}."}
 
 
 def test_plan_separates_automatic_from_manual_repairs() -> None:
-    found = {"sentence": "It is degraded.", "problems": [problem("disk_full"), problem("record_skipped")]}
+    found = {"sentence": "The cloud is degraded.", "problems": [problem("disk_full"), problem("record_skipped")]}
     assert repair_lines(found) == [
-        "It is degraded.",
+        "The cloud is degraded.",
         "",
         "Problems that this playbook repairs:",
-        "  record_skipped it is.",
+        "  Found record_skipped.",
         "",
         "Problems that need manual action:",
-        "  disk_full it is.",
-        "    Mend disk_full.",
+        "  Found disk_full.",
+        "    Fix disk_full.",
     ]
 
 
-def test_a_healthy_cloud_has_no_plan() -> None:
-    assert repair_lines({"sentence": "It is healthy.", "problems": []}) == ["It is healthy."]
+def test_healthy_cloud_has_no_repair_plan() -> None:
+    assert repair_lines({"sentence": "The cloud is healthy.", "problems": []}) == ["The cloud is healthy."]

@@ -27,7 +27,7 @@ def test_dedicated_address_defaults_to_the_same_host_number(variables: dict[str,
     assert address_on("storage", "node1", {**HOST, **variables}) == address
 
 
-def test_a_network_without_a_subnet_uses_the_main_one() -> None:
+def test_dedicated_network_without_a_subnet_falls_back_to_one_subnet() -> None:
     variables = {**HOST, "one_storage_subnet": "10.0.0.0/24"}
     assert [subnet_of(name, variables) for name in ("storage", "migration")] == ["10.0.0.0/24", "192.0.2.128/25"]
 

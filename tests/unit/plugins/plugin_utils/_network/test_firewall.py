@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import
 ROOT = Path(__file__).resolve().parents[5]
 # The series with the most ports.
 PORTS = SERIES["6.10"].ports
-FLOATING = "192.0.2.10"
+VIP = "192.0.2.10"
 GROUPS = {
     "all": ["fe1", "fe2", "fe3", "web1", "lb1", "lb2", "cache1", "node1", "node2", "printer"],
     "frontends": ["fe1", "fe2", "fe3"],
@@ -29,28 +29,28 @@ GROUPS = {
     "printers": ["printer"],
 }
 ADDRESSES = {name: f"192.0.2.{n + 11}" for n, name in enumerate(GROUPS["all"])}
-STRANGER = "192.0.2.99"
+OUTSIDER = "192.0.2.99"
 
 
-def made(name: str, groups: Any = GROUPS, floating: str = FLOATING, **more: Any) -> list[dict[str, Any]]:
+def build_rules(name: str, groups: Any = GROUPS, vip: str = VIP, **more: Any) -> list[dict[str, Any]]:
     found: list[dict[str, Any]] = rules(
-        PORTS, name, groups, more.pop("addresses", ADDRESSES), more.pop("values", {}), floating, **more
+        PORTS, name, groups, more.pop("addresses", ADDRESSES), more.pop("values", {}), vip, **more
     )
     return found
 
 
-def fits(rule: dict[str, Any], protocol: str, port: int | None, to: str) -> bool:
+def matches(rule: dict[str, Any], protocol: str, port: int | None, to: str) -> bool:
     first, _dash, last = rule["ports"].partition("-")
     inside = port is None if not first else port is not None and int(first) <= port <= int(last or first)
     return rule["protocol"] == protocol and inside and rule["to"] in ("", to)
 
 
-def let_in(
-    of: list[dict[str, Any]], source: str, port: int | None, protocol: str = "tcp", to: str = "192.0.2.11"
+def accepts(
+    ruleset: list[dict[str, Any]], source: str, port: int | None, protocol: str = "tcp", to: str = "192.0.2.11"
 ) -> bool:
     """Return whether the kernel accepts the first packet of a connection. The first matching rule decides."""
-    for rule in of:
-        if fits(rule, protocol, port, to):
+    for rule in ruleset:
+        if matches(rule, protocol, port, to):
             if rule["open"]:
                 return True
             address = ipaddress.ip_address(source)
@@ -59,19 +59,19 @@ def let_in(
 
 
 def allowed(name: str, port: int | None, protocol: str = "tcp", **more: Any) -> set[str]:
-    of = made(name, **more)
+    ruleset = build_rules(name, **more)
     groups = more.get("groups", GROUPS)
     addresses = more.get("addresses", ADDRESSES)
     others = [other for members in groups.values() for other in members if other != name]
-    found = {other for other in others if let_in(of, addresses[other], port, protocol, addresses[name])}
-    return found | ({"stranger"} if let_in(of, STRANGER, port, protocol, addresses[name]) else set())
+    found = {other for other in others if accepts(ruleset, addresses[other], port, protocol, addresses[name])}
+    return found | ({"outsider"} if accepts(ruleset, OUTSIDER, port, protocol, addresses[name]) else set())
 
 
-EVERYBODY = {*GROUPS["all"], "stranger"}
+EVERYBODY = {*GROUPS["all"], "outsider"}
 
 
 @pytest.mark.parametrize(
-    ("name", "port", "who"),
+    ("name", "port", "expected_hosts"),
     [
         ("fe1", 2633, {"fe2", "fe3", "lb1", "lb2", "web1"}),
         ("fe1", 2640, {"fe2", "fe3", "lb1", "lb2", "web1"}),
@@ -93,8 +93,8 @@ EVERYBODY = {*GROUPS["all"], "stranger"}
         ("fe1", 9100, EVERYBODY - {"fe1"}),
     ],
 )
-def test_port_admits_only_the_expected_hosts(name: str, port: int, who: set[str]) -> None:
-    assert allowed(name, port) == who
+def test_port_admits_only_the_expected_hosts(name: str, port: int, expected_hosts: set[str]) -> None:
+    assert allowed(name, port) == expected_hosts
 
 
 def test_udp_and_vrrp_admit_only_the_expected_hosts() -> None:
@@ -106,11 +106,11 @@ def test_udp_and_vrrp_admit_only_the_expected_hosts() -> None:
 @pytest.mark.parametrize("name", [name for name in ADDRESSES if name != "printer"])
 def test_ssh_is_never_filtered(name: str) -> None:
     assert allowed(name, 22) == EVERYBODY - {name}
-    assert not any(fits(rule, "tcp", 22, ADDRESSES[name]) for rule in made(name))
+    assert not any(matches(rule, "tcp", 22, ADDRESSES[name]) for rule in build_rules(name))
 
 
 def test_loopback_ports_have_no_rule() -> None:
-    named = {rule["ports"] for name in ADDRESSES for rule in made(name)}
+    named = {rule["ports"] for name in ADDRESSES for rule in build_rules(name)}
     assert not named & {"3306", "2101", "2102", "12633", "8404"}
 
 
@@ -122,9 +122,9 @@ def test_internal_ports_are_closed_to_outside_hosts() -> None:
         if port.listens in {ports.LOOPBACK, ports.OUTSIDE} or port.service == "sshd" or ports.USERS in port.sources:
             continue
         for protocol in port.protocols:
-            of = rules(PORTS, "one1", everything, addresses, {"one_monitoring": True}, FLOATING)
-            assert not let_in(of, STRANGER, port.number, protocol), port
-            assert let_in(of, "192.0.2.12", port.number, protocol), port
+            ruleset = rules(PORTS, "one1", everything, addresses, {"one_monitoring": True}, VIP)
+            assert not accepts(ruleset, OUTSIDER, port.number, protocol), port
+            assert accepts(ruleset, "192.0.2.12", port.number, protocol), port
             closed += 1
     assert closed >= 10
 
@@ -141,38 +141,47 @@ THREE = {"one1": "192.0.2.11", "one2": "192.0.2.12", "one3": "192.0.2.13"}
 
 def test_port_is_public_on_the_vip_and_internal_on_the_host_address() -> None:
     """HAProxy listens on the VIP, and oned on the same port at the host's own address."""
-    of = made("one1", COMPACT, addresses=THREE)
-    assert let_in(of, STRANGER, 2633, to=FLOATING)
-    assert not let_in(of, STRANGER, 2633, to="192.0.2.11")
-    assert let_in(of, "192.0.2.13", 2633, to="192.0.2.11")
-    assert let_in(of, STRANGER, 2474, to=FLOATING) and not let_in(of, STRANGER, 2474)
+    ruleset = build_rules("one1", COMPACT, addresses=THREE)
+    assert accepts(ruleset, OUTSIDER, 2633, to=VIP)
+    assert not accepts(ruleset, OUTSIDER, 2633, to="192.0.2.11")
+    assert accepts(ruleset, "192.0.2.13", 2633, to="192.0.2.11")
+    assert accepts(ruleset, OUTSIDER, 2474, to=VIP) and not accepts(ruleset, OUTSIDER, 2474)
     # Without a VIP, users connect to the balancer's own address.
-    alone = made("lb1", {"frontends": ["fe1"], "balancers": ["lb1"]}, floating="")
-    assert {rule["to"] for rule in alone if rule["open"]} == {ADDRESSES["lb1"]}
+    without_vip = build_rules("lb1", {"frontends": ["fe1"], "balancers": ["lb1"]}, vip="")
+    assert {rule["to"] for rule in without_vip if rule["open"]} == {ADDRESSES["lb1"]}
 
 
 def test_single_port_rule_overrides_an_enclosing_range() -> None:
     """11211 and 9869 are in the range of console ports, which web hosts may reach."""
     groups = {**COMPACT, "web_hosts": ["one1", "one2", "web9"], "nodes": ["one1"]}
-    of = made("one1", groups, addresses={**THREE, "web9": "192.0.2.19"})
-    assert let_in(of, "192.0.2.19", 5901)
-    assert not let_in(of, "192.0.2.19", 9869)  # balancers only
-    assert let_in(of, "192.0.2.19", 29877)
-    assert not let_in(of, "192.0.2.19", 29876)
+    ruleset = build_rules("one1", groups, addresses={**THREE, "web9": "192.0.2.19"})
+    assert accepts(ruleset, "192.0.2.19", 5901)
+    assert not accepts(ruleset, "192.0.2.19", 9869)  # balancers only
+    assert accepts(ruleset, "192.0.2.19", 29877)
+    assert not accepts(ruleset, "192.0.2.19", 29876)
 
 
 def test_host_gets_the_rules_of_all_its_groups() -> None:
-    assert {rule["ports"] for rule in made("one1", COMPACT, addresses=THREE)} > {"2633", "11211", "9869", "5900-32767"}
-    assert {rule["ports"] for rule in made("one3", COMPACT, addresses=THREE)} & {"11211", "5900-32767", "443"} == set()
+    assert {rule["ports"] for rule in build_rules("one1", COMPACT, addresses=THREE)} > {
+        "2633",
+        "11211",
+        "9869",
+        "5900-32767",
+    }
+    assert {rule["ports"] for rule in build_rules("one3", COMPACT, addresses=THREE)} & {
+        "11211",
+        "5900-32767",
+        "443",
+    } == set()
 
 
 def test_rules_omit_the_hosts_own_address() -> None:
     """A host's connections to itself use the loopback interface."""
-    of = made("one1", COMPACT, addresses=THREE)
-    assert "192.0.2.11" not in {address for rule in of for address in rule["ip"]}
+    ruleset = build_rules("one1", COMPACT, addresses=THREE)
+    assert "192.0.2.11" not in {address for rule in ruleset for address in rule["ip"]}
 
 
-def test_leaving_host_is_admitted_nowhere() -> None:
+def test_host_that_is_being_removed_is_not_admitted_to_internal_ports() -> None:
     assert allowed("cache1", 11211, leaving=["web1"]) == set()
     assert allowed("fe1", 4124, leaving=["node2"]) == {"node1"}
     assert allowed("lb1", None, "vrrp", leaving=["lb2"]) == set()
@@ -182,16 +191,16 @@ def test_rules_use_the_configured_ports() -> None:
     assert allowed("fe1", 2634, values={"one_rpc_port": "2634"}) == {"fe2", "fe3", "lb1", "lb2", "web1"}
     assert allowed("fe1", 2633, values={"one_rpc_port": "2634"}) == EVERYBODY - {"fe1"}
     with pytest.raises(ValueError, match="one_rpc_port is 'x', which is not a valid port"):
-        made("fe1", values={"one_rpc_port": "x"})
+        build_rules("fe1", values={"one_rpc_port": "x"})
 
 
 def test_rules_support_ipv4_and_ipv6() -> None:
-    six = {name: f"2001:db8::{n}" for n, name in enumerate(GROUPS["all"], 1)} | {"fe2": "192.0.2.12"}
-    of = made("fe1", addresses=six, floating="2001:db8::10")
-    rule = next(rule for rule in of if rule["ports"] == "2633")
+    ipv6 = {name: f"2001:db8::{n}" for n, name in enumerate(GROUPS["all"], 1)} | {"fe2": "192.0.2.12"}
+    ruleset = build_rules("fe1", addresses=ipv6, vip="2001:db8::10")
+    rule = next(rule for rule in ruleset if rule["ports"] == "2633")
     assert rule["ip"] == ("192.0.2.12",)
     assert "2001:db8::5" in rule["ip6"]
-    opened = next(rule for rule in made("lb1", addresses=six, floating="2001:db8::10") if rule["ports"] == "443")
+    opened = next(rule for rule in build_rules("lb1", addresses=ipv6, vip="2001:db8::10") if rule["ports"] == "443")
     assert (opened["to"], opened["to_family"]) == ("2001:db8::10", "ip6")
 
 
@@ -205,18 +214,18 @@ def test_overlapping_networks_are_merged() -> None:
     )
 
 
-def test_the_filter_reads_an_inventory() -> None:
+def test_firewall_rules_filter_builds_the_rules_from_an_inventory() -> None:
     hostvars = {name: {"ansible_host": address} for name, address in ADDRESSES.items()}
-    found = firewall_rules(
-        "fe1", GROUPS, hostvars, floating=FLOATING, trusted=["192.0.2.200", "fd00::/64"], series="6.10"
-    )
+    found = firewall_rules("fe1", GROUPS, hostvars, floating=VIP, trusted=["192.0.2.200", "fd00::/64"], series="6.10")
     assert found["trusted"] == {"ip": ["192.0.2.200"], "ip6": ["fd00::/64"]}
-    assert [{**rule, "ip": tuple(rule["ip"]), "ip6": tuple(rule["ip6"])} for rule in found["rules"]] == made("fe1")
-    for name, trusted, words in (
+    assert [{**rule, "ip": tuple(rule["ip"]), "ip6": tuple(rule["ip6"])} for rule in found["rules"]] == build_rules(
+        "fe1"
+    )
+    for name, trusted, phrase in (
         ("printer", [], "not in any of the cloud's groups"),
         ("fe1", ["example.org"], "example.org"),
     ):
-        with pytest.raises(AnsibleFilterError, match=words):
+        with pytest.raises(AnsibleFilterError, match=phrase):
             firewall_rules(name, GROUPS, hostvars, trusted=trusted)
 
 

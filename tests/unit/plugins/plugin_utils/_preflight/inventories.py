@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import (
 from cryptography.x509.oid import NameOID
 
 SECRET = "kX3vR8mQ2pLw9sTn"
-GOOD: dict[str, Any] = {
+VALID: dict[str, Any] = {
     "one_version": "6.10.5",
     "one_source": "upstream",
     "one_source_key": "",
@@ -62,25 +62,25 @@ NAMES = ("fe1", "fe2", "fe3")
 
 def hosts(names: tuple[str, ...] = NAMES, **common: Any) -> dict[str, dict[str, Any]]:
     """Return hosts with these variables, parsed as user input."""
-    values = {variable: read(variable, value) for variable, value in {**GOOD, **common}.items()}
+    values = {variable: read(variable, value) for variable, value in {**VALID, **common}.items()}
     return {name: {"one_address": f"192.0.2.{n + 11}", **values} for n, name in enumerate(names)}
 
 
-def faults(of: dict[str, dict[str, Any]]) -> list[Finding]:
-    found: list[Finding] = check_inventory({"frontends": list(of)}, of)
+def list_errors(hostvars: dict[str, dict[str, Any]]) -> list[Finding]:
+    found: list[Finding] = check_inventory({"frontends": list(hostvars)}, hostvars)
     return found
 
 
-def one(of: dict[str, dict[str, Any]]) -> Finding:
-    found = faults(of)
-    assert len(found) == 1, [fault.sentence for fault in found]
+def single_error(hostvars: dict[str, dict[str, Any]]) -> Finding:
+    found = list_errors(hostvars)
+    assert len(found) == 1, [finding.sentence for finding in found]
     return found[0]
 
 
 NOW = datetime(2026, 11, 21, tzinfo=UTC)
 
 
-def pair(*names: str, days: int = 90, begins: int = -1, password: bytes = b"") -> tuple[bytes, bytes]:
+def make_key_pair(*names: str, days: int = 90, valid_from: int = -1, password: bytes = b"") -> tuple[bytes, bytes]:
     """Return a certificate for these names, valid until `days` after NOW, and its key."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "cloud")])
@@ -90,7 +90,7 @@ def pair(*names: str, days: int = 90, begins: int = -1, password: bytes = b"") -
         .issuer_name(subject)
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
-        .not_valid_before(NOW + timedelta(days=begins))
+        .not_valid_before(NOW + timedelta(days=valid_from))
         .not_valid_after(NOW + timedelta(days=days))
     )
     if names:
@@ -100,11 +100,11 @@ def pair(*names: str, days: int = 90, begins: int = -1, password: bytes = b"") -
     return certificate.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM), pem
 
 
-CERTIFICATE, KEY = pair("cloud.example.org")
+CERTIFICATE, KEY = make_key_pair("cloud.example.org")
 CA = {"one_ca_certificate": CERTIFICATE.decode(), "one_ca_key": KEY.decode()}
 
 
-def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
+def full_groups(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
     """Return the groups of a complete cloud, with these overrides."""
     return {
         "frontends": NAMES,
@@ -116,9 +116,9 @@ def whole(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
     }
 
 
-def judged(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Finding]:
+def check_cloud(groups: Mapping[str, Sequence[str]], **common: Any) -> list[Finding]:
     """Return the errors of a cloud with these groups, a VIP and a CA. `common` overrides variables."""
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
-    of = hosts(names, **{"one_virtual_ip": "192.0.2.100", **CA, **common})
-    found: list[Finding] = check_inventory(groups, of, now=NOW)
+    hostvars = hosts(names, **{"one_virtual_ip": "192.0.2.100", **CA, **common})
+    found: list[Finding] = check_inventory(groups, hostvars, now=NOW)
     return found

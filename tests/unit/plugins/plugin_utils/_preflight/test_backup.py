@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The settings for backups are read as people type them, and refused where they cannot work."""
+"""Parsing and validation of the backup settings."""
 
 import subprocess
 from datetime import time
@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .inventories import faults, hosts, one
+from .inventories import hosts, list_errors, single_error
 
 REPOSITORY, SCHEDULE, PASSWORD = "one_backup_repository", "one_backup_schedule", "one_backup_password"
 SFTP = {REPOSITORY: "sftp:me@nas:/srv/cloud", PASSWORD: "a-long-password", "one_version": "7.4"}
@@ -22,7 +22,7 @@ S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key",
 
 
 @pytest.mark.parametrize(
-    ("variable", "typed", "value"),
+    ("variable", "raw", "value"),
     [
         (REPOSITORY, " 'me@nas:/srv//cloud/'\r", "sftp:me@nas:/srv/cloud"),
         (REPOSITORY, "SFTP:me@nas:~/cloud", "sftp:me@nas:cloud"),
@@ -38,14 +38,14 @@ S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key",
         (SCHEDULE, [1380, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "23:00"]),
     ],
 )
-def test_input_is_normalized(variable, typed, value):
-    assert read(variable, typed) == value
-    assert faults(hosts(**{**SFTP, variable: typed})) == []
+def test_backup_repository_and_schedule_are_normalized(variable, raw, value):
+    assert read(variable, raw) == value
+    assert list_errors(hosts(**{**SFTP, variable: raw})) == []
 
 
-@pytest.mark.parametrize("typed", ["s3://s3.example.org/bucket/a/", "s3:s3.example.org/bucket/a"])
-def test_s3_defaults_to_https(typed):
-    assert read(REPOSITORY, typed) == "s3:https://s3.example.org/bucket/a"
+@pytest.mark.parametrize("raw", ["s3://s3.example.org/bucket/a/", "s3:s3.example.org/bucket/a"])
+def test_s3_defaults_to_https(raw):
+    assert read(REPOSITORY, raw) == "s3:https://s3.example.org/bucket/a"
 
 
 @pytest.mark.parametrize(
@@ -61,37 +61,37 @@ def test_s3_defaults_to_https(typed):
     ],
 )
 @pytest.mark.parametrize(("bucket", "prefix"), [("cloud-backups", "/nebula"), ("my.s3.backups", "")])
-def test_bucket_in_the_host_name_moves_to_the_path(endpoint, bucket, prefix):
-    wanted = f"s3:https://{endpoint}/{bucket}{prefix}"
-    assert read(REPOSITORY, f"s3:https://{bucket}.{endpoint}{prefix}") == read(REPOSITORY, wanted) == wanted
+def test_virtual_hosted_s3_url_is_converted_to_path_style(endpoint, bucket, prefix):
+    expected = f"s3:https://{endpoint}/{bucket}{prefix}"
+    assert read(REPOSITORY, f"s3:https://{bucket}.{endpoint}{prefix}") == read(REPOSITORY, expected) == expected
 
 
 @pytest.mark.parametrize(
     "host", ["eu.s3.example.org", "bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com", "minio:9000"]
 )
-def test_other_endpoints_are_kept(host):
+def test_s3_host_name_of_an_unknown_provider_is_not_rewritten(host):
     assert read(REPOSITORY, f"s3://{host}/backups") == f"s3:https://{host}/backups"
 
 
 @pytest.mark.parametrize("region", ["", "eu-central-1"])
-def test_region_is_optional(region):
-    assert faults(hosts(**{**SFTP, **S3, REGION: region})) == []
+def test_s3_region_is_optional(region):
+    assert list_errors(hosts(**{**SFTP, **S3, REGION: region})) == []
 
 
 @pytest.mark.parametrize("form", ["{:%H%M}", "{:%H:%M}", "{:%-H:%M}", "{:%H:%M}:00"])
-def test_unquoted_time_is_never_misread(form):
+def test_unquoted_yaml_time_is_parsed_correctly_or_rejected(form):
     times = [time(hour, minute) for hour in range(24) for minute in range(0, 60, 5)]
-    loaded = DataLoader().load("".join(f"- {form.format(typed)}\n" for typed in times))
-    for typed, value in zip(times, loaded, strict=True):
+    loaded = DataLoader().load("".join(f"- {form.format(raw)}\n" for raw in times))
+    for raw, value in zip(times, loaded, strict=True):
         found = read(SCHEDULE, value)
         if isinstance(found, InvalidSetting):
             assert "in quotes" in found.fault.fix
         else:
-            assert found == [f"{typed:%H:%M}"]
+            assert found == [f"{raw:%H:%M}"]
 
 
 @pytest.mark.parametrize(
-    ("changed", "variable", "words"),
+    ("changed", "variable", "phrase"),
     [
         ({REPOSITORY: "/srv/backups"}, REPOSITORY, "sftp:USER@HOST:/PATH"),
         ({REPOSITORY: "rest:https://nas/"}, REPOSITORY, "not an SFTP or S3"),
@@ -130,10 +130,10 @@ def test_unquoted_time_is_never_misread(form):
         ({"one_backup_keep_days": "2 weeks"}, "one_backup_keep_days", "only digits"),
     ],
 )
-def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, words):
-    finding = one(hosts(**{**SFTP, **changed}))
+def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, phrase):
+    finding = single_error(hosts(**{**SFTP, **changed}))
     assert finding.variable == variable
-    assert words in finding.sentence
+    assert phrase in finding.sentence
     assert "123456" not in finding.sentence
 
 
@@ -141,7 +141,7 @@ def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, w
 @given(
     st.lists(st.sampled_from(["sftp:", "s3:", "//", "/", ":", "me@", "nas", "22", "[::1]", "'", " ", "-", "pm", "~"]))
 )
-def test_any_input_is_refused_or_has_a_stable_safe_form(parts):
+def test_any_repository_or_schedule_is_rejected_or_normalized_to_a_shell_safe_form(parts):
     for variable in (REPOSITORY, SCHEDULE):
         value = read(variable, "".join(parts))
         if isinstance(value, InvalidSetting):
@@ -152,7 +152,7 @@ def test_any_input_is_refused_or_has_a_stable_safe_form(parts):
             assert not parse_location(value).path.startswith("-")
 
 
-def test_openssh_accepts_the_derived_key_which_never_changes(tmp_path):
+def test_ssh_key_derived_from_the_backup_password_is_stable_and_valid_for_openssh(tmp_path):
     access = backup_access(SFTP[REPOSITORY], SFTP[PASSWORD])
     (tmp_path / "key").write_text(access["private_key"])
     (tmp_path / "key").chmod(0o600)

@@ -56,7 +56,7 @@ def test_valid_ceph_inventories_pass() -> None:
         ({"one_ceph_wipe": True}, "write HOST:DISK"),
     ],
 )
-def test_an_invalid_inventory_has_one_error(arguments: dict[str, Any], error: str) -> None:
+def test_invalid_ceph_setting_gives_exactly_one_error(arguments: dict[str, Any], error: str) -> None:
     (found,) = check(**arguments)
     assert error in found and SECRET not in found
 
@@ -67,7 +67,7 @@ def info(disk: Device = BLANK, *others: Device, fsid: str = "", monitor: str = "
 
 
 def inspect(memory_mb: int = 16000, wipe: tuple[str, ...] = (), **given: Any) -> list[str]:
-    """Return the errors and warnings about the hosts. One that is None is outside the run."""
+    """Return the errors and warnings about the hosts. A host given as None is not part of the run."""
     found = {name: one for name in NAMES if (one := given.get(name, info()))}
     facts, groups = {"fe1": {"memory_mb": memory_mb}}, dict.fromkeys(NAMES, ("frontends", "ceph_hosts"))
     errors, warnings = check_ceph_hosts(found, facts, groups, CephSettings(ADDRESSES, CEPH_SECRET, 1000, wipe))
@@ -92,6 +92,6 @@ def test_fresh_deployed_and_reinstalled_hosts_pass() -> None:
         ({"fe1": info(BLANK, Device("/dev/sdc", label=OSD.label), monitor="192.0.2.11")}, "warning: fe1: this cluster"),
     ],
 )
-def test_a_problem_on_a_host_is_reported_once(arguments: dict[str, Any], message: str) -> None:
+def test_ceph_problem_on_a_host_is_reported_once(arguments: dict[str, Any], message: str) -> None:
     (found,) = inspect(**arguments)
     assert message in found

@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory imp
     collect_inventory_warnings,
 )
 
-from .inventories import CA, NAMES, hosts, judged, whole
+from .inventories import CA, NAMES, check_cloud, full_groups, hosts
 
 COMPACT = {
     "frontends": NAMES,
@@ -23,17 +23,19 @@ COMPACT = {
 }
 
 
-def sentences(groups: dict[str, Any], **common: Any) -> list[str]:
-    return [fault.sentence for fault in judged(groups, **common)]
-
-
-@pytest.mark.parametrize("groups", [whole(), COMPACT, {"frontends": NAMES}], ids=["whole", "compact", "front-ends"])
-def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
-    assert sentences(groups, one_virtual_ip="192.0.2.100" if "balancers" in groups else "") == []
+def error_messages(groups: dict[str, Any], **common: Any) -> list[str]:
+    return [finding.sentence for finding in check_cloud(groups, **common)]
 
 
 @pytest.mark.parametrize(
-    ("name", "meant"),
+    "groups", [full_groups(), COMPACT, {"frontends": NAMES}], ids=["separate hosts", "compact", "front-ends"]
+)
+def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
+    assert error_messages(groups, one_virtual_ip="192.0.2.100" if "balancers" in groups else "") == []
+
+
+@pytest.mark.parametrize(
+    ("name", "suggestion"),
     [
         ("node", "nodes"),
         ("Nodes", "nodes"),
@@ -50,32 +52,32 @@ def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
         ("lab", ""),
     ],
 )
-def test_misspelt_group_names_are_recognized(name: str, meant: str) -> None:
-    assert find_intended_group(name) == meant
+def test_misspelt_group_names_are_recognized(name: str, suggestion: str) -> None:
+    assert find_intended_group(name) == suggestion
 
 
 def test_misspelt_group_is_reported_with_the_right_name() -> None:
-    groups = whole()
+    groups = full_groups()
     groups["node"] = groups.pop("nodes")
-    (sentence,) = sentences(groups)
-    assert sentence.startswith("group node is node1, node2:") and "rename it to nodes" in sentence
+    (message,) = error_messages(groups)
+    assert message.startswith("group node is node1, node2:") and "rename it to nodes" in message
 
 
-def test_a_misspelt_group_of_front_ends_is_named_beside_the_missing_one() -> None:
+def test_misspelt_frontends_group_is_reported_as_misspelt_and_as_missing() -> None:
     found = check_inventory({"frontend": NAMES}, {})
-    assert [fault.variable for fault in found] == ["group frontend", "group frontends"]
+    assert [finding.variable for finding in found] == ["group frontend", "group frontends"]
 
 
 def test_similarly_named_subgroup_is_accepted() -> None:
-    assert sentences({**whole(), "node": ("node1",), "cache": ()}) == []
+    assert error_messages({**full_groups(), "node": ("node1",), "cache": ()}) == []
 
 
-def test_nodes_are_validated_too() -> None:
-    of = hosts((*NAMES, "node_1", "node2"), **CA)
-    of["node2"]["one_address"] = of["fe1"]["one_address"]
-    of["node_1"]["one_rpc_port"] = 2634
-    found = check_inventory({"frontends": NAMES, "nodes": ("node_1", "node2")}, of)
-    assert [(fault.variable, fault.host) for fault in found] == [
+def test_names_addresses_and_variables_of_nodes_are_validated() -> None:
+    hostvars = hosts((*NAMES, "node_1", "node2"), **CA)
+    hostvars["node2"]["one_address"] = hostvars["fe1"]["one_address"]
+    hostvars["node_1"]["one_rpc_port"] = 2634
+    found = check_inventory({"frontends": NAMES, "nodes": ("node_1", "node2")}, hostvars)
+    assert [(finding.variable, finding.host) for finding in found] == [
         ("inventory_hostname", "node_1"),
         ("one_rpc_port", "node_1"),
         ("one_address", "node2"),
@@ -83,7 +85,7 @@ def test_nodes_are_validated_too() -> None:
 
 
 @pytest.mark.parametrize(
-    ("address", "words"),
+    ("address", "phrase"),
     [
         ("192.0.2.300", "not an IP address"),
         ("cloud.example.org", "not an IP address"),
@@ -96,75 +98,77 @@ def test_nodes_are_validated_too() -> None:
         ("", "lb1 and lb2 are load balancers"),
     ],
 )
-def test_invalid_vip_is_rejected(address: str, words: str) -> None:
-    (fault,) = judged(whole(), one_virtual_ip=address)
-    assert fault.variable == "one_virtual_ip" and words in fault.problem
+def test_invalid_vip_is_rejected(address: str, phrase: str) -> None:
+    (finding,) = check_cloud(full_groups(), one_virtual_ip=address)
+    assert finding.variable == "one_virtual_ip" and phrase in finding.problem
 
 
 def test_vip_without_balancers_is_rejected() -> None:
-    (sentence,) = sentences(whole(balancers=()))
-    assert "one_virtual_ip is '192.0.2.100': there is no load balancer" in sentence
+    (message,) = error_messages(full_groups(balancers=()))
+    assert "one_virtual_ip is '192.0.2.100': there is no load balancer" in message
 
 
 def test_three_balancers_are_rejected() -> None:
-    (fault,) = judged(whole(balancers=("lb1", "lb2", "lb3")))
-    assert fault.variable == "group balancers" and "lb3" in fault.value
+    (finding,) = check_cloud(full_groups(balancers=("lb1", "lb2", "lb3")))
+    assert finding.variable == "group balancers" and "lb3" in finding.value
 
 
 def test_single_balancer_needs_no_vip() -> None:
-    assert sentences(whole(balancers=("lb1",)), one_virtual_ip="") == []
+    assert error_messages(full_groups(balancers=("lb1",)), one_virtual_ip="") == []
 
 
-def test_leaving_balancer_is_not_counted() -> None:
-    assert sentences(whole(), one_leaving=["lb2"], one_virtual_ip="") == []
-    assert sentences(whole(balancers=("lb1", "lb2", "lb3")), one_leaving=["lb3"]) == []
+def test_balancer_that_is_being_removed_is_not_counted() -> None:
+    assert error_messages(full_groups(), one_leaving=["lb2"], one_virtual_ip="") == []
+    assert error_messages(full_groups(balancers=("lb1", "lb2", "lb3")), one_leaving=["lb3"]) == []
 
 
 @pytest.mark.parametrize(
-    ("leaving", "words"),
+    ("leaving", "phrase"),
     [(["node9"], "node9"), ("node8", "node8"), (["node1", "node8", "node9"], "node8, node9")],
 )
-def test_unknown_leaving_hosts_are_rejected(leaving: Any, words: str) -> None:
-    (sentence,) = sentences(whole(), one_leaving=leaving)
-    assert "one_leaving" in sentence and words in sentence
+def test_unknown_leaving_hosts_are_rejected(leaving: Any, phrase: str) -> None:
+    (message,) = error_messages(full_groups(), one_leaving=leaving)
+    assert "one_leaving" in message and phrase in message
 
 
 def test_web_hosts_require_a_cache() -> None:
-    (fault,) = judged(whole(caches=()))
-    assert fault.variable == "group caches" and "web1, web2" in fault.problem
-    (left,) = judged(whole(caches=("cache1",)), one_leaving=["cache1"])
+    (finding,) = check_cloud(full_groups(caches=()))
+    assert finding.variable == "group caches" and "web1, web2" in finding.problem
+    (left,) = check_cloud(full_groups(caches=("cache1",)), one_leaving=["cache1"])
     assert left.variable == "group caches"
-    assert sentences(whole(caches=(), web_hosts=())) == []
+    assert error_messages(full_groups(caches=(), web_hosts=())) == []
 
 
 def test_port_conflict_is_reported_once_for_all_hosts() -> None:
-    (fault,) = judged(COMPACT, one_sunstone_port=11211)
-    assert fault.variable == "port 11211" and fault.host == "fe1, fe2, fe3"
-    assert "memcached (role memcached) and Sunstone (role sunstone)" in fault.problem
-    assert "one_memcached_port or one_sunstone_port" in fault.fix
+    (finding,) = check_cloud(COMPACT, one_sunstone_port=11211)
+    assert finding.variable == "port 11211" and finding.host == "fe1, fe2, fe3"
+    assert "memcached (role memcached) and Sunstone (role sunstone)" in finding.problem
+    assert "one_memcached_port or one_sunstone_port" in finding.fix
 
 
 def test_balancer_on_a_front_end_needs_a_vip_or_other_ports() -> None:
-    alone = {**COMPACT, "balancers": NAMES[:1]}
-    fault, flow, gate = judged(alone, one_virtual_ip="")
-    assert fault.sentence == (
+    one_balancer = {**COMPACT, "balancers": NAMES[:1]}
+    finding, flow, gate = check_cloud(one_balancer, one_virtual_ip="")
+    assert finding.sentence == (
         "fe1: port 2633: oned (role frontend) and HAProxy (role balancer) both use it on 192.0.2.11; set one_api_port "
         "to another port, or give the load balancer a virtual IP with one_virtual_ip, or run "
         "the services on different hosts."
     )
     assert (flow.variable, gate.variable) == ("port 2474", "port 5030")
-    assert sentences(alone, one_virtual_ip="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
+    assert (
+        error_messages(one_balancer, one_virtual_ip="", one_api_port=2635, one_flow_port=2475, one_gate_port=5031) == []
+    )
 
 
 def test_port_conflict_does_not_suggest_a_vip_that_is_already_set() -> None:
-    (fault,) = judged(whole(), one_web_port=80)
-    assert fault.variable == "port 80" and fault.host == "lb1, lb2"
-    assert "one_web_port" in fault.fix and "one_virtual_ip" not in fault.fix
+    (finding,) = check_cloud(full_groups(), one_web_port=80)
+    assert finding.variable == "port 80" and finding.host == "lb1, lb2"
+    assert "one_web_port" in finding.fix and "one_virtual_ip" not in finding.fix
 
 
 def test_port_above_65535_is_rejected() -> None:
-    (fault,) = judged(whole(), one_web_port=65536)
-    assert fault.variable == "one_web_port"
+    (finding,) = check_cloud(full_groups(), one_web_port=65536)
+    assert finding.variable == "one_web_port"
 
 
 @pytest.mark.parametrize(
@@ -185,7 +189,7 @@ def test_port_above_65535_is_rejected() -> None:
     ],
 )
 def test_invalid_shared_storage_settings_are_rejected(variables: dict[str, Any], variable: str) -> None:
-    assert [fault.variable for fault in judged(whole(), **variables)] == [variable]
+    assert [finding.variable for finding in check_cloud(full_groups(), **variables)] == [variable]
 
 
 @pytest.mark.parametrize(
@@ -200,7 +204,7 @@ def test_invalid_shared_storage_settings_are_rejected(variables: dict[str, Any],
     ],
 )
 def test_valid_shared_storage_settings_pass(variables: dict[str, Any]) -> None:
-    assert sentences(whole(), **variables) == []
+    assert error_messages(full_groups(), **variables) == []
 
 
 CEPH = {
@@ -211,11 +215,11 @@ CEPH = {
 
 
 def test_valid_external_ceph_settings_pass() -> None:
-    assert sentences(whole(), **CEPH) == []
+    assert error_messages(full_groups(), **CEPH) == []
 
 
 @pytest.mark.parametrize(
-    ("changed", "variable", "words"),
+    ("changed", "variable", "phrase"),
     [
         ({"one_ceph_key": ""}, "one_ceph_key", "it is not set; store the output of `ceph auth print-key client.cloud`"),
         ({"one_ceph_key": "secret"}, "one_ceph_key", "it is not a valid Ceph key"),
@@ -223,28 +227,28 @@ def test_valid_external_ceph_settings_pass() -> None:
         ({"one_datastore_source": ""}, "one_datastore_source", "their other files need shared storage"),
     ],
 )
-def test_invalid_external_ceph_settings_are_rejected(changed: dict[str, Any], variable: str, words: str) -> None:
-    (fault,) = judged(whole(), **{**CEPH, "one_ceph_user": "cloud", **changed})
-    assert (fault.variable, words in fault.sentence, "secret" in fault.sentence) == (variable, True, False)
+def test_invalid_external_ceph_settings_are_rejected(changed: dict[str, Any], variable: str, phrase: str) -> None:
+    (finding,) = check_cloud(full_groups(), **{**CEPH, "one_ceph_user": "cloud", **changed})
+    assert (finding.variable, phrase in finding.sentence, "secret" in finding.sentence) == (variable, True, False)
 
 
-def advice(groups: dict[str, Any], **common: Any) -> list[str]:
+def list_warnings(groups: dict[str, Any], **common: Any) -> list[str]:
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
-    of = hosts(names, **{"one_datastore_source": "s:/one", **common})
-    for values in of.values():
+    hostvars = hosts(names, **{"one_datastore_source": "s:/one", **common})
+    for values in hostvars.values():
         values["one_address"] = str(values["one_address"]).replace("192.0.2.", common.get("network", "10.0.0."))
-    found: list[str] = collect_inventory_warnings(groups, of)
+    found: list[str] = collect_inventory_warnings(groups, hostvars)
     return found
 
 
 def test_redundant_cloud_gets_no_warning() -> None:
-    assert advice(whole()) == []
-    assert advice(COMPACT) == []
-    assert advice({"frontends": NAMES}, one_datastore_source="") == []
+    assert list_warnings(full_groups()) == []
+    assert list_warnings(COMPACT) == []
+    assert list_warnings({"frontends": NAMES}, one_datastore_source="") == []
 
 
 @pytest.mark.parametrize(
-    ("changed", "variables", "words"),
+    ("changed", "variables", "phrase"),
     [
         ({}, {"one_datastore_source": ""}, "one_datastore_source"),
         ({"balancers": ("lb1",)}, {}, "while lb1 is down, the web interface"),
@@ -252,10 +256,10 @@ def test_redundant_cloud_gets_no_warning() -> None:
         ({"balancers": ()}, {}, "unencrypted"),
     ],
 )
-def test_weak_layouts_get_a_warning(changed: Any, variables: dict[str, Any], words: str) -> None:
-    (told,) = advice(whole(**changed), **variables)
-    assert words in told
+def test_layout_without_redundancy_or_tls_gets_a_warning(changed: Any, variables: dict[str, Any], phrase: str) -> None:
+    (warning,) = list_warnings(full_groups(**changed), **variables)
+    assert phrase in warning
 
 
-def test_inventory_check_does_not_assume_ruby_sunstone() -> None:
-    assert advice(whole(), network="192.0.2.") == []
+def test_public_addresses_get_no_sunstone_warning_before_the_release_is_known() -> None:
+    assert list_warnings(full_groups(), network="192.0.2.") == []

@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.other_firewal
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
-from .inventories import GOOD
+from .inventories import VALID
 from .test_other_firewall import NETWORK, PARTS, UFW
 
 GROUPS = {"frontends": ["a", "b", "c"], "nodes": ["a", "b"]}
@@ -23,12 +23,12 @@ STORAGE = {"one_storage_subnet": "10.0.0.0/24"}
 
 
 def check(shared: dict[str, Any], first: dict[str, Any]) -> list[str]:
-    hosts = {name: {**GOOD, **shared, "one_address": f"192.0.2.{n}"} for n, name in enumerate("abc", 11)}
+    hosts = {name: {**VALID, **shared, "one_address": f"192.0.2.{n}"} for n, name in enumerate("abc", 11)}
     hosts["a"].update(first)
     return [finding.sentence for finding in check_inventory(GROUPS, hosts)]
 
 
-def test_declarations_may_differ_by_host() -> None:
+def test_network_settings_may_differ_by_host() -> None:
     own = {"one_bridge": "br1", "one_interfaces": {"eno2": {"networks": "storage"}}, "one_storage_address": "10.0.0.5"}
     assert check({**STORAGE, "one_bridge": "br0"}, own) == []
 
@@ -51,14 +51,12 @@ def test_declarations_may_differ_by_host() -> None:
         (STORAGE, {"one_storage_address": Unrenderable("x")}, "a: one_storage_address: it cannot be rendered"),
     ],
 )
-def test_an_error_in_the_inventory_is_reported_once(
-    shared: dict[str, Any], first: dict[str, Any], message: str
-) -> None:
-    (sentence,) = check(shared, first)
-    assert message in sentence
+def test_invalid_network_setting_is_reported_once(shared: dict[str, Any], first: dict[str, Any], message: str) -> None:
+    (error,) = check(shared, first)
+    assert message in error
 
 
-def test_the_planned_bridge_makes_its_port_a_safe_phydev() -> None:
+def test_nic_is_accepted_as_phydev_if_its_address_is_planned_to_move_to_the_bridge() -> None:
     network = read("one_networks", {"lan": {"VN_MAD": "bridge", "PHYDEV": "eth0", "BRIDGE": "br0"}})
     found = {"a": {"interfaces": {"eth0": {"addresses": ["192.0.2.11"]}}}}
     planned = {"eth0": {"addresses": [], "master": "br0"}, "br0": {"addresses": ["192.0.2.11"]}}
@@ -67,7 +65,7 @@ def test_the_planned_bridge_makes_its_port_a_safe_phydev() -> None:
     assert counts == [1, 0]
 
 
-def test_a_member_of_a_dedicated_network_needs_its_address() -> None:
+def test_host_that_uses_a_dedicated_network_must_have_an_address_on_it() -> None:
     found: Any = {name: {"interfaces": {"eth0": {"addresses": []}}} for name in ("lacks", "gets", "cache")}
     plans: Any = {"gets": {"problems": [], "interfaces": {"eth1": {"addresses": ["10.0.0.2"]}}}, "lacks": {}}
     addresses = {"migration": {"lacks": "10.0.0.1", "gets": "10.0.0.2", "cache": "10.0.0.3"}}
@@ -76,7 +74,7 @@ def test_a_member_of_a_dedicated_network_needs_its_address() -> None:
     assert finding.sentence.startswith("lacks: one_migration_address is '10.0.0.1': no interface has this address")
 
 
-def test_the_problems_of_a_plan_name_their_host() -> None:
+def test_network_plan_errors_name_their_host() -> None:
     plans: Any = {"a": {"problems": [{"variable": "one_bridge", "problem": "p", "fix": "f"}]}, "b": {"skipped": True}}
     assert [finding.sentence for finding in host_network.check_plans(plans)] == ["a: one_bridge: p; f."]
 

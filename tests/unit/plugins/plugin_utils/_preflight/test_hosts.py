@@ -25,7 +25,7 @@ SETTINGS = Settings(
 )
 
 
-def machine(number: int, **changes: Any) -> dict[str, Any]:
+def host_facts(number: int, **changes: Any) -> dict[str, Any]:
     facts: dict[str, Any] = {
         "system": "debian",
         "release": "12",
@@ -49,22 +49,22 @@ def machine(number: int, **changes: Any) -> dict[str, Any]:
         "share": None,
     }
     for path, value in changes.items():
-        *above, last = path.split("__")
-        place = facts
-        for key in above:
-            place = place[key]
-        place[last] = value
+        *parents, last = path.split("__")
+        parent = facts
+        for key in parents:
+            parent = parent[key]
+        parent[last] = value
     return facts
 
 
-def of_machine(settings: Settings = SETTINGS, **changes: Any) -> list[Finding]:
-    found = {"fe1": machine(1, **changes), "fe2": machine(2)}
-    judged: list[Finding] = check_hosts(found, settings)
-    return judged
+def check_front_end(settings: Settings = SETTINGS, **changes: Any) -> list[Finding]:
+    found = {"fe1": host_facts(1, **changes), "fe2": host_facts(2)}
+    findings: list[Finding] = check_hosts(found, settings)
+    return findings
 
 
 def test_fresh_hosts_pass() -> None:
-    assert of_machine() == []
+    assert check_front_end() == []
 
 
 def test_deployed_zone_passes() -> None:
@@ -77,25 +77,25 @@ def test_deployed_zone_passes() -> None:
         "opennebula__oneadmin_password_fits": True,
         "opennebula__db_password_fits": True,
     }
-    assert of_machine(**ours) == []
+    assert check_front_end(**ours) == []
 
 
 @pytest.mark.parametrize("key", ["oneadmin_password_fits", "db_password_fits"])
-def test_password_mismatch_is_an_error_only_on_all_front_ends(key: str) -> None:
+def test_password_mismatch_is_an_error_only_if_all_front_ends_have_it(key: str) -> None:
     def named(*fit: bool) -> list[str]:
         ours = {"database__ours": True, "database__populated": True, "opennebula__ours": True}
         found = {
-            f"fe{number}": machine(number, **ours, **{f"opennebula__{key}": fits})
-            for number, fits in enumerate(fit, start=1)
+            f"fe{number}": host_facts(number, **ours, **{f"opennebula__{key}": accepted})
+            for number, accepted in enumerate(fit, start=1)
         }
         settings = replace(SETTINGS, parts={name: ["frontends"] for name in found})
-        return [fault.host or "" for fault in check_hosts(found, settings) if fault.variable.endswith("password")]
+        return [finding.host or "" for finding in check_hosts(found, settings) if finding.variable.endswith("password")]
 
     assert named(True, False, True) == []
     assert named(False, False) == ["fe1", "fe2"]
 
 
-BY_HAND: dict[str, Any] = {
+MANUAL_INSTALL: dict[str, Any] = {
     "database__names": ["opennebula"],
     "database__populated": True,
     "opennebula__version": "6.10.5-1",
@@ -111,13 +111,13 @@ ADOPT = replace(SETTINGS, adopt=True)
 
 
 def test_manually_installed_zone_requires_one_adopt() -> None:
-    assert of_machine(ADOPT, **BY_HAND) == []
-    (fault,) = of_machine(**BY_HAND)
-    assert "set one_adopt: true to adopt the existing zone" in fault.sentence
+    assert check_front_end(ADOPT, **MANUAL_INSTALL) == []
+    (finding,) = check_front_end(**MANUAL_INSTALL)
+    assert "set one_adopt: true to adopt the existing zone" in finding.sentence
 
 
 @pytest.mark.parametrize(
-    ("changes", "variable", "words"),
+    ("changes", "variable", "phrase"),
     [
         (
             {"oneadmin_password_fits": False},
@@ -138,36 +138,38 @@ def test_manually_installed_zone_requires_one_adopt() -> None:
         ),
     ],
 )
-def test_inventory_must_match_the_adopted_zone(changes: dict[str, Any], variable: str, words: str) -> None:
-    (fault,) = of_machine(ADOPT, **{**BY_HAND, **{f"opennebula__{name}": value for name, value in changes.items()}})
-    assert fault.variable == variable
-    assert words in fault.sentence
+def test_inventory_must_match_the_adopted_zone(changes: dict[str, Any], variable: str, phrase: str) -> None:
+    (finding,) = check_front_end(
+        ADOPT, **{**MANUAL_INSTALL, **{f"opennebula__{name}": value for name, value in changes.items()}}
+    )
+    assert finding.variable == variable
+    assert phrase in finding.sentence
 
 
 def test_database_name_of_an_adopted_zone_must_be_declared() -> None:
     named = {"database__names": ["one"], "database__populated": False, "opennebula__database": {"DB_NAME": "one"}}
-    (fault,) = of_machine(ADOPT, **{**BY_HAND, **named})
-    assert (fault.variable, fault.fix) == ("one_db_name", "set it to one")
+    (finding,) = check_front_end(ADOPT, **{**MANUAL_INSTALL, **named})
+    assert (finding.variable, finding.fix) == ("one_db_name", "set it to one")
 
 
 def test_new_host_beside_an_adopted_zone_passes() -> None:
-    assert of_machine(ADOPT) == []
+    assert check_front_end(ADOPT) == []
 
 
-def test_interrupted_first_run_passes() -> None:
+def test_host_left_by_an_interrupted_first_run_passes() -> None:
     """The packages are installed, with their generated password, but there is no zone yet."""
-    half: dict[str, Any] = {
+    interrupted: dict[str, Any] = {
         "database__names": ["opennebula"],
         "database__ours": True,
         "opennebula__version": "6.10.5-1",
         "opennebula__oneadmin_password_fits": False,
         "opennebula__db_password_fits": None,
     }
-    assert of_machine(**half) == []
+    assert check_front_end(**interrupted) == []
 
 
 @pytest.mark.parametrize(
-    ("changes", "variable", "words"),
+    ("changes", "variable", "phrase"),
     [
         ({"system": "centos", "release": "9"}, "system", "not packaged"),
         ({"release": "10"}, "system", "not packaged"),
@@ -209,15 +211,15 @@ def test_interrupted_first_run_passes() -> None:
         ),
     ],
 )
-def test_unsuitable_front_end_is_rejected(changes: dict[str, Any], variable: str, words: str) -> None:
-    found = of_machine(**changes)
-    assert [(fault.host, fault.variable) for fault in found] == [("fe1", variable)], [f.sentence for f in found]
-    assert words in found[0].sentence
+def test_unsuitable_front_end_is_rejected(changes: dict[str, Any], variable: str, phrase: str) -> None:
+    found = check_front_end(**changes)
+    assert [(finding.host, finding.variable) for finding in found] == [("fe1", variable)], [f.sentence for f in found]
+    assert phrase in found[0].sentence
 
 
 def test_untested_system_is_only_a_warning_on_a_deployed_host() -> None:
     found = {
-        name: machine(1, system="ubuntu", release="24.04", deployed=True) if name != "fe2" else machine(2)
+        name: host_facts(1, system="ubuntu", release="24.04", deployed=True) if name != "fe2" else host_facts(2)
         for name in ("fe1", "fe2", "lb1")
     }
     settings = replace(SETTINGS, addresses={})
@@ -228,70 +230,74 @@ def test_untested_system_is_only_a_warning_on_a_deployed_host() -> None:
 
 def test_allow_standin_accepts_the_test_double() -> None:
     lab = replace(SETTINGS, allow_standin=True, source="/srv/one-repo")
-    assert of_machine(lab, opennebula__version="6.10.5-1+standin1", source_is_standin=True) == []
+    assert check_front_end(lab, opennebula__version="6.10.5-1+standin1", source_is_standin=True) == []
 
 
-def test_series_accepts_any_of_its_releases() -> None:
-    assert of_machine(replace(SETTINGS, version="6.10"), opennebula__version="6.10.4-1") == []
-    assert of_machine(replace(SETTINGS, version="6.1"), opennebula__version="6.10.4-1")[-1].variable == "OpenNebula"
+def test_one_version_set_to_a_series_accepts_any_of_its_releases() -> None:
+    assert check_front_end(replace(SETTINGS, version="6.10"), opennebula__version="6.10.4-1") == []
+    assert (
+        check_front_end(replace(SETTINGS, version="6.1"), opennebula__version="6.10.4-1")[-1].variable == "OpenNebula"
+    )
 
 
 def test_upgrade_within_the_series_passes() -> None:
-    assert of_machine(opennebula__version="6.10.4-1") == []
-    assert of_machine(replace(SETTINGS, version="6.10.10"), opennebula__version="6.10.9-1") == []
+    assert check_front_end(opennebula__version="6.10.4-1") == []
+    assert check_front_end(replace(SETTINGS, version="6.10.10"), opennebula__version="6.10.9-1") == []
 
 
 def test_other_database_on_a_deployed_host_is_ignored() -> None:
-    assert of_machine(database__names=["opennebula", "notes"], database__ours=True) == []
+    assert check_front_end(database__names=["opennebula", "notes"], database__ours=True) == []
 
 
-def test_unknown_facts_are_not_errors() -> None:
-    assert of_machine(memory_mb=None, addresses=None, free_mb={}) == []
+def test_facts_that_could_not_be_gathered_are_not_errors() -> None:
+    assert check_front_end(memory_mb=None, addresses=None, free_mb={}) == []
 
 
 def test_deployed_host_needs_less_free_space() -> None:
-    room = {"free_mb": {"/var/lib": 1200}}
-    assert [fault.variable for fault in of_machine(**room)] == ["free space in /var/lib"]
-    assert of_machine(deployed=True, **room) == []
+    free_space = {"free_mb": {"/var/lib": 1200}}
+    assert [finding.variable for finding in check_front_end(**free_space)] == ["free space in /var/lib"]
+    assert check_front_end(deployed=True, **free_space) == []
 
 
 def test_memory_and_disk_limits_are_configurable() -> None:
-    found = {"fe1": machine(1)}
-    assert [fault.variable for fault in check_hosts(found, SETTINGS, Limits(memory_mb={"system": 5000}))] == ["memory"]
+    found = {"fe1": host_facts(1)}
+    assert [finding.variable for finding in check_hosts(found, SETTINGS, Limits(memory_mb={"system": 5000}))] == [
+        "memory"
+    ]
     assert check_hosts(found, SETTINGS, Limits(disk_mb={"frontends": 30000}))[0].value == "20000 MiB"
 
 
-def clocks(**offsets: float) -> list[Finding]:
+def check_offsets(**offsets: float) -> list[Finding]:
     found = {}
     for name, offset in offsets.items():
-        facts = copy.deepcopy(machine(1))
+        facts = copy.deepcopy(host_facts(1))
         facts["epoch"] += offset
         found[name] = facts
-    judged: list[Finding] = check_clocks(found, 2.0)
-    return judged
+    findings: list[Finding] = check_clocks(found, 2.0)
+    return findings
 
 
 def test_clock_skew_within_tolerance_passes() -> None:
-    assert clocks(fe1=0, fe2=0.9, fe3=-0.9) == []
+    assert check_offsets(fe1=0, fe2=0.9, fe3=-0.9) == []
 
 
 def test_host_with_the_skewed_clock_is_named() -> None:
-    (ahead,) = clocks(fe1=60, fe2=0, fe3=0.1)
+    (ahead,) = check_offsets(fe1=60, fe2=0, fe3=0.1)
     assert ahead.host == "fe1"
     assert "58.9 s or more ahead of fe3" in ahead.problem
-    (behind,) = clocks(fe1=0, fe2=-60, fe3=0)
+    (behind,) = check_offsets(fe1=0, fe2=-60, fe3=0)
     assert behind.host == "fe2" and "behind" in behind.problem
 
 
 def test_slow_response_is_not_clock_skew() -> None:
-    slow = machine(1)
+    slow = host_facts(1)
     slow["controller"] = {"before": 900.0, "after": 1100.0}
     slow["epoch"] = 1050.0
-    assert check_clocks({"fe1": slow, "fe2": machine(2)}, 2.0) == []
+    assert check_clocks({"fe1": slow, "fe2": host_facts(2)}, 2.0) == []
 
 
 def test_wrong_controller_clock_is_not_clock_skew() -> None:
-    assert clocks(fe1=5000, fe2=5000.3, fe3=5000.1) == []
+    assert check_offsets(fe1=5000, fe2=5000.3, fe3=5000.1) == []
 
 
 # -- hosts of all roles ------------------------------------------------------------------------------------------------
@@ -304,29 +310,33 @@ CLOUD = Settings(
 )
 
 
-def cloud(settings: Settings = CLOUD, **changed: dict[str, Any]) -> list[Finding]:
-    found = {name: machine(n, **changed.get(name, {})) for n, name in enumerate(settings.parts)}
-    judged: list[Finding] = check_hosts(found, settings)
-    return judged
+def check_cloud_hosts(settings: Settings = CLOUD, **changed: dict[str, Any]) -> list[Finding]:
+    found = {name: host_facts(n, **changed.get(name, {})) for n, name in enumerate(settings.parts)}
+    findings: list[Finding] = check_hosts(found, settings)
+    return findings
 
 
 def test_fresh_hosts_of_all_roles_pass() -> None:
-    assert cloud() == []
+    assert check_cloud_hosts() == []
 
 
 def test_unreachable_hosts_are_reported_with_all_other_errors() -> None:
-    silent = {"unreachable": "No route to host"}
-    found = {"fe1": silent, "lb1": machine(1), "node1": silent, "lb2": machine(2, init="")}
-    judged = check_hosts(found, CLOUD)
-    assert [(fault.host, fault.variable) for fault in judged] == [("fe1", "ssh"), ("node1", "ssh"), ("lb2", "init")]
-    assert "No route to host" in judged[0].problem and "--limit" not in judged[0].fix
-    assert "--limit '!node1'" in judged[1].fix
-    (failed,) = check_hosts({"node1": {"failed": "Missing sudo password"}, "lb1": machine(1)}, CLOUD)
+    unreachable = {"unreachable": "No route to host"}
+    found = {"fe1": unreachable, "lb1": host_facts(1), "node1": unreachable, "lb2": host_facts(2, init="")}
+    findings = check_hosts(found, CLOUD)
+    assert [(finding.host, finding.variable) for finding in findings] == [
+        ("fe1", "ssh"),
+        ("node1", "ssh"),
+        ("lb2", "init"),
+    ]
+    assert "No route to host" in findings[0].problem and "--limit" not in findings[0].fix
+    assert "--limit '!node1'" in findings[1].fix
+    (failed,) = check_hosts({"node1": {"failed": "Missing sudo password"}, "lb1": host_facts(1)}, CLOUD)
     assert failed.host == "node1" and "Missing sudo password" in failed.problem and "--limit '!node1'" in failed.fix
 
 
 @pytest.mark.parametrize(
-    ("parts", "memory", "fits"),
+    ("parts", "memory", "accepted"),
     [
         (["caches"], 250, True),
         (["balancers"], 200, True),
@@ -335,56 +345,62 @@ def test_unreachable_hosts_are_reported_with_all_other_errors() -> None:
         (["frontends", "web_hosts", "balancers", "caches"], 1350, True),
     ],
 )
-def test_memory_requirement_is_the_sum_over_roles(parts: list[str], memory: int, fits: bool) -> None:
+def test_memory_requirement_is_the_sum_over_roles(parts: list[str], memory: int, accepted: bool) -> None:
     settings = replace(SETTINGS, parts={"fe1": parts})
-    found = check_hosts({"fe1": machine(1, memory_mb=memory)}, settings)
-    assert [fault.variable for fault in found] == ([] if fits else ["memory"])
+    found = check_hosts({"fe1": host_facts(1, memory_mb=memory)}, settings)
+    assert [finding.variable for finding in found] == ([] if accepted else ["memory"])
 
 
 def test_unsupported_system_message_depends_on_the_role() -> None:
-    assert [fault.problem for fault in cloud(cache1={"release": "13"})] == ["this collection has not been tested on it"]
-    assert [fault.problem for fault in cloud(node1={"release": "13"})] == ["OpenNebula 6.10 is not packaged for it"]
+    assert [finding.problem for finding in check_cloud_hosts(cache1={"release": "13"})] == [
+        "this collection has not been tested on it"
+    ]
+    assert [finding.problem for finding in check_cloud_hosts(node1={"release": "13"})] == [
+        "OpenNebula 6.10 is not packaged for it"
+    ]
 
 
-def test_a_foreign_database_matters_on_front_ends_only() -> None:
+def test_another_applications_database_is_an_error_only_on_front_ends() -> None:
     shop = {"database__names": ["shop"]}
-    assert cloud(cache1=shop) == []
-    assert [fault.host for fault in cloud(fe1=shop)] == ["fe1"]
+    assert check_cloud_hosts(cache1=shop) == []
+    assert [finding.host for finding in check_cloud_hosts(fe1=shop)] == ["fe1"]
 
 
 def test_node_with_another_series_is_rejected() -> None:
-    (fault,) = cloud(node1={"opennebula__version": "6.8.0-1"})
-    assert (fault.host, fault.variable) == ("node1", "OpenNebula")
+    (finding,) = check_cloud_hosts(node1={"opennebula__version": "6.8.0-1"})
+    assert (finding.host, finding.variable) == ("node1", "OpenNebula")
 
 
 MAC = "52:54:00:aa:bb:cc"
 
 
 def test_vip_held_by_an_outside_host_is_rejected() -> None:
-    (fault,) = cloud(lb1={"floating_answers": [MAC]}, lb2={"floating_answers": [MAC]})
-    assert fault.variable == "one_virtual_ip" and fault.host is None
-    assert MAC in fault.problem and "192.0.2.100" in fault.value
+    (finding,) = check_cloud_hosts(lb1={"floating_answers": [MAC]}, lb2={"floating_answers": [MAC]})
+    assert finding.variable == "one_virtual_ip" and finding.host is None
+    assert MAC in finding.problem and "192.0.2.100" in finding.value
 
 
 def test_vip_held_by_a_balancer_or_unused_passes() -> None:
     held = {"addresses": ["192.0.2.100"], "hardware": [MAC]}
-    assert cloud(lb1=held, lb2={"floating_answers": [MAC]}) == []
-    assert cloud(lb1={"floating_answers": []}, lb2={"floating_answers": None}) == []
+    assert check_cloud_hosts(lb1=held, lb2={"floating_answers": [MAC]}) == []
+    assert check_cloud_hosts(lb1={"floating_answers": []}, lb2={"floating_answers": None}) == []
 
 
 def test_vip_on_a_non_balancer_is_rejected() -> None:
-    (fault,) = cloud(cache1={"addresses": ["192.0.2.100"], "hardware": [MAC]}, lb1={"floating_answers": [MAC]})
-    assert fault.host == "cache1" and "not a load balancer" in fault.problem
+    (finding,) = check_cloud_hosts(
+        cache1={"addresses": ["192.0.2.100"], "hardware": [MAC]}, lb1={"floating_answers": [MAC]}
+    )
+    assert finding.host == "cache1" and "not a load balancer" in finding.problem
 
 
 def test_vip_in_use_passes_if_a_balancer_was_not_probed() -> None:
-    looked = {"lb1": machine(1, floating_answers=[MAC])}
-    assert check_hosts(looked, CLOUD) == []
-    assert [f.variable for f in check_hosts({**looked, "lb2": {"unreachable": "x"}}, CLOUD)] == ["ssh"]
+    probed = {"lb1": host_facts(1, floating_answers=[MAC])}
+    assert check_hosts(probed, CLOUD) == []
+    assert [f.variable for f in check_hosts({**probed, "lb2": {"unreachable": "x"}}, CLOUD)] == ["ssh"]
 
 
 @pytest.mark.parametrize(
-    ("share", "words"),
+    ("storage", "phrase"),
     [
         ({"mounted": True, "writable": False}, "9869"),
         ({"mounted": True, "writable": None}, "unresponsive"),
@@ -393,18 +409,20 @@ def test_vip_in_use_passes_if_a_balancer_was_not_probed() -> None:
         (None, ""),
     ],
 )
-def test_mounted_shared_storage_must_be_writable(share: Any, words: str) -> None:
-    found = cloud(node1={"share": share})
-    assert [(fault.host, fault.variable) for fault in found] == ([("node1", "one_datastore_source")] if words else [])
-    assert not words or words in found[0].problem
-    assert cloud(replace(CLOUD, share="", images_without_share=True), node1={"share": share}) == []
+def test_mounted_shared_storage_must_be_writable(storage: Any, phrase: str) -> None:
+    found = check_cloud_hosts(node1={"share": storage})
+    assert [(finding.host, finding.variable) for finding in found] == (
+        [("node1", "one_datastore_source")] if phrase else []
+    )
+    assert not phrase or phrase in found[0].problem
+    assert check_cloud_hosts(replace(CLOUD, share="", images_without_share=True), node1={"share": storage}) == []
 
 
 @pytest.mark.parametrize(("writable", "errors", "warnings"), [(None, 0, 1), (False, 1, 0), (True, 0, 0)])
 def test_unresponsive_cephfs_does_not_block_the_repair_of_ceph(writable, errors, warnings):
     settings, facts = replace(CLOUD, share="CephFS"), {"share": {"mounted": True, "writable": writable}}
-    assert len(cloud(settings, node1=facts)) == errors
-    found = collect_host_warnings({"node1": machine(4, **facts)}, settings)
+    assert len(check_cloud_hosts(settings, node1=facts)) == errors
+    found = collect_host_warnings({"node1": host_facts(4, **facts)}, settings)
     assert sum(text.startswith("node1: CephFS is unresponsive") for text in found) == warnings
 
 
@@ -413,41 +431,41 @@ def test_unresponsive_cephfs_does_not_block_the_repair_of_ceph(writable, errors,
 )
 def test_new_cloud_rejects_nfs_3(options: str, refused: bool) -> None:
     assert ["one_datastore_options"] * refused == [
-        fault.variable for fault in cloud(replace(CLOUD, share="s:/one", share_options=options))
+        finding.variable for finding in check_cloud_hosts(replace(CLOUD, share="s:/one", share_options=options))
     ]
 
 
 def test_new_cloud_without_shared_storage_requires_opt_in() -> None:
-    alone = replace(CLOUD, share="")
-    (fault,) = cloud(alone)
-    assert fault.variable == "one_datastore_source"
-    assert "set it to storage" in fault.fix and "one_allow_local_images: true" in fault.fix
-    assert cloud(replace(alone, images_without_share=True)) == []
+    no_storage = replace(CLOUD, share="")
+    (finding,) = check_cloud_hosts(no_storage)
+    assert finding.variable == "one_datastore_source"
+    assert "set it to storage" in finding.fix and "one_allow_local_images: true" in finding.fix
+    assert check_cloud_hosts(replace(no_storage, images_without_share=True)) == []
     without_nodes = {name: [part for part in parts if part != "nodes"] for name, parts in CLOUD.parts.items()}
-    assert cloud(replace(alone, parts=without_nodes)) == [], "a cloud without nodes uses no images"
+    assert check_cloud_hosts(replace(no_storage, parts=without_nodes)) == [], "a cloud without nodes uses no images"
 
 
 def test_deployed_cloud_without_shared_storage_passes() -> None:
     deployed = {"database": {"populated": True, "ours": True}, "opennebula": {"ours": True}}
-    assert cloud(replace(CLOUD, share=""), fe1=deployed) == []
+    assert check_cloud_hosts(replace(CLOUD, share=""), fe1=deployed) == []
 
 
 def test_other_firewall_is_an_error_on_new_hosts_and_a_warning_on_deployed_ones() -> None:
     closed = [
         {"name": "ufw", "family": "ip", "table": "filter", "entry": "INPUT", "policy": "drop", "chains": {"INPUT": []}}
     ]
-    (fault,) = of_machine(firewalls=closed)
-    assert (fault.host, fault.variable, fault.value) == ("fe1", "firewall", "ufw")
-    assert of_machine(firewalls=closed, deployed=True) == []
-    found = {"fe1": machine(1, firewalls=closed, deployed=True), "fe2": machine(2)}
-    assert collect_host_warnings(found, SETTINGS) == [fault.sentence]
+    (finding,) = check_front_end(firewalls=closed)
+    assert (finding.host, finding.variable, finding.value) == ("fe1", "firewall", "ufw")
+    assert check_front_end(firewalls=closed, deployed=True) == []
+    found = {"fe1": host_facts(1, firewalls=closed, deployed=True), "fe2": host_facts(2)}
+    assert collect_host_warnings(found, SETTINGS) == [finding.sentence]
 
 
 def test_front_ends_with_different_systems_are_named() -> None:
-    found = {"fe1": machine(1), "fe2": machine(2, release="13"), "lb1": machine(3, release="13")}
-    (sentence,) = collect_host_warnings(found, SETTINGS)
-    assert "fe1: debian 12; fe2: debian 13" in sentence
-    assert collect_host_warnings({**found, "fe2": machine(2)}, SETTINGS) == []
+    found = {"fe1": host_facts(1), "fe2": host_facts(2, release="13"), "lb1": host_facts(3, release="13")}
+    (message,) = collect_host_warnings(found, SETTINGS)
+    assert "fe1: debian 12; fe2: debian 13" in message
+    assert collect_host_warnings({**found, "fe2": host_facts(2)}, SETTINGS) == []
 
 
 def test_changed_front_end_addresses_get_a_warning_to_run_site() -> None:
@@ -455,19 +473,21 @@ def test_changed_front_end_addresses_get_a_warning_to_run_site() -> None:
         servers = [
             {"name": f"fe{number}", "endpoint": f"http://{address}:2633/RPC2"} for number, address in enumerate(old, 1)
         ]
-        found = {f"fe{number}": machine(number, opennebula__servers=servers, deployed=True) for number in (1, 2)}
-        judged: list[str] = collect_host_warnings(found, SETTINGS)
-        return judged
+        found = {f"fe{number}": host_facts(number, opennebula__servers=servers, deployed=True) for number in (1, 2)}
+        findings: list[str] = collect_host_warnings(found, SETTINGS)
+        return findings
 
-    (sentence,) = advice("198.51.100.11", "198.51.100.12")
-    assert "fe1 at http://198.51.100.11:2633/RPC2 (now http://192.0.2.11:2633/RPC2), fe2 at" in sentence
-    assert "Run nebula.ha.site" in sentence
+    (message,) = advice("198.51.100.11", "198.51.100.12")
+    assert "fe1 at http://198.51.100.11:2633/RPC2 (now http://192.0.2.11:2633/RPC2), fe2 at" in message
+    assert "Run nebula.ha.site" in message
     assert advice("192.0.2.11", "192.0.2.12") == []
 
 
 @pytest.mark.parametrize("deployed", [False, True])
 def test_ubuntu_24_04_is_accepted_with_one_warning(deployed):
-    found = {f"fe{number}": machine(number, system="ubuntu", release="24.04", deployed=deployed) for number in (1, 2)}
+    found = {
+        f"fe{number}": host_facts(number, system="ubuntu", release="24.04", deployed=deployed) for number in (1, 2)
+    }
     settings = replace(SETTINGS, version="7.4.0")
     assert check_hosts(found, settings) == []
     (warning,) = collect_host_warnings(found, settings)
@@ -476,14 +496,14 @@ def test_ubuntu_24_04_is_accepted_with_one_warning(deployed):
 
 @pytest.mark.parametrize("release", ["22.04", "26.04"])
 def test_other_ubuntu_releases_are_refused_with_the_alternatives(release):
-    (fault,) = of_machine(replace(SETTINGS, version="7.4.0"), system="ubuntu", release=release)
-    assert fault.fix == "install debian 12/13, or ubuntu 24.04 (untested)"
+    (finding,) = check_front_end(replace(SETTINGS, version="7.4.0"), system="ubuntu", release=release)
+    assert finding.fix == "install debian 12/13, or ubuntu 24.04 (untested)"
 
 
 def test_nodes_with_different_systems_get_a_warning():
     settings = Settings(version="7.4.0", parts={"node1": ["nodes"], "node2": ["nodes"]})
-    assert collect_host_warnings({"node1": machine(1), "node2": machine(2)}, settings) == []
-    (warning,) = collect_host_warnings({"node1": machine(1), "node2": machine(2, release="13")}, settings)
+    assert collect_host_warnings({"node1": host_facts(1), "node2": host_facts(2)}, settings) == []
+    (warning,) = collect_host_warnings({"node1": host_facts(1), "node2": host_facts(2, release="13")}, settings)
     assert "node1: debian 12; node2: debian 13" in warning
 
 

@@ -17,20 +17,20 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.unit.plugins.module_utils._inventory.test_variables import ODD
+from tests.unit.plugins.module_utils._inventory.test_variables import ANY_INPUT
 
-from .inventories import CA, NOW, SECRET, faults, hosts, one, whole
+from .inventories import CA, NOW, SECRET, full_groups, hosts, list_errors, single_error
 
 
 def test_valid_inventory_passes() -> None:
-    assert faults(hosts()) == []
-    assert faults(hosts(tuple(f"fe{n}" for n in range(9)))) == []
+    assert list_errors(hosts()) == []
+    assert list_errors(hosts(tuple(f"fe{n}" for n in range(9)))) == []
 
 
 def test_all_errors_are_reported_at_once() -> None:
-    of = hosts(("fe1", "fe_2"), one_subnet="nonsense", one_oneadmin_password="changeme", one_rpc_port=0)
-    found = faults(of)
-    assert {fault.variable for fault in found} == {
+    hostvars = hosts(("fe1", "fe_2"), one_subnet="nonsense", one_oneadmin_password="changeme", one_rpc_port=0)
+    found = list_errors(hostvars)
+    assert {finding.variable for finding in found} == {
         "group frontends",
         "inventory_hostname",
         "one_subnet",
@@ -39,28 +39,28 @@ def test_all_errors_are_reported_at_once() -> None:
     }
     text = report(found, "in the inventory")
     assert text.startswith("Preflight found 5 problems in the inventory.\n1. ")
-    assert all(f"{n}. {fault.sentence}" in text for n, fault in enumerate(found, 1))
+    assert all(f"{n}. {finding.sentence}" in text for n, finding in enumerate(found, 1))
 
 
 def test_interrupted_password_change_must_be_finished_first() -> None:
-    (fault,) = faults(hosts(one_db_password_before="kNo8zq2LmVx0"))
-    assert fault.variable == "one_db_password_before"
-    assert "run nebula.ha.passwords again" in fault.sentence
-    assert "kNo8" not in fault.sentence
+    (finding,) = list_errors(hosts(one_db_password_before="kNo8zq2LmVx0"))
+    assert finding.variable == "one_db_password_before"
+    assert "run nebula.ha.passwords again" in finding.sentence
+    assert "kNo8" not in finding.sentence
 
 
 @pytest.mark.parametrize("groups", [{}, {"frontends": []}])
 def test_inventory_without_front_ends_is_rejected(groups: dict[str, list[str]]) -> None:
-    (fault,) = check_inventory(groups, {})
-    assert fault.variable == "group frontends"
+    (finding,) = check_inventory(groups, {})
+    assert finding.variable == "group frontends"
 
 
 @pytest.mark.parametrize(
-    ("count", "words"), [(1, "loses quorum"), (2, "loses quorum"), (4, "no more failures than 3"), (6, "than 5")]
+    ("count", "phrase"), [(1, "loses quorum"), (2, "loses quorum"), (4, "no more failures than 3"), (6, "than 5")]
 )
-def test_single_front_end_or_even_count_is_rejected(count: int, words: str) -> None:
-    fault = one(hosts(tuple(f"fe{n}" for n in range(count))))
-    assert words in fault.problem and f"({count})" in fault.value
+def test_single_front_end_or_even_count_is_rejected(count: int, phrase: str) -> None:
+    finding = single_error(hosts(tuple(f"fe{n}" for n in range(count))))
+    assert phrase in finding.problem and f"({count})" in finding.value
 
 
 # The variable, its value, and words expected in the error.
@@ -112,10 +112,10 @@ VALUES = [
 ]
 
 
-@pytest.mark.parametrize(("variable", "value", "words"), VALUES)
-def test_invalid_value_is_rejected(variable: str, value: Any, words: str) -> None:
-    found = [fault for fault in faults(hosts(**{variable: value})) if words in fault.problem]
-    assert len(found) == 1, [fault.sentence for fault in faults(hosts(**{variable: value}))]
+@pytest.mark.parametrize(("variable", "value", "phrase"), VALUES)
+def test_invalid_value_is_rejected(variable: str, value: Any, phrase: str) -> None:
+    found = [finding for finding in list_errors(hosts(**{variable: value})) if phrase in finding.problem]
+    assert len(found) == 1, [finding.sentence for finding in list_errors(hosts(**{variable: value}))]
     assert found[0].fix
     if variable in SECRETS and value:
         assert str(value).strip() not in found[0].sentence
@@ -140,65 +140,74 @@ def test_invalid_value_is_rejected(variable: str, value: Any, words: str) -> Non
     ],
 )
 def test_valid_value_passes(variable: str, value: Any) -> None:
-    assert faults(hosts(**{variable: value})) == []
+    assert list_errors(hosts(**{variable: value})) == []
 
 
 def test_values_are_compared_across_hosts_after_parsing() -> None:
-    of = hosts(one_rpc_connections="400")
-    of["fe2"]["one_rpc_connections"] = read("one_rpc_connections", 400)
-    assert faults(of) == []
-    of["fe2"]["one_rpc_connections"] = read("one_rpc_connections", "4OO")
-    assert one(of).sentence.startswith("fe2: one_rpc_connections is '4OO': it is not a positive integer; ")
+    hostvars = hosts(one_rpc_connections="400")
+    hostvars["fe2"]["one_rpc_connections"] = read("one_rpc_connections", 400)
+    assert list_errors(hostvars) == []
+    hostvars["fe2"]["one_rpc_connections"] = read("one_rpc_connections", "4OO")
+    assert single_error(hostvars).sentence.startswith(
+        "fe2: one_rpc_connections is '4OO': it is not a positive integer; "
+    )
 
 
 @settings(max_examples=150)
-@given(st.dictionaries(st.sampled_from(sorted(SETTINGS)), ODD, min_size=1, max_size=6))
-def test_any_input_is_validated_without_a_crash(typed: dict[str, Any]) -> None:
-    groups = whole()
+@given(st.dictionaries(st.sampled_from(sorted(SETTINGS)), ANY_INPUT, min_size=1, max_size=6))
+def test_any_input_is_validated_without_a_crash(raw: dict[str, Any]) -> None:
+    groups = full_groups()
     names = tuple(dict.fromkeys(name for members in groups.values() for name in members))
-    of = hosts(names, **{**CA, "one_virtual_ip": "192.0.2.100", **typed})
-    for fault in check_inventory(groups, of, {}, NOW):
-        assert fault.problem and fault.fix
-    collect_inventory_warnings(groups, of)
+    hostvars = hosts(names, **{**CA, "one_virtual_ip": "192.0.2.100", **raw})
+    for finding in check_inventory(groups, hostvars, {}, NOW):
+        assert finding.problem and finding.fix
+    collect_inventory_warnings(groups, hostvars)
 
 
-def test_missing_secret_error_mentions_a_second_controller() -> None:
-    of = hosts()
-    for values in of.values():
+def test_missing_secret_error_advises_generating_or_copying_the_vault() -> None:
+    hostvars = hosts()
+    for values in hostvars.values():
         del values["one_db_password"]
-    fault = one(of)
-    assert fault.variable == "one_db_password" and "nebula.ha.secrets" in fault.fix and "second controller" in fault.fix
+    finding = single_error(hostvars)
+    assert (
+        finding.variable == "one_db_password"
+        and "nebula.ha.secrets" in finding.fix
+        and "second controller" in finding.fix
+    )
 
 
 def test_variable_that_differs_between_hosts_is_rejected() -> None:
-    of = hosts()
-    of["fe2"]["one_db_name"] = "other"
-    assert one(of).sentence == (
+    hostvars = hosts()
+    hostvars["fe2"]["one_db_name"] = "other"
+    assert single_error(hostvars).sentence == (
         "fe2: one_db_name is 'other': it differs from the value on fe1, 'opennebula'; set it once, in group_vars/all."
     )
-    of = hosts()
-    of["fe3"]["one_oneadmin_password"] = "Another9secret8long"
-    sentence = one(of).sentence
-    assert "fe3: one_oneadmin_password: it differs from the value on fe1;" in sentence
-    assert "Another9" not in sentence and SECRET not in sentence
+    hostvars = hosts()
+    hostvars["fe3"]["one_oneadmin_password"] = "Another9secret8long"
+    message = single_error(hostvars).sentence
+    assert "fe3: one_oneadmin_password: it differs from the value on fe1;" in message
+    assert "Another9" not in message and SECRET not in message
 
 
 def test_unrenderable_variable_is_reported() -> None:
-    of = hosts()
-    of["fe2"]["one_address"] = Unrenderable("'x' is undefined")
-    of["fe1"]["one_zone_name"] = of["fe2"]["one_zone_name"] = Unrenderable("'y' is undefined")
-    assert [(fault.host, fault.variable) for fault in faults(of)] == [("fe1", "one_zone_name"), ("fe2", "one_address")]
+    hostvars = hosts()
+    hostvars["fe2"]["one_address"] = Unrenderable("'x' is undefined")
+    hostvars["fe1"]["one_zone_name"] = hostvars["fe2"]["one_zone_name"] = Unrenderable("'y' is undefined")
+    assert [(finding.host, finding.variable) for finding in list_errors(hostvars)] == [
+        ("fe1", "one_zone_name"),
+        ("fe2", "one_address"),
+    ]
 
 
 def test_template_error_of_a_secret_is_not_quoted() -> None:
-    of = hosts()
-    of["fe1"]["one_db_password"] = of["fe2"]["one_db_password"] = Unrenderable("'x9Qw' is undefined")
-    fault = one(of)
-    assert fault.variable == "one_db_password" and "!unsafe" in fault.fix and "x9Qw" not in fault.sentence
+    hostvars = hosts()
+    hostvars["fe1"]["one_db_password"] = hostvars["fe2"]["one_db_password"] = Unrenderable("'x9Qw' is undefined")
+    finding = single_error(hostvars)
+    assert finding.variable == "one_db_password" and "!unsafe" in finding.fix and "x9Qw" not in finding.sentence
 
 
 @pytest.mark.parametrize(
-    ("address", "words"),
+    ("address", "phrase"),
     [
         ("192.0.2.11", "fe1 has the same address"),
         ("192.0.3.12", "outside one_subnet (192.0.2.0/24)"),
@@ -215,30 +224,33 @@ def test_template_error_of_a_secret_is_not_quoted() -> None:
         ("2001:db8::12", "outside one_subnet"),
     ],
 )
-def test_invalid_host_address_is_rejected(address: Any, words: str) -> None:
-    of = hosts()
-    of["fe2"]["one_address"] = address
-    fault = one(of)
-    assert (fault.variable, fault.host) == ("one_address", "fe2") and words in fault.problem
+def test_invalid_host_address_is_rejected(address: Any, phrase: str) -> None:
+    hostvars = hosts()
+    hostvars["fe2"]["one_address"] = address
+    finding = single_error(hostvars)
+    assert (finding.variable, finding.host) == ("one_address", "fe2") and phrase in finding.problem
 
 
 def test_ipv6_subnet_is_rejected() -> None:
     """Oned listens on IPv4, and the zone's endpoints are IPv4 addresses."""
-    of = hosts(one_subnet="2001:db8::/64")
-    for n, values in enumerate(of.values()):
+    hostvars = hosts(one_subnet="2001:db8::/64")
+    for n, values in enumerate(hostvars.values()):
         values["one_address"] = f"2001:db8::{n}"
-    assert (one(of).variable, one(of).problem) == ("one_subnet", "traffic between the hosts supports only IPv4")
+    assert (single_error(hostvars).variable, single_error(hostvars).problem) == (
+        "one_subnet",
+        "traffic between the hosts supports only IPv4",
+    )
 
 
 def test_duplicate_address_is_detected_in_any_notation() -> None:
-    of = hosts(one_subnet="2001:db8::/64")
-    for values, address in zip(of.values(), ("2001:db8::1", "2001:DB8:0::1", "2001:db8::3"), strict=True):
+    hostvars = hosts(one_subnet="2001:db8::/64")
+    for values, address in zip(hostvars.values(), ("2001:db8::1", "2001:DB8:0::1", "2001:db8::3"), strict=True):
         values["one_address"] = address
-    assert "fe1 has the same address" in faults(of)[-1].problem
+    assert "fe1 has the same address" in list_errors(hostvars)[-1].problem
 
 
 @pytest.mark.parametrize(
-    ("name", "words"),
+    ("name", "phrase"),
     [
         ("fe_1", "not a valid host name label"),
         ("-fe1", "not a valid host name label"),
@@ -257,8 +269,8 @@ def test_duplicate_address_is_detected_in_any_notation() -> None:
         ("é1", "not a valid host name label"),
     ],
 )
-def test_invalid_host_name_is_rejected(name: str, words: str) -> None:
-    assert words in validate_host_name(name)
+def test_invalid_host_name_is_rejected(name: str, phrase: str) -> None:
+    assert phrase in validate_host_name(name)
 
 
 @pytest.mark.parametrize("name", ["fe1", "FE1", "fe-1", "1fe", "fe1.example.com", "a" * 63])
@@ -267,8 +279,8 @@ def test_valid_host_name_passes(name: str) -> None:
 
 
 def test_host_names_that_differ_only_in_case_are_rejected() -> None:
-    found = faults(hosts(("fe1", "FE1", "fe3")))
-    assert [fault.problem for fault in found] == ["it differs from fe1 only in case"]
+    found = list_errors(hosts(("fe1", "FE1", "fe3")))
+    assert [finding.problem for finding in found] == ["it differs from fe1 only in case"]
 
 
 def test_long_random_secret_is_not_a_placeholder() -> None:
@@ -277,7 +289,7 @@ def test_long_random_secret_is_not_a_placeholder() -> None:
 
 
 @pytest.mark.parametrize(
-    ("source", "words"),
+    ("source", "phrase"),
     [
         ("0.0.0.0/0", "a very large network"),
         ("::/0", "a very large network"),
@@ -290,12 +302,15 @@ def test_long_random_secret_is_not_a_placeholder() -> None:
         ("192.0.2.7/24", "host bits set"),
     ],
 )
-def test_invalid_trusted_source_is_rejected(source: Any, words: str) -> None:
-    fault = one(hosts(one_trusted_sources=["198.51.100.9", source]))
-    assert fault.variable == "one_trusted_sources" and words in fault.problem and fault.fix
+def test_invalid_trusted_source_is_rejected(source: Any, phrase: str) -> None:
+    finding = single_error(hosts(one_trusted_sources=["198.51.100.9", source]))
+    assert finding.variable == "one_trusted_sources" and phrase in finding.problem and finding.fix
 
 
 def test_trusted_sources_are_validated_individually() -> None:
     good = ["192.0.2.200", "198.51.100.0/24", "10.0.0.0/8", "2001:db8::7", "2001:db8::/32", "fd00::/16"]
-    assert faults(hosts(one_trusted_sources=good)) == []
-    assert [fault.value for fault in faults(hosts(one_trusted_sources=["x", "192.0.2.1", "y"]))] == ["'x'", "'y'"]
+    assert list_errors(hosts(one_trusted_sources=good)) == []
+    assert [finding.value for finding in list_errors(hosts(one_trusted_sources=["x", "192.0.2.1", "y"]))] == [
+        "'x'",
+        "'y'",
+    ]

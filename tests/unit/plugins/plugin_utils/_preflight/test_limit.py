@@ -29,24 +29,24 @@ FRONTENDS = ["fe1", "fe2", "fe3"]
         "nothing",
     ],
 )
-def test_valid_limits_pass(run: list[str]) -> None:
+def test_limit_with_all_or_no_front_ends_passes(run: list[str]) -> None:
     assert check_limit(CLOUD, run) == []
 
 
 @pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
 def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
-    (fault,) = check_limit(CLOUD, run)
+    (finding,) = check_limit(CLOUD, run)
     missing = ", ".join(name for name in FRONTENDS if name not in run)
-    assert fault.sentence == (
+    assert finding.sentence == (
         f"--limit is without {missing}: changes to one front-end depend on the state of all front-ends; "
         "run without --limit, or exclude all front-ends with --limit '!frontends'."
     )
 
 
 def test_limit_with_a_node_must_include_the_front_ends() -> None:
-    (fault,) = check_limit(CLOUD, ["n1", "web1"])
-    assert fault.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
-    assert fault.fix == "add them to the run, as in --limit 'n1,frontends'"
+    (finding,) = check_limit(CLOUD, ["n1", "web1"])
+    assert finding.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
+    assert finding.fix == "add them to the run, as in --limit 'n1,frontends'"
 
 
 def test_limit_check_ignores_an_inventory_without_front_ends() -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The settings for alerts are read as people type them, and refused where they cannot work."""
+"""Parsing and validation of the monitoring and alert settings."""
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.chat import choose_integration
@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .inventories import faults, hosts, one
+from .inventories import hosts, list_errors, single_error
 
 MAIL = {"one_alert_email": "ops@example.org", "one_smtp_server": "mail.example.org"}
 TELEGRAM = "https://api.telegram.org/bot123456:A-b_c/sendMessage?chat_id=-100"
@@ -21,7 +21,7 @@ TEAMS = f"https://default1.2e.environment.api.powerplatform.com:443/powerautomat
 
 
 @pytest.mark.parametrize(
-    ("variable", "typed", "value"),
+    ("variable", "raw", "value"),
     [
         ("one_alert_email", "a@example.org; b+x@example.org,", ["a@example.org", "b+x@example.org"]),
         ("one_alert_email", '"Ops, Night" <a@example.org>, Jörg B <b@example.org>', ["a@example.org", "b@example.org"]),
@@ -36,13 +36,13 @@ TEAMS = f"https://default1.2e.environment.api.powerplatform.com:443/powerautomat
         ("one_prometheus_servers", "192.0.2.9, 198.51.100.0/24", ["192.0.2.9", "198.51.100.0/24"]),
     ],
 )
-def test_input_is_normalized(variable, typed, value):
-    assert read(variable, typed) == value
-    assert faults(hosts(**{**MAIL, variable: typed})) == []
+def test_alert_settings_are_normalized(variable, raw, value):
+    assert read(variable, raw) == value
+    assert list_errors(hosts(**{**MAIL, variable: raw})) == []
 
 
 @pytest.mark.parametrize(
-    ("changed", "variable", "words"),
+    ("changed", "variable", "phrase"),
     [
         ({"one_smtp_server": ""}, "one_smtp_server", "it is not set, but one_alert_email is"),
         ({"one_alert_email": []}, "one_alert_email", "it is not set, but one_smtp_server is"),
@@ -67,10 +67,10 @@ def test_input_is_normalized(variable, typed, value):
         ({"one_prometheus_servers": "prom.example.org"}, "one_prometheus_servers", "not an IP address"),
     ],
 )
-def test_a_refusal_names_the_fix_and_no_secret(changed, variable, words):
-    finding = one(hosts(**{**MAIL, **changed}))
+def test_invalid_alert_setting_is_reported_with_its_fix_and_no_secret(changed, variable, phrase):
+    finding = single_error(hosts(**{**MAIL, **changed}))
     assert finding.variable == variable
-    assert words in finding.sentence
+    assert phrase in finding.sentence
     assert "123456" not in finding.sentence
 
 
@@ -95,13 +95,18 @@ def test_the_firewall_admits_only_the_monitoring_hosts(values, sources):
     assert {rule["ports"]: rule["ip"] for rule in found if "2642" <= rule["ports"] <= "2647"} == sources
 
 
-def test_a_login_on_port_465_needs_no_starttls():
-    assert faults(hosts(**MAIL, one_smtp_port=465, one_smtp_user="a", one_smtp_password="b", one_smtp_tls=False)) == []
+def test_smtp_login_on_port_465_needs_no_starttls():
+    assert (
+        list_errors(hosts(**MAIL, one_smtp_port=465, one_smtp_user="a", one_smtp_password="b", one_smtp_tls=False))
+        == []
+    )
 
 
-@pytest.mark.parametrize(("typed", "meant"), [("host", "server"), ("login", "user"), ("ssl", "tls"), ("prot", "port")])
-def test_another_programs_variable_name_gets_ours_as_a_suggestion(typed, meant):
-    assert warn_about_variables([f"one_smtp_{typed}"], SETTINGS)[0].endswith(f"did you mean one_smtp_{meant}?")
+@pytest.mark.parametrize(
+    ("raw", "suggestion"), [("host", "server"), ("login", "user"), ("ssl", "tls"), ("prot", "port")]
+)
+def test_unknown_smtp_variable_gets_the_right_name_as_a_suggestion(raw, suggestion):
+    assert warn_about_variables([f"one_smtp_{raw}"], SETTINGS)[0].endswith(f"did you mean one_smtp_{suggestion}?")
 
 
 @pytest.mark.parametrize(
@@ -120,18 +125,18 @@ def test_another_programs_variable_name_gets_ours_as_a_suggestion(typed, meant):
         ("https://adapter.example.org/hooks.slack.com/services/x", "webhook"),
     ],
 )
-def test_the_url_selects_the_integration_unless_a_format_is_given(url, integration):
+def test_webhook_url_selects_the_chat_integration_unless_a_format_is_given(url, integration):
     assert (choose_integration(url), choose_integration(url, "webhook")) == (integration, "webhook")
-    assert faults(hosts(one_alert_webhook=url)) == []
+    assert list_errors(hosts(one_alert_webhook=url)) == []
 
 
 @pytest.mark.parametrize(
-    ("url", "words"), [(TEAMS, "an adapter"), (f"{TELEGRAM}&message_thread_id=7", "remove message_thread_id")]
+    ("url", "phrase"), [(TEAMS, "an adapter"), (f"{TELEGRAM}&message_thread_id=7", "remove message_thread_id")]
 )
-def test_frontends_with_an_old_alertmanager_are_named(url, words):
+def test_front_end_whose_alertmanager_lacks_the_chat_integration_is_reported(url, phrase):
     found = {"fe1": {"system": "debian", "release": "12"}, "fe2": {"system": "debian", "release": "13"}}
     (finding,) = check_alertmanager_release(url, "auto", {**found, "fe3": {"unreachable": "timed out"}})
-    assert (finding.host, words in finding.sentence, "123456" in finding.sentence) == ("fe1", True, False)
+    assert (finding.host, phrase in finding.sentence, "123456" in finding.sentence) == ("fe1", True, False)
     assert (
         check_alertmanager_release(url, "webhook", found) == check_alertmanager_release(TELEGRAM, "auto", found) == []
     )
@@ -147,5 +152,8 @@ def test_frontends_with_an_old_alertmanager_are_named(url, words):
     ),
 )
 def test_any_chat_url_is_accepted_or_refused_without_its_token(start, parts):
-    found = faults(hosts(one_alert_webhook=f"https://{start}{''.join(parts)}"))
-    assert [(one.variable, "123456" in one.sentence) for one in found] in ([], [("one_alert_webhook", False)])
+    found = list_errors(hosts(one_alert_webhook=f"https://{start}{''.join(parts)}"))
+    assert [(single_error.variable, "123456" in single_error.sentence) for single_error in found] in (
+        [],
+        [("one_alert_webhook", False)],
+    )

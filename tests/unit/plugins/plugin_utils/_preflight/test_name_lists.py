@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options i
         ("update_policy_services", ["ceph-osd@"], [["'haproxy'"], ["haproxy\n"], [None]]),
     ],
 )
-def test_invalid_lists_are_rejected(name, valid, invalid):
+def test_invalid_path_package_and_service_lists_are_rejected(name, valid, invalid):
     assert check_role_variables("node1", {name: valid}) == check_role_variables("node1", {name: []}) == []
     for value in invalid:
-        assert [fault.variable for fault in check_role_variables("node1", {name: value})] == [name], value
+        assert [finding.variable for finding in check_role_variables("node1", {name: value})] == [name], value

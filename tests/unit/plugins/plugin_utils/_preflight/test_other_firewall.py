@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter i
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.other_firewall import Network, check_firewalls
 from hypothesis import given, settings
-from hypothesis import strategies as some
+from hypothesis import strategies as st
 
 RECORDED = Path(__file__).parents[3] / "fixtures" / "firewalls"
 UFW = (RECORDED / "ufw.iptables-save.txt").read_text()
@@ -26,15 +26,15 @@ ADDRESSES = {name: f"192.0.2.{number}" for number, name in enumerate(PARTS, 11)}
 NETWORK = Network(NEWEST.ports, ADDRESSES, PARTS, "192.0.2.0/24", "192.0.2.10")
 
 
-def told(name: str, saved: str = "", ruleset: str = "") -> list[str]:
-    return [fault.sentence for fault in check_firewalls(name, foreign_filters([saved, ""], ruleset), NETWORK)]
+def error_messages(name: str, saved: str = "", ruleset: str = "") -> list[str]:
+    return [finding.sentence for finding in check_firewalls(name, foreign_filters([saved, ""], ruleset), NETWORK)]
 
 
 def chain(policy: str, *rules: list[Any], table: str = "filter") -> str:
     """Return nft's JSON listing of a chain named `input`."""
-    place = {"family": "inet", "table": table}
-    base = {"chain": {**place, "name": "input", "type": "filter", "hook": "input", "policy": policy}}
-    return json.dumps({"nftables": [base, *({"rule": {**place, "chain": "input", "expr": rule}} for rule in rules)]})
+    location = {"family": "inet", "table": table}
+    base = {"chain": {**location, "name": "input", "type": "filter", "hook": "input", "policy": policy}}
+    return json.dumps({"nftables": [base, *({"rule": {**location, "chain": "input", "expr": rule}} for rule in rules)]})
 
 
 def match(left: Any, right: Any, operator: str = "==") -> dict[str, Any]:
@@ -43,50 +43,56 @@ def match(left: Any, right: Any, operator: str = "==") -> dict[str, Any]:
 
 SOURCE = {"payload": {"protocol": "ip", "field": "saddr"}}
 STATE = {"ct": {"key": "state"}}
-STANDING = {"vmap": {"key": STATE, "data": {"set": [["invalid", {"drop": None}], ["established", {"accept": None}]]}}}
+ESTABLISHED = {
+    "vmap": {"key": STATE, "data": {"set": [["invalid", {"drop": None}], ["established", {"accept": None}]]}}
+}
 
 
 def test_ufw_is_reported_with_commands_that_open_the_ports() -> None:
-    (sentence,) = told("fe1", UFW)
-    assert sentence.startswith("fe1: firewall is ufw: it blocks other hosts on 2633/tcp, 4124/tcp,")
-    assert "and users on 443/tcp, 80/tcp" in sentence
-    assert "22/tcp" not in sentence
-    assert "`sudo ufw allow from 192.0.2.0/24 && sudo ufw allow 443,80,2633,2643,2474,5030/tcp`" in sentence
+    (message,) = error_messages("fe1", UFW)
+    assert message.startswith("fe1: firewall is ufw: it blocks other hosts on 2633/tcp, 4124/tcp,")
+    assert "and users on 443/tcp, 80/tcp" in message
+    assert "22/tcp" not in message
+    assert "`sudo ufw allow from 192.0.2.0/24 && sudo ufw allow 443,80,2633,2643,2474,5030/tcp`" in message
     peers = "-A ufw-user-input -s 192.0.2.0/24 -j ACCEPT\n"
     users = "-A ufw-user-input -p tcp -m multiport --dports 443,80,2633,2643,2474,5030 -j ACCEPT\n"
-    assert "users" not in told("fe1", UFW.replace("COMMIT", users + "COMMIT"))[0]
-    assert told("fe1", UFW.replace("COMMIT", peers + users + "COMMIT")) == []
+    assert "users" not in error_messages("fe1", UFW.replace("COMMIT", users + "COMMIT"))[0]
+    assert error_messages("fe1", UFW.replace("COMMIT", peers + users + "COMMIT")) == []
 
 
 def test_ssh_restricted_to_an_admin_address_is_reported() -> None:
     only = UFW.replace("-A ufw-user-input -p tcp", "-A ufw-user-input -s 198.51.100.7/32 -p tcp")
-    assert "other hosts on 22/tcp" in told("node1", only)[0]
+    assert "other hosts on 22/tcp" in error_messages("node1", only)[0]
 
 
 def test_firewalld_is_reported_until_the_subnet_is_trusted() -> None:
-    (sentence,) = told("node1", ruleset=FIREWALLD)
-    assert "node1: firewall is firewalld: it blocks other hosts on" in sentence
+    (message,) = error_messages("node1", ruleset=FIREWALLD)
+    assert "node1: firewall is firewalld: it blocks other hosts on" in message
     assert (
         "`sudo firewall-cmd --permanent --zone=trusted --add-source=192.0.2.0/24 && sudo firewall-cmd --reload`"
-        in sentence
+        in message
     )
     ruleset = json.loads(FIREWALLD)
-    place = {"family": "inet", "table": "firewalld"}
+    location = {"family": "inet", "table": "firewalld"}
     zone = [match(SOURCE, {"prefix": {"addr": "192.0.2.0", "len": 24}}), {"goto": {"target": "filter_IN_trusted"}}]
     ruleset["nftables"] = [
-        {"rule": {**place, "chain": "filter_INPUT_ZONES", "expr": zone}},
-        {"rule": {**place, "chain": "filter_IN_trusted", "expr": [{"accept": None}]}},
+        {"rule": {**location, "chain": "filter_INPUT_ZONES", "expr": zone}},
+        {"rule": {**location, "chain": "filter_IN_trusted", "expr": [{"accept": None}]}},
         *ruleset["nftables"],
     ]
-    assert told("node1", ruleset=json.dumps(ruleset)) == []
+    assert error_messages("node1", ruleset=json.dumps(ruleset)) == []
 
 
 def test_manual_nft_and_iptables_rules_are_reported_with_a_command() -> None:
-    (sentence,) = told("node1", ruleset=chain("drop", [STANDING]))
-    assert "`sudo nft insert rule inet filter input ip saddr 192.0.2.0/24 accept`" in sentence
-    assert told("node1", ruleset=chain("drop", [STANDING], [match(SOURCE, "@cloud"), {"accept": None}])) == []
-    (sentence,) = told("node1", "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -i lo -j ACCEPT\n-A INPUT -j REJECT\nCOMMIT\n")
-    assert "`sudo iptables -I INPUT -s 192.0.2.0/24 -j ACCEPT`" in sentence
+    (message,) = error_messages("node1", ruleset=chain("drop", [ESTABLISHED]))
+    assert "`sudo nft insert rule inet filter input ip saddr 192.0.2.0/24 accept`" in message
+    assert (
+        error_messages("node1", ruleset=chain("drop", [ESTABLISHED], [match(SOURCE, "@cloud"), {"accept": None}])) == []
+    )
+    (message,) = error_messages(
+        "node1", "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -i lo -j ACCEPT\n-A INPUT -j REJECT\nCOMMIT\n"
+    )
+    assert "`sudo iptables -I INPUT -s 192.0.2.0/24 -j ACCEPT`" in message
 
 
 @pytest.mark.parametrize(
@@ -103,32 +109,32 @@ def test_manual_nft_and_iptables_rules_are_reported_with_a_command() -> None:
     ],
 )
 def test_firewall_is_reported_only_if_it_certainly_blocks(saved: str, ruleset: str) -> None:
-    assert told("fe1", saved, ruleset) == []
+    assert error_messages("fe1", saved, ruleset) == []
 
 
-RULES = some.lists(
-    some.tuples(
-        some.sampled_from(["", "192.0.2.0/24", "192.0.2.12/32", "198.51.100.0/24"]),
-        some.booleans(),
-        some.sampled_from([(), (2633, 2633), (22, 80), (4000, 5000)]),
-        some.sampled_from(["accept", "drop"]),
+RULES = st.lists(
+    st.tuples(
+        st.sampled_from(["", "192.0.2.0/24", "192.0.2.12/32", "198.51.100.0/24"]),
+        st.booleans(),
+        st.sampled_from([(), (2633, 2633), (22, 80), (4000, 5000)]),
+        st.sampled_from(["accept", "drop"]),
     ),
     max_size=6,
 )
 
 
 @settings(max_examples=200)
-@given(RULES, some.sampled_from(["accept", "drop"]), some.sampled_from(["192.0.2.12", "192.0.2.13", "198.51.100.1"]))
+@given(RULES, st.sampled_from(["accept", "drop"]), st.sampled_from(["192.0.2.12", "192.0.2.13", "198.51.100.1"]))
 def test_first_matching_rule_decides_in_iptables_and_nft(rules: list[Any], policy: str, source: str) -> None:
     """Networks, negated or not, and port ranges are evaluated alike in both formats."""
-    holds = {
+    contains = {
         "": True,
         "192.0.2.0/24": source.startswith("192.0.2."),
         "192.0.2.12/32": source == "192.0.2.12",
         "198.51.100.0/24": source == "198.51.100.1",
     }
-    lines, listed, verdict = [], [], ""
-    for network, negated, ports, does in rules:
+    lines, listed, decision = [], [], ""
+    for network, negated, ports, action in rules:
         line, expression = "-A INPUT", []
         if network:
             address, length = network.split("/")
@@ -138,11 +144,11 @@ def test_first_matching_rule_decides_in_iptables_and_nft(rules: list[Any], polic
         if ports:
             line += f" -p tcp -m tcp --dport {ports[0]}:{ports[1]}"
             expression.append(match({"payload": {"protocol": "tcp", "field": "dport"}}, {"range": list(ports)}))
-        lines.append(f"{line} -j {does.upper()}")
-        listed.append([*expression, {does: None}])
-        fits = (not network or holds[network] != negated) and (not ports or ports[0] <= 2633 <= ports[1])
-        verdict = verdict or (does if fits else "")
+        lines.append(f"{line} -j {action.upper()}")
+        listed.append([*expression, {action: None}])
+        matches = (not network or contains[network] != negated) and (not ports or ports[0] <= 2633 <= ports[1])
+        decision = decision or (action if matches else "")
     saved = "\n".join(["*filter", f":INPUT {policy.upper()} [0:0]", *lines, "COMMIT"])
     packet = Packet(4, source, "tcp", 2633)
     for filters in (foreign_filters([saved, ""], ""), foreign_filters(["", ""], chain(policy, *listed))):
-        assert any(drops(item, packet) for item in filters) == ((verdict or policy) == "drop")
+        assert any(drops(item, packet) for item in filters) == ((decision or policy) == "drop")

@@ -32,8 +32,8 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options i
 )
 def test_out_of_range_value_is_rejected(name, good, bad, fix):
     assert check_role_variables("fe1", {name: good}) == []
-    (fault,) = check_role_variables("fe1", {name: bad})
-    assert name in fault.sentence and fix in fault.fix
+    (finding,) = check_role_variables("fe1", {name: bad})
+    assert name in finding.sentence and fix in finding.fix
 
 
 def test_every_default_is_in_range():
@@ -44,5 +44,5 @@ def test_every_default_is_in_range():
     )
 
 
-def test_every_rule_names_an_existing_variable():
+def test_every_range_rule_names_an_existing_variable():
     assert {*RANGES, *(name for rule in ORDERED for name in rule[:2])} <= set(options())

@@ -6,46 +6,46 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings impo
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import check_role_variables, options
 
-from .inventories import faults, hosts, one
+from .inventories import hosts, list_errors, single_error
 
-WORD = "made-up-word"
+SECRET = "made-up-word"
 
 
 @pytest.mark.parametrize(
     ("name", "value"),
     [
-        ("vm_failover_bmc", f"fence_ipmilan -P -a 192.0.2.101 -l cloud -p {WORD}"),
-        ("one_templates", [f"echo root:{WORD} | chpasswd"]),
-        ("one_datastore_options", f"name=one,secret={WORD},soft"),
-        ("one_certificate_key", f"-----BEGIN EC PRIVATE KEY-----\n{WORD}\n"),
-        ("one_service_name", f"https://admin:a/b@{WORD}@cloud.example.org/"),
-        ("one_source", f"https://{WORD}@example.org/"),
-        ("one_source", f"https://example.org/?token={WORD}"),
-        *((name, WORD) for name in SECRETS),
+        ("vm_failover_bmc", f"fence_ipmilan -P -a 192.0.2.101 -l cloud -p {SECRET}"),
+        ("one_templates", [f"echo root:{SECRET} | chpasswd"]),
+        ("one_datastore_options", f"name=one,secret={SECRET},soft"),
+        ("one_certificate_key", f"-----BEGIN EC PRIVATE KEY-----\n{SECRET}\n"),
+        ("one_service_name", f"https://admin:a/b@{SECRET}@cloud.example.org/"),
+        ("one_source", f"https://{SECRET}@example.org/"),
+        ("one_source", f"https://example.org/?token={SECRET}"),
+        *((name, SECRET) for name in SECRETS),
     ],
 )
 def test_a_secret_in_a_value_is_hidden(name, value):
-    assert WORD not in format_value(name, value)
+    assert SECRET not in format_value(name, value)
 
 
 def test_redaction_keeps_the_rest_of_the_value():
-    fault = one(hosts(one_datastore_source="s:/one", one_datastore_options=f"name=one,secret={WORD},soft"))
-    assert fault.value == fault.redacted([]).value == "'name=one,secret=********,soft'"
+    finding = single_error(hosts(one_datastore_source="s:/one", one_datastore_options=f"name=one,secret={SECRET},soft"))
+    assert finding.value == finding.redacted([]).value == "'name=one,secret=********,soft'"
 
 
-@pytest.mark.parametrize("value", [{"login": WORD}, [{"CONTEXT": {"PASSWORD": WORD}}]])
-def test_no_variable_prints_the_values_of_a_mapping(value):
+@pytest.mark.parametrize("value", [{"login": SECRET}, [{"CONTEXT": {"PASSWORD": SECRET}}]])
+def test_error_for_an_unexpected_mapping_never_prints_its_values(value):
     found = check_role_variables("fe1", dict.fromkeys(options(), value))
-    found += [fault for name in SETTINGS for fault in faults(hosts(**{name: value}))]
+    found += [finding for name in SETTINGS for finding in list_errors(hosts(**{name: value}))]
     assert len(found) > 100
-    assert [fault.sentence for fault in found if WORD in fault.sentence] == []
+    assert [finding.sentence for finding in found if SECRET in finding.sentence] == []
 
 
 def test_a_template_error_does_not_quote_a_sensitive_variable():
     inventory = hosts()
-    inventory["fe1"]["one_templates"] = Unrenderable(f"'{WORD}' is undefined")
-    assert WORD not in one(inventory).sentence
+    inventory["fe1"]["one_templates"] = Unrenderable(f"'{SECRET}' is undefined")
+    assert SECRET not in single_error(inventory).sentence
 
 
 def test_a_secret_in_the_wrong_variable_is_masked():
-    assert one(hosts(one_db_user=WORD)).redacted([None, WORD]).value == "'********'"
+    assert single_error(hosts(one_db_user=SECRET)).redacted([None, SECRET]).value == "'********'"

@@ -17,29 +17,29 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
 
 UPSTREAM = "https://downloads.opennebula.io/repo/6.10/Debian/12"
 COMMUNITY = Offer(UPSTREAM, ["6.10.0.1-1", "7.4.0-1"])
-BARE = PackageHost()
-RUNS = PackageHost({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
+NEW_HOST = PackageHost()
+DEPLOYED = PackageHost({"opennebula": "6.10.0.1-1"}, frontend=True, zone=True)
 
 
-def sentences(wanted: PackageSettings, **offers: Offer) -> list[str]:
+def error_messages(desired: PackageSettings, **offers: Offer) -> list[str]:
     """Return the error messages for a new cloud."""
-    return [fault.sentence for fault in select_release(wanted, dict.fromkeys(offers, BARE), offers).faults]
+    return [finding.sentence for finding in select_release(desired, dict.fromkeys(offers, NEW_HOST), offers).faults]
 
 
 def test_new_cloud_gets_the_public_release() -> None:
     for version, release in (("", "7.4.0"), ("6.10", "6.10.0.1")):
         choice = select_release(
             PackageSettings(version, "upstream"),
-            {"fe1": BARE, "node1": BARE},
+            {"fe1": NEW_HOST, "node1": NEW_HOST},
             dict.fromkeys(("fe1", "node1"), COMMUNITY),
         )
         assert (str(choice.release), choice.faults, choice.advice, choice.outdated) == (release, [], [], {})
 
 
 def test_missing_release_is_reported_once_for_all_hosts() -> None:
-    nothing = Offer(UPSTREAM.replace("6.10", "6.10.5"), [], ["6.10.0.1-1"], problem="404 Not Found")
-    (told,) = sentences(PackageSettings("6.10.5", "upstream"), fe1=nothing, fe2=nothing)
-    assert told == (
+    missing = Offer(UPSTREAM.replace("6.10", "6.10.5"), [], ["6.10.0.1-1"], problem="404 Not Found")
+    (reported,) = error_messages(PackageSettings("6.10.5", "upstream"), fe1=missing, fe2=missing)
+    assert reported == (
         "fe1, fe2: one_version is '6.10.5': https://downloads.opennebula.io/repo/6.10.5/Debian/12 offers 6.10.0.1, "
         "but not 6.10.5; set it to one of these, or leave it empty for the newest; other releases require a "
         "subscription token, stored in the vault as one_enterprise_token."
@@ -47,7 +47,7 @@ def test_missing_release_is_reported_once_for_all_hosts() -> None:
 
 
 @pytest.mark.parametrize(
-    ("offer", "token", "variable", "words"),
+    ("offer", "token", "variable", "phrase"),
     [
         (
             Offer(UPSTREAM, problem="Could not resolve 'downloads.opennebula.io'"),
@@ -74,85 +74,85 @@ def test_missing_release_is_reported_once_for_all_hosts() -> None:
         (Offer(UPSTREAM, ["6.10.5-1+standin1"]), False, "one_source", "test double"),
     ],
 )
-def test_each_repository_failure_has_its_own_message(offer: Offer, token: bool, variable: str, words: str) -> None:
-    (told,) = sentences(PackageSettings(source="upstream", token=token), fe1=offer)
-    assert told.startswith(f"fe1: {variable}") and words in told
+def test_each_repository_failure_has_its_own_message(offer: Offer, token: bool, variable: str, phrase: str) -> None:
+    (reported,) = error_messages(PackageSettings(source="upstream", token=token), fe1=offer)
+    assert reported.startswith(f"fe1: {variable}") and phrase in reported
 
 
 def test_running_cloud_keeps_its_release_if_the_patch_check_fails() -> None:
-    silent = Offer(UPSTREAM, problem="Connection timed out")
+    unresponsive = Offer(UPSTREAM, problem="Connection timed out")
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
-    follows = PackageSettings("6.10", "upstream")
-    choice = select_release(follows, {"fe1": RUNS, "fe2": RUNS}, {"fe1": silent, "fe2": later})
+    series_only = PackageSettings("6.10", "upstream")
+    choice = select_release(series_only, {"fe1": DEPLOYED, "fe2": DEPLOYED}, {"fe1": unresponsive, "fe2": later})
     assert (str(choice.release), choice.faults, choice.outdated) == ("6.10.0.1", [], {})
     assert choice.advice[0].startswith("The cloud keeps OpenNebula 6.10.0.1, because the check for patches failed")
-    choice = select_release(follows, {"fe1": RUNS, "fe2": RUNS}, {"fe1": later, "fe2": later})
+    choice = select_release(series_only, {"fe1": DEPLOYED, "fe2": DEPLOYED}, {"fe1": later, "fe2": later})
     assert (str(choice.release), choice.outdated) == ("6.10.0.2", {"fe1": ["opennebula"], "fe2": ["opennebula"]})
 
 
 def test_held_package_is_reported_before_the_upgrade() -> None:
     """With -y, apt would refuse the package only after oned has been stopped for the upgrade."""
     facts = {"opennebula": {"packages": {"opennebula": "6.10.0.1-1"}, "held": ["opennebula"]}}
-    machines = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
+    hosts = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
-    (fault,) = select_release(PackageSettings("6.10"), machines, {"fe1": later, "fe2": later}).faults
-    assert fault.sentence == (
+    (finding,) = select_release(PackageSettings("6.10"), hosts, {"fe1": later, "fe2": later}).faults
+    assert finding.sentence == (
         "fe1, fe2: apt: opennebula cannot be changed to 6.10.0.2, because it is on hold; run `sudo apt-mark unhold "
         "opennebula` on the host (this collection already pins the release), or set one_version to '6.10.0.1'."
     )
-    assert select_release(PackageSettings("6.10.0.1"), machines, {}).faults == []
+    assert select_release(PackageSettings("6.10.0.1"), hosts, {}).faults == []
 
 
-def test_new_node_requires_the_clouds_release() -> None:
-    machines = {"fe1": RUNS, "node1": BARE}
+def test_new_node_must_be_offered_the_release_that_the_cloud_runs() -> None:
+    hosts = {"fe1": DEPLOYED, "node1": NEW_HOST}
     both = {"node1": Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])}
     assert (
-        str(select_release(PackageSettings(), machines, both).release),
-        select_release(PackageSettings(), machines, both).faults,
+        str(select_release(PackageSettings(), hosts, both).release),
+        select_release(PackageSettings(), hosts, both).faults,
     ) == (
         "6.10.0.1",
         [],
     )
-    (fault,) = select_release(PackageSettings(), machines, {"node1": Offer(UPSTREAM, ["6.10.0.2-1"])}).faults
-    assert "offers 6.10.0.2, but not 6.10.0.1, which the cloud runs; set it to one of these" in fault.sentence
+    (finding,) = select_release(PackageSettings(), hosts, {"node1": Offer(UPSTREAM, ["6.10.0.2-1"])}).faults
+    assert "offers 6.10.0.2, but not 6.10.0.1, which the cloud runs; set it to one of these" in finding.sentence
 
 
 def test_downgrade_is_never_advised() -> None:
     """One front-end was upgraded manually, and a node's mirror lags. Preflight would refuse the older release too."""
-    machines = {"fe1": PackageHost({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": BARE}
+    hosts = {"fe1": PackageHost({"opennebula": "6.10.0.2-1"}, frontend=True, zone=True), "node1": NEW_HOST}
     for version in ("", "6.10"):
-        (fault,) = select_release(PackageSettings(version, "https://mirror/one"), machines, {"node1": COMMUNITY}).faults
-        assert fault.variable == "one_source" and fault.fix == "use a repository that has this release"
+        (finding,) = select_release(PackageSettings(version, "https://mirror/one"), hosts, {"node1": COMMUNITY}).faults
+        assert finding.variable == "one_source" and finding.fix == "use a repository that has this release"
 
 
 @pytest.mark.parametrize("version", ["7.4", "7.4.0"])
 def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> None:
     later = Offer(UPSTREAM, ["7.4.0-1"])
-    choice = select_release(PackageSettings(version), {"fe1": RUNS, "fe2": BARE}, {"fe1": later, "fe2": later})
-    (fault,) = choice.faults
-    assert fault.sentence.startswith(
+    choice = select_release(PackageSettings(version), {"fe1": DEPLOYED, "fe2": NEW_HOST}, {"fe1": later, "fe2": later})
+    (finding,) = choice.faults
+    assert finding.sentence.startswith(
         f"one_version is '{version}': the cloud runs 6.10.0.1, and the playbooks cannot change its series"
     )
-    assert "docs/series.md" in fault.fix and choice.release is None and choice.outdated == {}
+    assert "docs/series.md" in finding.fix and choice.release is None and choice.outdated == {}
 
 
-def test_release_in_another_repository_directory_is_pointed_out() -> None:
-    runs = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": BARE}
+def test_error_points_to_the_repository_directory_that_has_the_release() -> None:
+    deployed = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": NEW_HOST}
     older = Offer(UPSTREAM, ["6.10.5-1"], ["6.10.4-1"])
-    (fault,) = select_release(PackageSettings(source="upstream"), runs, {"node1": older}).faults
-    assert "which is in a separate directory; set it to '6.10.4'" in fault.sentence
+    (finding,) = select_release(PackageSettings(source="upstream"), deployed, {"node1": older}).faults
+    assert "which is in a separate directory; set it to '6.10.4'" in finding.sentence
     own = Offer(UPSTREAM.replace("6.10", "6.10.4"), [], ["6.10.4-1"], problem="404 Not Found")
-    (fault,) = select_release(PackageSettings("6.10.4", "upstream"), runs, {"node1": own}).faults
-    assert fault.fix == f"set it to {UPSTREAM}"
+    (finding,) = select_release(PackageSettings("6.10.4", "upstream"), deployed, {"node1": own}).faults
+    assert finding.fix == f"set it to {UPSTREAM}"
 
 
 def test_repositories_without_a_common_release_are_reported() -> None:
-    told = sentences(
+    reported = error_messages(
         PackageSettings(source="/srv/one"),
         fe1=Offer("file:/srv/one", ["7.4.0-1"]),
         fe2=Offer("file:/srv/one", ["7.4.1-1"]),
     )
-    assert len(told) == 2 and "have no release in common" in told[0]
+    assert len(reported) == 2 and "have no release in common" in reported[0]
 
 
 def test_only_hosts_that_need_packages_query_the_repository() -> None:
@@ -175,19 +175,19 @@ def test_web_host_is_not_upgraded_ahead_of_unreachable_front_ends() -> None:
         assert choice.release is None and not choice.outdated
         assert "cannot be read from fe1, fe2" in choice.faults[0].sentence
     assert str(select_release(PackageSettings("6.10.5"), web, offer, ["fe1", "fe2"]).release) == "6.10.5"
-    heard = {**web, "fe3": RUNS}
-    assert select_release(PackageSettings(), heard, {}, ["fe1", "fe2"]).release == RUNS.release
+    reachable = {**web, "fe3": DEPLOYED}
+    assert select_release(PackageSettings(), reachable, {}, ["fe1", "fe2"]).release == DEPLOYED.release
 
 
 @pytest.mark.parametrize("variable", ["one_source", "one_source_key"])
 def test_password_in_a_source_url_gets_a_warning(variable: str) -> None:
     values = {variable: "https://user:kX3vR8mQ2pLw@enterprise.opennebula.io/repo/6.10/Debian/12"}
     assert check_release_settings(values) == []
-    (sentence,) = warn_about_source(values)
-    assert "one_enterprise_token" in sentence and "kX3vR8mQ2pLw" not in sentence
+    (message,) = warn_about_source(values)
+    assert "one_enterprise_token" in message and "kX3vR8mQ2pLw" not in message
 
 
 def test_enterprise_token_is_rejected_over_http() -> None:
     values = {"one_enterprise_token": "user:kX3vR8mQ2pLw", "one_source": "http://repo.example.com/one"}
-    (fault,) = check_release_settings(values)
-    assert "the token would be sent unencrypted" in fault.sentence and "kX3vR8mQ2pLw" not in fault.sentence
+    (finding,) = check_release_settings(values)
+    assert "the token would be sent unencrypted" in finding.sentence and "kX3vR8mQ2pLw" not in finding.sentence

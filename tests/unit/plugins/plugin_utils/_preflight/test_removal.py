@@ -23,7 +23,7 @@ def test_removable_hosts_pass(hosts: list[str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("hosts", "said"),
+    ("hosts", "message"),
     [
         ([], "remove_host: it is not set; specify the host, as in -e remove_host=cache2"),
         (["cache9", "n1"], "is 'cache9': there is no such host"),
@@ -34,27 +34,27 @@ def test_removable_hosts_pass(hosts: list[str]) -> None:
         (["cache1", "cache2"], "is 'cache1, cache2': the group caches would be empty"),
     ],
 )
-def test_invalid_removal_is_rejected(hosts: list[str], said: str) -> None:
-    (sentence,) = removal_faults(GROUPS, hosts)
-    assert said in sentence
+def test_invalid_removal_is_rejected(hosts: list[str], message: str) -> None:
+    (error,) = removal_faults(GROUPS, hosts)
+    assert message in error
 
 
-def test_front_ends_leave_two_at_a_time() -> None:
+def test_front_ends_must_be_removed_in_pairs() -> None:
     assert removal_faults(FIVE, ["fe5", "fe4"]) == []
-    (sentence,) = removal_faults(FIVE, ["fe5", "web1"])
-    assert "is 'fe5': 4 front-ends would remain, which tolerate no more failures than 3; remove one more" in sentence
+    (message,) = removal_faults(FIVE, ["fe5", "web1"])
+    assert "is 'fe5': 4 front-ends would remain, which tolerate no more failures than 3; remove one more" in message
     assert "2 front-ends would remain" in removal_faults(FIVE, ["fe5", "fe4", "fe3"])[0]
 
 
 def test_removing_the_last_host_of_several_groups_gives_an_error_for_each() -> None:
-    alone = {**GROUPS, "balancers": ["x"], "caches": ["x"]}
-    assert len(removal_faults(alone, ["x"])) == 2
-    assert removal_faults(alone, ["x"], True) == []
+    shared_host = {**GROUPS, "balancers": ["x"], "caches": ["x"]}
+    assert len(removal_faults(shared_host, ["x"])) == 2
+    assert removal_faults(shared_host, ["x"], True) == []
     assert removal_faults(GROUPS, ["fe2"], True) != []
 
 
 def test_three_ceph_hosts_must_remain() -> None:
     groups = {**GROUPS, "ceph_hosts": ["fe1", "fe2", "fe3", "n1"]}
     assert removal_faults(groups, ["n1"]) == []
-    (fault,) = removal_faults({**groups, "ceph_hosts": ["fe1", "fe2", "n1"]}, ["n1"], True)
-    assert "2 Ceph hosts would remain" in str(fault)
+    (finding,) = removal_faults({**groups, "ceph_hosts": ["fe1", "fe2", "n1"]}, ["n1"], True)
+    assert "2 Ceph hosts would remain" in str(finding)

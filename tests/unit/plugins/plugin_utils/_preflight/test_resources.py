@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Declared resources are read as people type them, or refused before any host is changed."""
+"""Parsing and validation of declared resources, before any host is changed."""
 
 import pytest
 import yaml
@@ -9,12 +9,12 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from tests.unit.plugins.action.test_preflight import INVENTORY, SECRETS, Play, three_frontends
 
 
-def declare(typed, variable="one_networks"):
-    return read(variable, yaml.safe_load(f"x: {{{typed}}}"))
+def declare(raw, variable="one_networks"):
+    return read(variable, yaml.safe_load(f"x: {{{raw}}}"))
 
 
 @pytest.mark.parametrize(
-    ("typed", "clean"),
+    ("raw", "normalized"),
     [
         ("memory: 1.5 GiB, DISK: {SIZE: 20g}", {"MEMORY": ["1536"], "DISK": [{"SIZE": "20480"}]}),
         ("NIC: {NETWORK_MASK: /26, DNS: 'a, b'}", {"NIC": [{"NETWORK_MASK": "255.255.255.192", "DNS": "a b"}]}),
@@ -27,16 +27,16 @@ def declare(typed, variable="one_networks"):
         ("PERMISSIONS: 444", {"PERMISSIONS": ["444"]}),
     ],
 )
-def test_value_is_converted_once(typed, clean):
-    assert declare(typed, "one_templates") == read("one_templates", {"x": clean}) == {"x": clean}
+def test_resource_values_are_normalized_idempotently(raw, normalized):
+    assert declare(raw, "one_templates") == read("one_templates", {"x": normalized}) == {"x": normalized}
 
 
-def test_unmanaged_network_of_one_deploy_is_skipped():
+def test_network_with_one_deploys_managed_false_is_skipped():
     assert declare("managed: false, template: {VN_MAD: vxlan}") == declare("managed: false") == {}
 
 
 @pytest.mark.parametrize(
-    ("typed", "words"),
+    ("raw", "phrase"),
     [
         ("VN_MAD: vxlan, PHYDEV: eth1", "set VLAN_ID, or AUTOMATIC_VLAN_ID"),
         ("VN_MAD: vxlan, PHYDEV: eth1, AUTOMATIC_VLAN_ID: no", "x has no VLAN_ID"),
@@ -61,13 +61,13 @@ def test_unmanaged_network_of_one_deploy_is_skipped():
         ("mtu: 1500, MTU: 9000", "MTU twice"),
     ],
 )
-def test_error_is_reported_once_with_its_fix(typed, words):
-    message = declare(typed).fault.sentence
-    assert words in message and "\n" not in message
+def test_invalid_resource_gives_one_error_with_its_fix(raw, phrase):
+    message = declare(raw).fault.sentence
+    assert phrase in message and "\n" not in message
 
 
 @pytest.mark.parametrize("context", ["PASSWORD: hidden, A: [1]", "PASSWORD:hidden", "PASSWORD: [hidden]"])
-def test_refusal_shows_no_password(context):
+def test_error_in_a_templates_context_hides_the_password(context):
     assert "hidden" not in str(declare(f"CONTEXT: {{{context}}}", "one_templates").fault.as_dict()).lower()
 
 
@@ -76,8 +76,8 @@ def test_preflight_reports_all_errors_and_no_password(tmp_path):
     hosts["fe2"]["one_templates"] = {"small": {"CONTEXT": {"PASSWORD": "guest-word-2"}}}
     play.inventory(hosts, one_subnet="192.0.2.0/24", one_networks={"a": {"VN_MAD": "vxlan"}, "b/24": {}}, **SECRETS)
     _code, text, found = play.run("localhost", INVENTORY)
-    for words in ("a has no PHYDEV", "a has no VLAN_ID", "the name 'b/24'", "one_templates"):
-        assert words in found["localhost"]["msg"]
+    for phrase in ("a has no PHYDEV", "a has no VLAN_ID", "the name 'b/24'", "one_templates"):
+        assert phrase in found["localhost"]["msg"]
     assert "guest-word" not in text
 
 
@@ -87,12 +87,12 @@ BRIDGED = {"br0": OWN, "eth0": {**NONE, "master": "br0"}}
 BONDED = {"bond0.20": {**OWN, "parent": "bond0"}, "bond0": NONE, "eth0": {**NONE, "master": "bond0"}}
 
 
-def check(typed, group, **facts):
-    return check_networks(declare(typed), {"host": facts}, {"host": "192.0.2.21"}, {"host": [group]})
+def check(raw, group, **facts):
+    return check_networks(declare(raw), {"host": facts}, {"host": "192.0.2.21"}, {"host": [group]})
 
 
 @pytest.mark.parametrize(
-    ("interfaces", "typed", "refused"),
+    ("interfaces", "raw", "refused"),
     [
         (PLAIN, "VN_MAD: bridge, PHYDEV: eth0, BRIDGE: br0", True),
         (PLAIN, "VN_MAD: ovswitch, AR: {TYPE: ETHER, SIZE: 1, PHYDEV: eth0}", True),
@@ -105,13 +105,13 @@ def check(typed, group, **facts):
         (BONDED, "VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 21", False),
     ],
 )
-def test_network_that_would_disconnect_a_node_is_refused(interfaces, typed, refused):
-    faults = check(typed, "nodes", interfaces=interfaces)
-    assert ["create the bridge first" in fault.fix for fault in faults] == ([True] if refused else [])
-    assert not check(typed, "frontends", interfaces=interfaces)
+def test_network_that_would_disconnect_a_node_is_refused(interfaces, raw, refused):
+    findings = check(raw, "nodes", interfaces=interfaces)
+    assert ["create the bridge first" in finding.fix for finding in findings] == ([True] if refused else [])
+    assert not check(raw, "frontends", interfaces=interfaces)
 
 
-def test_driver_may_be_omitted_only_where_the_network_can_already_exist():
+def test_network_may_omit_vn_mad_only_in_a_deployed_cloud():
     assert "no VN_MAD" in check("MTU: 9000", "frontends", database={"populated": False})[0].problem
     assert not check("MTU: 9000", "frontends", database={"populated": True})
 
@@ -126,7 +126,7 @@ def test_preflight_checks_networks_against_the_nodes(tmp_path):
 
 
 @pytest.mark.parametrize("network", ["storage", "migration"])
-def test_preflight_protects_the_dedicated_addresses(tmp_path, network):
+def test_network_that_would_take_over_a_storage_or_migration_vlan_is_refused(tmp_path, network):
     networks = {f"v{vlan}": {"VN_MAD": "802.1Q", "PHYDEV": "eth0", "VLAN_ID": vlan} for vlan in (20, 30)}
     given = {"one_networks": networks, "one_subnet": "192.0.2.0/24", f"one_{network}_subnet": "198.51.100.0/24"}
     inventory = {"all": {"vars": given}, "nodes": {"hosts": {"n": {"one_address": "192.0.2.21"}}}}

@@ -6,13 +6,13 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .inventories import faults, hosts, one
+from .inventories import hosts, list_errors, single_error
 
 MON_HOST = "[v2:192.0.2.71:3300/0,v1:192.0.2.71:6789/0] [v2:192.0.2.72:3300/0,v1:192.0.2.72:6789/0]"
 
 
 @pytest.mark.parametrize(
-    "typed",
+    "raw",
     [
         MON_HOST,
         f"\tmon_host = {MON_HOST}\r\n",
@@ -22,8 +22,8 @@ MON_HOST = "[v2:192.0.2.71:3300/0,v1:192.0.2.71:6789/0] [v2:192.0.2.72:3300/0,v1
         [vector.strip("[]").split(",") for vector in MON_HOST.split()],
     ],
 )
-def test_monitors_are_accepted_as_copied_from_ceph_conf(typed):
-    assert read("one_ceph_monitors", typed) == ["192.0.2.71", "192.0.2.72"]
+def test_monitors_are_accepted_as_copied_from_ceph_conf(raw):
+    assert read("one_ceph_monitors", raw) == ["192.0.2.71", "192.0.2.72"]
 
 
 @settings(max_examples=40)
@@ -38,15 +38,15 @@ def test_ipv6_monitors_are_rejected(address, form):
     assert read("one_ceph_monitors", ["mon1", form.format(address)]).fault.fix == "write the DNS names of the monitors"
 
 
-@pytest.mark.parametrize(("typed", "user"), [("client.one", "one"), ("[client.one]", "one"), ("clients", "clients")])
-def test_the_ceph_user_has_no_prefix(typed, user):
-    assert read("one_ceph_user", typed) == user
+@pytest.mark.parametrize(("raw", "user"), [("client.one", "one"), ("[client.one]", "one"), ("clients", "clients")])
+def test_client_prefix_is_stripped_from_the_ceph_user(raw, user):
+    assert read("one_ceph_user", raw) == user
 
 
 @pytest.mark.parametrize("space", [" ", "\\040", "\\ "])
 def test_an_nfs_export_may_contain_spaces(space):
     inventory = hosts(one_datastore_source=f"192.0.2.60:/volume1/Cloud{space}Images")
-    assert faults(inventory) == []
+    assert list_errors(inventory) == []
     assert inventory["fe1"]["one_datastore_source"] == "192.0.2.60:/volume1/Cloud Images"
 
 
@@ -54,5 +54,5 @@ def test_an_nfs_export_may_contain_spaces(space):
     ("source", "fstype"),
     [("nas: /one", "nfs"), ("nas:/one /mnt nfs", "nfs"), ("nas:/a\u00a0b", "nfs"), ("s1:/a b", "glusterfs")],
 )
-def test_invalid_whitespace_in_a_storage_source_is_named_as_the_cause(source, fstype):
-    assert "whitespace" in one(hosts(one_datastore_source=source, one_datastore_fstype=fstype)).problem
+def test_invalid_whitespace_in_a_storage_source_is_reported_as_such(source, fstype):
+    assert "whitespace" in single_error(hosts(one_datastore_source=source, one_datastore_fstype=fstype)).problem

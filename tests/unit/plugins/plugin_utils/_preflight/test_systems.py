@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from .test_hosts import SETTINGS, of_machine
+from .test_hosts import SETTINGS, check_front_end
 
 
 @pytest.mark.parametrize(
@@ -16,4 +16,4 @@ from .test_hosts import SETTINGS, of_machine
 )
 def test_new_front_end_needs_a_debian_tested_with_its_series(version: str, debian: str, refused: list[str]) -> None:
     settings = replace(SETTINGS, version=version)
-    assert [fault.variable for fault in of_machine(settings, release=debian)] == refused
+    assert [finding.variable for finding in check_front_end(settings, release=debian)] == refused

@@ -13,10 +13,12 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory imp
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.timers import check_host_timers
 
-from .inventories import faults, hosts, one
+from .inventories import hosts, list_errors, single_error
 
 
-def given(profile: str = "default", election: Any = "", step: Any = "", broadcast: Any = "", call: Any = "") -> Any:
+def with_timers(
+    profile: str = "default", election: Any = "", step: Any = "", broadcast: Any = "", call: Any = ""
+) -> Any:
     return hosts(
         one_timing=profile,
         one_election_timeout_ms=election,
@@ -43,7 +45,7 @@ def given(profile: str = "default", election: Any = "", step: Any = "", broadcas
     ],
 )
 def test_valid_timers_pass(values: dict[str, Any]) -> None:
-    assert faults(given(**values)) == []
+    assert list_errors(with_timers(**values)) == []
 
 
 @pytest.mark.parametrize(
@@ -87,22 +89,22 @@ def test_valid_timers_pass(values: dict[str, Any]) -> None:
     ],
 )
 def test_invalid_timers_are_rejected(values: dict[str, Any], variable: str, problem: str, fix: str) -> None:
-    fault = one(given(**values))
-    assert fault.variable == variable
-    assert problem in fault.problem
-    assert fix in fault.fix
+    finding = single_error(with_timers(**values))
+    assert finding.variable == variable
+    assert problem in finding.problem
+    assert fix in finding.fix
 
 
 def test_all_timer_errors_are_reported_at_once() -> None:
-    found = faults(given(election=1500, step=500, broadcast=1000, call=600))
-    assert [(fault.variable, fault.fix) for fault in found] == [
+    found = list_errors(with_timers(election=1500, step=500, broadcast=1000, call=600))
+    assert [(finding.variable, finding.fix) for finding in found] == [
         ("one_election_timeout_ms", "write 2000"),
         ("one_election_timeout_step_ms", "write 1000"),
         ("one_election_timeout_step_ms", "raise it to 1000 or more"),
         ("one_election_timeout_ms", "raise it to 4000 or more"),
     ]
-    found = faults(given("quick", election=1500, step=500, call=600))
-    assert [fault.variable for fault in found] == [
+    found = list_errors(with_timers("quick", election=1500, step=500, call=600))
+    assert [finding.variable for finding in found] == [
         "one_timing",
         "one_election_timeout_ms",
         "one_election_timeout_step_ms",
@@ -111,27 +113,31 @@ def test_all_timer_errors_are_reported_at_once() -> None:
 
 
 def test_unrenderable_or_inconsistent_timers_cause_no_further_errors() -> None:
-    of = given(election=1000)
-    for values in of.values():
+    hostvars = with_timers(election=1000)
+    for values in hostvars.values():
         values["one_timing"] = Unrenderable("'x' is undefined")
-    assert {fault.variable for fault in faults(of)} == {"one_timing"}
-    of = given(call=701)
-    of["fe2"]["one_election_timeout_step_ms"] = 5000
-    assert [fault.variable for fault in faults(of)] == ["one_election_timeout_step_ms"]
+    assert {finding.variable for finding in list_errors(hostvars)} == {"one_timing"}
+    hostvars = with_timers(call=701)
+    hostvars["fe2"]["one_election_timeout_step_ms"] = 5000
+    assert [finding.variable for finding in list_errors(hostvars)] == ["one_election_timeout_step_ms"]
 
 
 def test_error_shows_a_non_string_profile() -> None:
-    of = hosts(one_timing=["fast"])
-    assert "one_timing is ['fast']" in one(of).sentence
+    hostvars = hosts(one_timing=["fast"])
+    assert "one_timing is ['fast']" in single_error(hostvars).sentence
 
 
 def test_upstream_profile_gets_a_warning() -> None:
-    def told(of: Any) -> list[str]:
-        return [line for line in collect_inventory_warnings({"frontends": list(of)}, of) if "election timeout" in line]
+    def timeout_warnings(hostvars: Any) -> list[str]:
+        return [
+            line
+            for line in collect_inventory_warnings({"frontends": list(hostvars)}, hostvars)
+            if "election timeout" in line
+        ]
 
-    assert len(told(given("upstream"))) == 1
-    assert told(given("upstream", step=2000)) == []
-    assert told(given("default")) == told(given("fast")) == []
+    assert len(timeout_warnings(with_timers("upstream"))) == 1
+    assert timeout_warnings(with_timers("upstream", step=2000)) == []
+    assert timeout_warnings(with_timers("default")) == timeout_warnings(with_timers("fast")) == []
 
 
 @pytest.mark.parametrize(
@@ -151,7 +157,7 @@ def test_upstream_profile_gets_a_warning() -> None:
     ],
 )
 def test_timers_of_one_host_are_compared_with_its_peers(profile: str, fe2: dict[str, int], errors: list[str]) -> None:
-    inventory = given(profile)
+    inventory = with_timers(profile)
     cloud, _errors = build_cloud({"frontends": list(inventory)}, inventory)
     found = check_host_timers(cloud, {"fe1": {}, "fe2": fe2, "fe3": {}})
-    assert [f"{fault.host}: {fault.variable} is {fault.value}" for fault in found] == errors
+    assert [f"{finding.host}: {finding.variable} is {finding.value}" for finding in found] == errors

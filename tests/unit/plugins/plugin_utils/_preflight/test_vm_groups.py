@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""VM groups are read as people type them, or refused with a fix."""
+"""Parsing and validation of one_vm_groups."""
 
 import pytest
 import yaml
@@ -22,7 +22,7 @@ def inventory(group, template=""):
 
 
 @pytest.mark.parametrize(
-    ("typed", "clean"),
+    ("raw", "normalized"),
     [
         ("role: {name: a, policy: anti-affined}", {"ROLE": [{"NAME": "a", "POLICY": "ANTI_AFFINED"}]}),
         ("ROLE: {a: {HOST_AFFINED: 'fe1, 3'}}", {"ROLE": [{"NAME": "a", "HOST_AFFINED": "fe1,3"}]}),
@@ -32,13 +32,13 @@ def inventory(group, template=""):
         ("ROLE: a, NEBULA_HA_STRICT: 'true'", {"ROLE": ABC[:1], "NEBULA_HA_STRICT": ["YES"]}),
     ],
 )
-def test_group_is_converted_once(typed, clean):
-    assert inventory(typed)["fe1"]["one_vm_groups"] == read("one_vm_groups", {"web": clean}) == {"web": clean}
-    assert check_inventory(GROUPS, inventory(typed, "VMGROUP: {VMGROUP_NAME: web, ROLE: a}")) == []
+def test_vm_group_is_normalized_idempotently(raw, normalized):
+    assert inventory(raw)["fe1"]["one_vm_groups"] == read("one_vm_groups", {"web": normalized}) == {"web": normalized}
+    assert check_inventory(GROUPS, inventory(raw, "VMGROUP: {VMGROUP_NAME: web, ROLE: a}")) == []
 
 
 @pytest.mark.parametrize(
-    ("group", "template", "words"),
+    ("group", "template", "phrase"),
     [
         ("ROLES: [a]", "", "web has 0 roles; declare 1 to 32, such as ROLE:"),
         ("ROLE: [a, a]", "", "the role a twice"),
@@ -58,12 +58,12 @@ def test_group_is_converted_once(typed, clean):
         ("ROLE: a", "VMGROUP: [{VMGROUP_ID: 0, ROLE: a}, {VMGROUP_ID: 1, ROLE: a}]", "only one group"),
     ],
 )
-def test_error_is_reported_once_with_its_fix(group, template, words):
+def test_invalid_vm_group_gives_one_error_with_its_fix(group, template, phrase):
     (finding,) = check_inventory(GROUPS, inventory(group, template))
-    assert words in finding.sentence and "\n" not in finding.sentence
+    assert phrase in finding.sentence and "\n" not in finding.sentence
 
 
-def test_undeclared_group_is_only_a_warning():
+def test_template_that_names_an_undeclared_vm_group_gets_only_a_warning():
     given = inventory("ROLE: a", "VMGROUP: {VMGROUP_NAME: wbe, ROLE: a}")
     assert check_inventory(GROUPS, given) == []
     assert any("VM group wbe" in warning for warning in collect_inventory_warnings(GROUPS, given))

@@ -6,18 +6,18 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.watchdog impo
 ON = Settings(True, True, "Act")
 
 
-def test_valid_settings_pass() -> None:
+def test_valid_watchdog_settings_pass() -> None:
     for hosts in ({"fe1": ON, "node1": ON}, {"fe1": Settings()}):
         assert (check_watchdog(hosts), warn(hosts)) == ([], [])
 
 
-def test_front_ends_need_the_setting_and_a_node_may_opt_out() -> None:
+def test_watchdog_on_a_node_requires_it_on_the_front_ends_but_a_node_may_opt_out() -> None:
     assert check_watchdog({"fe1": ON, "node1": ON, "node2": Settings()}, ["fe1"]) == []
     (finding,) = check_watchdog({"fe1": Settings(), "node1": ON}, ["fe1"])
     assert "true for node1, but not for fe1" in finding.sentence
 
 
-def test_shared_storage_is_required() -> None:
+def test_watchdog_requires_shared_storage() -> None:
     (finding,) = check_watchdog({"fe1": Settings(True, False, "act")})
     assert "set one_datastore_source" in finding.sentence
 

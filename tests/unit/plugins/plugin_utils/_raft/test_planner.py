@@ -65,8 +65,8 @@ def stopped(rank: int, count: int = 3) -> dict[str, Any]:
     return member
 
 
-def plan(found: list[dict[str, Any]], **said: Any) -> Plan:
-    return plan_zone([member_from(item) for item in found], **said)
+def plan(found: list[dict[str, Any]], **options: Any) -> Plan:
+    return plan_zone([member_from(item) for item in found], **options)
 
 
 def joins(result: Plan) -> list[tuple[str, str, int | None]]:
@@ -77,14 +77,14 @@ def order(result: Plan) -> list[tuple[str, str]]:
     return [(step["do"], " ".join(step["hosts"])) for step in result.steps]
 
 
-def nothing(result: Plan) -> bool:
+def is_empty(result: Plan) -> bool:
     names = ("zone_name", "zone_endpoint", "leader", "seed", "seed_address", "credentials_from", "run")
     return not any(value for name, value in result.to_dict().items() if name not in names)
 
 
 @pytest.mark.parametrize("count", [3, 5])
 def test_healthy_zone_needs_no_steps(count: int) -> None:
-    assert nothing(plan([healthy(rank, count, leader=1) for rank in range(count)]))
+    assert is_empty(plan([healthy(rank, count, leader=1) for rank in range(count)]))
 
 
 def test_new_hosts_bootstrap_with_the_first_as_seed() -> None:
@@ -108,7 +108,7 @@ def test_existing_database_stays_the_seed_after_inventory_reordering() -> None:
     assert (result.bootstrap, result.seed, result.solo) == (True, "fe3", True)
 
 
-def test_server_in_use_bootstraps_a_single_server_zone_first() -> None:
+def test_standalone_server_with_data_bootstraps_a_single_server_zone_first() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     result = plan(found)
@@ -184,7 +184,7 @@ def solo(rank: int) -> dict[str, Any]:
 ROWS = [{"table": "document_pool", "count": 3, "keys": ["7", "8"]}]
 
 
-def test_solo_members_database_is_compared_before_replacement() -> None:
+def test_database_of_a_solo_member_is_compared_with_the_zones_before_replacement() -> None:
     found = [healthy(0), solo(1), healthy(2)]
     result = plan(found)
     assert (joins(result), result.compare, result.refuse) == ([("fe2", "refresh", 1)], ["fe2"], [])
@@ -202,12 +202,15 @@ def test_solo_writes_are_replaced_only_after_confirmation_and_dump() -> None:
         "overwrite rows that the zone never had: 3 in document_pool (7, 8, ...). To allow that, run nebula.ha.site "
         'with -e \'{"frontend_replace_databases": ["fe2"]}\'; it saves a dump on that host first.'
     )
-    assert ([(word["name"], word["word"]) for word in result.words], result.keep) == ([("fe2", "replace")], [])
+    assert ([(confirmation["name"], confirmation["word"]) for confirmation in result.words], result.keep) == (
+        [("fe2", "replace")],
+        [],
+    )
     result = plan(found, replace=["fe2"])
     assert (result.refuse, result.words, result.keep) == ([], [], ["fe2"])
 
 
-def test_stopped_member_with_its_id_is_refreshed_without_comparison() -> None:
+def test_stopped_member_behind_the_leaders_log_is_refreshed_without_comparing_rows() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["index"] = 4
     result = plan(found)
@@ -225,7 +228,7 @@ def test_follower_starts_if_its_last_record_is_in_the_leaders_log() -> None:
     assert plan(found).start == ["fe2"]
 
 
-def test_removed_server_is_compared_by_rows_when_it_returns() -> None:
+def test_database_of_a_removed_server_is_compared_with_the_zones_when_it_returns() -> None:
     found = [*(healthy(rank) for rank in range(3)), stopped(3, count=4)]
     assert plan(found).compare == ["fe4"]
     found[3]["own"] = []
@@ -237,18 +240,18 @@ def test_removed_server_is_compared_by_rows_when_it_returns() -> None:
     assert (joins(result), result.keep, result.refuse) == ([("fe4", "join", None)], ["fe4"], [])
     # The server applied records that the zone's log lacks: the zone continued without it and lost them.
     found[3]["apart"] = True
-    assert [(word["name"], word["word"]) for word in plan(found).words] == [("fe4", "replace")]
+    assert [(confirmation["name"], confirmation["word"]) for confirmation in plan(found).words] == [("fe4", "replace")]
 
 
 def test_records_missing_from_the_zone_need_a_dump_or_confirmation() -> None:
-    """The zone's own bookkeeping about nodes needs no confirmation. A user's deletion does, though it leaves no row."""
+    """Records that oned wrote by itself need no confirmation. A user's deletion does, although it leaves no row."""
     found = [*(healthy(rank) for rank in range(3)), stopped(3, count=4)]
     found[3].update(own=[], apart=True)
     result = plan(found)
     assert (joins(result), result.keep, result.words) == ([("fe4", "join", None)], ["fe4"], [])
     found[3]["acted"] = True
-    (word,) = plan(found).words
-    assert (word["word"], word["loses"]) == ("replace", "changes that the zone never had")
+    (confirmation,) = plan(found).words
+    assert (confirmation["word"], confirmation["loses"]) == ("replace", "changes that the zone never had")
 
 
 def test_zone_recovered_from_a_survivor_overrides_the_former_leader() -> None:
@@ -285,7 +288,7 @@ def test_another_zones_database_is_replaced_only_after_confirmation() -> None:
     result = plan(found)
     assert (result.seed, result.compare) == ("fe1", ["fe4"])
     found[3]["own"] = ROWS
-    assert [(word["name"], word["word"]) for word in plan(found).words] == [("fe4", "replace")]
+    assert [(confirmation["name"], confirmation["word"]) for confirmation in plan(found).words] == [("fe4", "replace")]
     assert plan(found, replace=["fe4"]).keep == ["fe4"]
 
 
@@ -301,7 +304,7 @@ def test_server_with_outdated_oneadmin_password_is_refreshed() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["admits"] = False
     assert joins(plan(found)) == [("fe2", "refresh", 1)]
-    # If the zone's own database rejects the password too, the hosts use another vault. Preflight reports that.
+    # If all databases reject the password, the vault is not this zone's. Preflight reports that.
     for item in found:
         item["database"]["admits"] = False
     assert plan(found).start == ["fe2"]
@@ -340,12 +343,12 @@ def test_join_order_is_rejoin_then_refresh_then_new_hosts() -> None:
     ]
 
 
-def test_entry_of_absent_host_is_removed_only_on_request() -> None:
+def test_zone_server_missing_from_the_inventory_is_removed_only_on_request() -> None:
     found = [healthy(rank, 4) for rank in range(3)]
     gone = {"id": 3, "name": "fe4", "endpoint": endpoint(3)}
     result = plan(found)
     assert (result.gone, result.forget) == ([gone], [])
-    assert [(word["name"], word["word"]) for word in result.words] == [("fe4", "forget")]
+    assert [(confirmation["name"], confirmation["word"]) for confirmation in result.words] == [("fe4", "forget")]
     result = plan(found, forget=["fe4"])
     assert (result.gone, result.forget) == ([], [{**gone, "machine": ""}])
 
@@ -426,7 +429,7 @@ def test_stopped_server_with_stale_settings_is_only_started() -> None:
     assert (result.start, result.restart) == (["fe2"], [])
 
 
-def test_majority_credentials_override_the_leaders() -> None:
+def test_credentials_of_most_servers_override_those_of_the_leader() -> None:
     found = [healthy(rank, leader=0) for rank in range(3)]
     found[0]["credentials"] = {**KEY, ".one/one_key": "other 0600 9869"}
     result = plan(found)
@@ -441,7 +444,7 @@ def test_missing_credential_is_restored_and_extra_one_is_kept() -> None:
     assert plan(found).credentials == ["fe2"]
     found = [healthy(rank) for rank in range(3)]
     found[0]["credentials"][".one/mine"] = "m 0600 9869"
-    assert nothing(plan(found))
+    assert is_empty(plan(found))
 
 
 def test_bootstrap_is_followed_by_one_start_of_all_servers() -> None:
@@ -453,7 +456,7 @@ def test_bootstrap_is_followed_by_one_start_of_all_servers() -> None:
     assert (name["name"], name["endpoint"]) == ("Lisbon", "https://one")
 
 
-def test_server_in_use_starts_before_the_others_are_planned_again() -> None:
+def test_standalone_server_with_data_starts_before_the_others_are_planned_again() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     found[1]["unit"] = "active"
@@ -524,7 +527,7 @@ def test_stopped_servers_start_before_any_join() -> None:
     assert (result.steps[0]["reset"], result.steps[0]["missing"]) == ([endpoint(1)], [endpoint(2)])
 
 
-def test_disabled_unit_is_enabled_without_restart() -> None:
+def test_disabled_oned_unit_is_enabled_without_a_restart() -> None:
     found = [healthy(0), healthy(1), healthy(2)]
     found[1]["enabled"] = False
     result = plan(found)
@@ -564,13 +567,13 @@ def test_zone_is_renamed_only_if_name_or_endpoint_differs() -> None:
     found = [healthy(rank) for rank in range(3)]
     for item in found:
         item["database"].update(zone_name="Lisbon", zone_endpoint="https://one")
-    assert nothing(plan(found, zone_name="Lisbon", zone_endpoint="https://one"))
-    assert nothing(plan(found, zone_name="Lisbon"))
+    assert is_empty(plan(found, zone_name="Lisbon", zone_endpoint="https://one"))
+    assert is_empty(plan(found, zone_name="Lisbon"))
     assert order(plan(found, zone_name="Lisbon", zone_endpoint="https://other")) == [("name", "fe1")]
     assert order(plan(found, zone_name="Porto")) == [("name", "fe1")]
 
 
-class Machines:
+class SimulatedZone:
     """Three simulated hosts that carry out the plan's steps one task at a time."""
 
     def __init__(self) -> None:
@@ -581,31 +584,31 @@ class Machines:
 
     def steps(self) -> list[Any]:
         """Return the tasks of one run as functions. The plan is made once, at the start of the run."""
-        wanted = plan(self.found)
-        assert not wanted.refuse
-        doing: list[Any] = []
-        for step in wanted.steps:
-            doing += getattr(self, step["do"])(step)
-        return doing
+        planned = plan(self.found)
+        assert not planned.refuse
+        tasks: list[Any] = []
+        for step in planned.steps:
+            tasks += getattr(self, step["do"])(step)
+        return tasks
 
     def bootstrap(self, step: dict[str, Any]) -> list[Any]:
         """Mirror the tasks of bootstrap.yml."""
         seed = self.named(step["seed"])
         followers = [self.named(name) for name in step["followers"]]
-        doing: list[Any] = [lambda name=name: self.stop(self.named(name)) for name in step["stop"]]
+        tasks: list[Any] = [lambda name=name: self.stop(self.named(name)) for name in step["stop"]]
         if step["solo"]:
-            doing.append(lambda: self.solo(seed))
-            doing += [lambda item=item: self.add(seed, item) for item in step["servers"]]
-        doing.append(lambda: self.stop(seed))
-        doing += [lambda item=item: item.update(credentials=dict(seed["credentials"])) for item in followers]
-        doing += [lambda item=item: self.clone(seed, item) for item in followers]
-        doing += [lambda item=item: self.set_id(item) for item in followers]
-        return [*doing, lambda: self.set_id(seed)]
+            tasks.append(lambda: self.solo(seed))
+            tasks += [lambda item=item: self.add(seed, item) for item in step["servers"]]
+        tasks.append(lambda: self.stop(seed))
+        tasks += [lambda item=item: item.update(credentials=dict(seed["credentials"])) for item in followers]
+        tasks += [lambda item=item: self.clone(seed, item) for item in followers]
+        tasks += [lambda item=item: self.set_id(item) for item in followers]
+        return [*tasks, lambda: self.set_id(seed)]
 
     def start(self, step: dict[str, Any]) -> list[Any]:
         """Mirror the tasks of start.yml."""
-        doing: list[Any] = [lambda name=name: self.run(self.named(name)) for name in step["hosts"]]
-        return [*doing, self.elect]
+        tasks: list[Any] = [lambda name=name: self.run(self.named(name)) for name in step["hosts"]]
+        return [*tasks, self.elect]
 
     @staticmethod
     def stop(item: dict[str, Any]) -> None:
@@ -652,19 +655,19 @@ class Machines:
 
 
 def test_bootstrap_killed_twice_at_any_step_is_completed_by_the_next_run() -> None:
-    whole = len(Machines().steps())
-    assert whole > 12
+    total = len(SimulatedZone().steps())
+    assert total > 12
     tried = 0
-    for first, second in itertools.product(range(whole + 1), repeat=2):
-        machines = Machines()
+    for first, second in itertools.product(range(total + 1), repeat=2):
+        zone = SimulatedZone()
         for limit in (first, second, None):
-            for step in machines.steps()[:limit]:
+            for step in zone.steps()[:limit]:
                 step()
-        assert nothing(plan(machines.found)), f"killed after {first}, then after {second} steps"
-        assert [item["server_id"] for item in machines.found] == [0, 1, 2]
-        assert all(item["credentials"] == machines.found[0]["credentials"] for item in machines.found)
+        assert is_empty(plan(zone.found)), f"killed after {first}, then after {second} steps"
+        assert [item["server_id"] for item in zone.found] == [0, 1, 2]
+        assert all(item["credentials"] == zone.found[0]["credentials"] for item in zone.found)
         tried += 1
-    assert tried == (whole + 1) ** 2
+    assert tried == (total + 1) ** 2
 
 
 def moved(member: dict[str, Any]) -> dict[str, Any]:

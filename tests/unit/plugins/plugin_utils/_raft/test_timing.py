@@ -29,18 +29,18 @@ EMPTY = dict.fromkeys(OWN, "")
     ],
 )
 def test_profile_gives_each_rank_its_timers(profile: str, elections: list[int], broadcast: int, call: int) -> None:
-    of = [timers(profile, rank, EMPTY) for rank in range(5)]
-    assert [each["election_timeout_ms"] for each in of] == elections
-    assert {(each["broadcast_timeout_ms"], each["xmlrpc_timeout_ms"]) for each in of} == {(broadcast, call)}
+    by_rank = [timers(profile, rank, EMPTY) for rank in range(5)]
+    assert [timer["election_timeout_ms"] for timer in by_rank] == elections
+    assert {(timer["broadcast_timeout_ms"], timer["xmlrpc_timeout_ms"]) for timer in by_rank} == {(broadcast, call)}
 
 
 @pytest.mark.parametrize("profile", [name for name in PROFILES if name != UPSTREAM])
 def test_election_timeouts_are_staggered(profile: str) -> None:
-    of = [timers(profile, rank) for rank in range(9)]
-    for one, other in itertools.pairwise(of):
+    by_rank = [timers(profile, rank) for rank in range(9)]
+    for one, other in itertools.pairwise(by_rank):
         assert other["election_timeout_ms"] - one["election_timeout_ms"] >= one["xmlrpc_timeout_ms"] + 300
-    assert all(each["election_timeout_ms"] % 1000 == 0 for each in of)
-    assert all(each["election_timeout_ms"] >= 4 * each["broadcast_timeout_ms"] for each in of)
+    assert all(timer["election_timeout_ms"] % 1000 == 0 for timer in by_rank)
+    assert all(timer["election_timeout_ms"] >= 4 * timer["broadcast_timeout_ms"] for timer in by_rank)
 
 
 def test_fast_profile_detects_a_new_leader_within_3500_ms() -> None:
@@ -51,8 +51,8 @@ def test_fast_profile_detects_a_new_leader_within_3500_ms() -> None:
 
 
 def test_explicit_timers_override_the_profile() -> None:
-    own = {**EMPTY, "election_timeout_ms": "3000", "election_timeout_step_ms": 2000, "xmlrpc_timeout_ms": 700}
-    found = timers("fast", 2, own)
+    overrides = {**EMPTY, "election_timeout_ms": "3000", "election_timeout_step_ms": 2000, "xmlrpc_timeout_ms": 700}
+    found = timers("fast", 2, overrides)
     assert (found["election_timeout_ms"], found["broadcast_timeout_ms"], found["xmlrpc_timeout_ms"]) == (7000, 500, 700)
     assert timers("fast", 2, {"broadcast_timeout_ms": None}) == timers("fast", 2)
 
@@ -60,9 +60,12 @@ def test_explicit_timers_override_the_profile() -> None:
 def test_raft_timers_filter_parses_and_validates_input() -> None:
     assert raft_timers("fast") == timers("fast")
     assert raft_timers("default", "2", EMPTY)["election_timeout_ms"] == 6000
-    for profile, own, words in (("quick", {}, "no timing profile 'quick'"), ("fast", {OWN[0]: "x"}, "not an integer")):
-        with pytest.raises(AnsibleFilterError, match=words):
-            raft_timers(profile, 0, own)
+    for profile, overrides, phrase in (
+        ("quick", {}, "no timing profile 'quick'"),
+        ("fast", {OWN[0]: "x"}, "not an integer"),
+    ):
+        with pytest.raises(AnsibleFilterError, match=phrase):
+            raft_timers(profile, 0, overrides)
     with pytest.raises(AnsibleFilterError):
         raft_timers("fast", "first")
 

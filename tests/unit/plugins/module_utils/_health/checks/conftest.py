@@ -8,16 +8,16 @@ from pathlib import Path
 
 import pytest
 
-from ..probing import HERE
+from ..probing import LOOPBACK
 
 
 @pytest.fixture
 def serve() -> Iterator[Callable[[Callable[[socket.socket], None]], int]]:
-    """Provide serve(talk), which listens on a free port, passes each connection to talk, and returns the port."""
+    """Provide serve(handle), which listens on a free port, passes each connection to handle, and returns the port."""
     servers = []
 
-    def start(talk: Callable[[socket.socket], None]) -> int:
-        server = socket.create_server((HERE, 0))
+    def start(handle: Callable[[socket.socket], None]) -> int:
+        server = socket.create_server((LOOPBACK, 0))
         servers.append(server)
 
         def accept() -> None:
@@ -27,7 +27,7 @@ def serve() -> Iterator[Callable[[Callable[[socket.socket], None]], int]]:
                 except OSError:
                     return
                 with connection:
-                    talk(connection)
+                    handle(connection)
 
         threading.Thread(target=accept, daemon=True).start()
         return int(server.getsockname()[1])

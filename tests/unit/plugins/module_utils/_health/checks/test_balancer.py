@@ -15,159 +15,163 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ba
 from tests.unit.plugins.module_utils._api import zones
 
 from ..clouds import (
-    FLOATING,
-    Break,
+    VIP,
     Case,
-    Scene,
+    Injection,
+    Scenario,
     all_of,
     assert_catalog_is_covered,
     assert_reported,
-    fails,
-    leads,
-    login,
-    says,
+    haproxy_leaders,
+    haproxy_servers,
+    login_fails,
+    probe_fails,
+    probe_returns,
     server,
-    servers,
 )
-from ..probing import ask
+from ..probing import run_probe
 
 
-def holds(*names: str) -> Break:
-    def moves(scene: Scene) -> None:
-        for name in scene.of("balancers"):
-            addresses = scene.looks(name)["addresses"]["addresses"]
-            addresses[:] = [item for item in addresses if item != FLOATING] + [FLOATING] * (name in names)
+def vip_on(*names: str) -> Injection:
+    def move_vip(scenario: Scenario) -> None:
+        for name in scenario.members("balancers"):
+            addresses = scenario.probes(name)["addresses"]["addresses"]
+            addresses[:] = [item for item in addresses if item != VIP] + [VIP] * (name in names)
 
-    return moves
+    return move_vip
 
 
 CASES = {
     "no fault": Case(all_of(), {}, "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
     "no balancer holds the VIP": Case(
-        holds(),
+        vip_on(),
         {"no_holder": [None]},
         "no_service",
         ("lb1", "healthy", "standby, 7 of 7 up"),
         ["10.0.0.100", "Start keepalived on lb1, lb2"],
     ),
     "both balancers hold the VIP": Case(
-        holds("lb1", "lb2"),
+        vip_on("lb1", "lb2"),
         {"two_holders": ["lb1", "lb2"]},
         "degraded",
         ("lb2", "degraded", "duplicate virtual IP"),
         ["at the same time as lb2"],
     ),
-    "the holder's HAProxy is dead": Case(
-        fails("lb1", "haproxy"),
+    "the active balancer's HAProxy is dead": Case(
+        probe_fails("lb1", "haproxy"),
         {"holder_down": ["lb1"]},
         "no_service",
         ("lb1", "down", "active, but HAProxy is unresponsive"),
         ["connection refused"],
     ),
-    "the backup's HAProxy is dead": Case(
-        fails("lb2", "haproxy"),
+    "the standby balancer's HAProxy is dead": Case(
+        probe_fails("lb2", "haproxy"),
         {"balancer_down": ["lb2"]},
         "degraded",
         ("lb2", "down", "HAProxy unresponsive"),
         ["connection refused"],
     ),
     "keepalived is dead": Case(
-        says("lb2", "units", units={"keepalived": "failed"}),
+        probe_returns("lb2", "units", units={"keepalived": "failed"}),
         {"keepalived_down": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "keepalived not running"),
         ["is failed"],
     ),
     "a server is down on both balancers": Case(
-        all_of(*(servers(lb, server("web", "fe2", "down", "L4CON")) for lb in ("lb1", "lb2"))),
+        all_of(*(haproxy_servers(lb, server("web", "fe2", "down", "L4CON")) for lb in ("lb1", "lb2"))),
         {"server_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
         ["health check for web"],
     ),
     "an agent is down on the active balancer": Case(
-        servers("lb1", server("api_read", "fe2", "down", "L4CON")),
+        haproxy_servers("lb1", server("api_read", "fe2", "down", "L4CON")),
         {"server_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "marked down by the load balancers"),
         ["On fe2: systemctl status nebula-health-agent"],
     ),
     "the active balancer sees no leader": Case(
-        leads(),
+        haproxy_leaders(),
         {"api_closed": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "no API route to the leader"),
         ["run on fe1:"],
     ),
     "the standby balancer sees no leader": Case(
-        leads(of="lb2"),
+        haproxy_leaders(on="lb2"),
         {"standby_closed": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
         ["no route to the leader fe1"],
     ),
     "the active balancer sees two leaders": Case(
-        leads("fe1", "fe3"),
+        haproxy_leaders("fe1", "fe3"),
         {"api_double": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "two leaders, API traffic blocked"),
         ["run on fe1 and fe3:"],
     ),
     "the standby balancer sees two leaders": Case(
-        leads("fe1", "fe3", of="lb2"),
+        haproxy_leaders("fe1", "fe3", on="lb2"),
         {"standby_closed": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "standby has no API route to the leader"),
         ["fe1 and fe3 each claim leadership"],
     ),
     "the active balancer sees the wrong leader": Case(
-        leads("fe2"),
+        haproxy_leaders("fe2"),
         {"api_misled": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "routes API calls to a non-leader"),
         ["run on fe2:"],
     ),
     "the standby balancer sees the wrong leader": Case(
-        leads("fe2", of="lb2"),
+        haproxy_leaders("fe2", on="lb2"),
         {"api_misled": ["lb2"]},
         "degraded",
         ("lb2", "degraded", "routes API calls to a non-leader"),
     ),
     "no OneFlow server is up": Case(
-        leads(ways=("flow",)),
+        haproxy_leaders(backends=("flow",)),
         {"service_closed": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "no route to the leader's services"),
         ["no server is up in flow."],
     ),
     "the leader is in maintenance mode": Case(
-        servers("lb1", *(server(way, "fe1", "maint", "") for way in (*balancer.LEADER_BACKENDS, "api_read"))),
+        haproxy_servers(
+            "lb1", *(server(backend, "fe1", "maint", "") for backend in (*balancer.LEADER_BACKENDS, "api_read"))
+        ),
         {"api_closed": ["lb1"], "server_drained": ["fe1"]},
         "no_service",
         ("fe1", "degraded", "drained at the load balancers"),
         ["drained in api, flow, gate and api_read"],
     ),
     "a follower is drained": Case(
-        servers("lb1", *(server(way, "fe2", "drain") for way in ("web", "api_read")), server("api", "fe2", "down")),
+        haproxy_servers(
+            "lb1", *(server(backend, "fe2", "drain") for backend in ("web", "api_read")), server("api", "fe2", "down")
+        ),
         {"server_drained": ["fe2", "fe2"]},
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
     "a server outside the inventory is down": Case(
-        servers("lb1", server("mine", "x", "down", ""), server("mine", "y")),
+        haproxy_servers("lb1", server("mine", "x", "down", ""), server("mine", "y")),
         {"server_down": [None]},
         "degraded",
         ("fe2", "healthy", "follower"),
         ["x is down in mine"],
     ),
     "a server is drained": Case(
-        servers("lb1", server("web", "fe2", "drain")),
+        haproxy_servers("lb1", server("web", "fe2", "drain")),
         {"server_drained": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "drained at the load balancers"),
     ),
     "all web servers are down": Case(
-        servers("lb1", *(server("web", f"fe{n}", "down") for n in (1, 2, 3))),
+        haproxy_servers("lb1", *(server("web", f"fe{n}", "down") for n in (1, 2, 3))),
         {"backend_down": ["lb1"], "server_down": ["fe1", "fe2", "fe3"]},
         "no_service",
         ("lb1", "degraded", "backend has no server up"),
@@ -186,107 +190,110 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
 
 
 def test_server_down_on_both_balancers_is_reported_once() -> None:
-    scene = Scene()
+    scenario = Scenario()
     for name in ("lb1", "lb2"):
-        servers(name, server("web", "fe2", "down", "L4CON Connection refused"))(scene)
-    assert scene.said("server_down") == [
+        haproxy_servers(name, server("web", "fe2", "down", "L4CON Connection refused"))(scenario)
+    assert scenario.messages("server_down") == [
         ("fe2", "fe2 is down in web, according to lb1 and lb2 (L4CON Connection refused).")
     ]
 
 
-def test_leader_backends_expect_one_server_up() -> None:
+def test_leader_backends_must_have_exactly_the_leader_up() -> None:
     """Two of three servers down is healthy. One message covers all affected backends."""
-    scene = Scene()
-    assert sum(item["state"] == "down" for item in scene.looks("lb1")["haproxy"]["servers"]) == 6
-    assert scene.verdict().codes() == ()
-    leads()(scene)
-    assert scene.said("api_closed") == [
+    scenario = Scenario()
+    assert sum(item["state"] == "down" for item in scenario.probes("lb1")["haproxy"]["servers"]) == 6
+    assert scenario.evaluate().codes() == ()
+    haproxy_leaders()(scenario)
+    assert scenario.messages("api_closed") == [
         ("lb1", "lb1 has no route to the leader fe1: no server is up in api, flow and gate.")
     ]
-    leads("fe1", "fe2")(scene)
-    assert scene.said("api_double") == [
+    haproxy_leaders("fe1", "fe2")(scenario)
+    assert scenario.messages("api_double") == [
         ("lb1", "lb1 blocks traffic to api, flow and gate: the health agents on fe1 and fe2 each claim leadership.")
     ]
-    leads("fe3")(scene)
-    assert scene.said("api_misled") == [("lb1", "lb1 routes api, flow and gate to fe3, but the leader is fe1.")]
+    haproxy_leaders("fe3")(scenario)
+    assert scenario.messages("api_misled") == [("lb1", "lb1 routes api, flow and gate to fe3, but the leader is fe1.")]
 
 
 def test_empty_leader_backends_are_not_reported_without_a_leader() -> None:
-    scene = Scene()
-    scene.answers = [zones.up(n, ServerState.CANDIDATE, zones.zone(3)) for n in range(3)]
+    scenario = Scenario()
+    scenario.responses = [zones.up(n, ServerState.CANDIDATE, zones.zone(3)) for n in range(3)]
     for name in ("lb1", "lb2"):
-        leads(of=name)(scene)
-    assert set(scene.verdict().codes()) <= set(problems.CODES)
-    leads("fe2")(scene)
-    assert set(scene.verdict().codes()) <= set(problems.CODES)
-    leads("fe2", "fe3")(scene)
-    assert "api_double" in scene.verdict().codes()
+        haproxy_leaders(on=name)(scenario)
+    assert set(scenario.evaluate().codes()) <= set(problems.CODES)
+    haproxy_leaders("fe2")(scenario)
+    assert set(scenario.evaluate().codes()) <= set(problems.CODES)
+    haproxy_leaders("fe2", "fe3")(scenario)
+    assert "api_double" in scenario.evaluate().codes()
 
 
 def test_empty_backend_is_reported_when_the_zone_is_unknown() -> None:
-    scene = Scene()
-    scene.only(["lb1", "lb2"])
-    scene.zone_known = False
-    assert scene.verdict().codes() == ()
-    (holder,) = [machine for machine in scene.verdict().machines if machine.name == "lb1"]
+    scenario = Scenario()
+    scenario.only(["lb1", "lb2"])
+    scenario.zone_known = False
+    assert scenario.evaluate().codes() == ()
+    (holder,) = [host for host in scenario.evaluate().machines if host.name == "lb1"]
     assert holder.does == "active, 7 of 7 up"
-    leads(of="lb2")(scene)
-    assert scene.verdict().codes() == ()
-    leads()(scene)
-    assert scene.said("backend_down")[0] == ("lb1", "lb1 has no server up in the backend api (3 servers configured).")
+    haproxy_leaders(on="lb2")(scenario)
+    assert scenario.evaluate().codes() == ()
+    haproxy_leaders()(scenario)
+    assert scenario.messages("backend_down")[0] == (
+        "lb1",
+        "lb1 has no server up in the backend api (3 servers configured).",
+    )
 
 
 @pytest.mark.parametrize(
-    ("fault", "does"),
+    ("inject", "status"),
     [
         (all_of(), "active, 7 of 7 up"),
-        (leads("fe2"), "active, 6 of 7 up"),
-        (leads("fe1", "fe2"), "active, 6 of 7 up"),
-        (leads(ways=("gate",)), "active, 6 of 7 up"),
-        (servers("lb1", server("api_read", "fe3", "down")), "active, 6 of 7 up"),
+        (haproxy_leaders("fe2"), "active, 6 of 7 up"),
+        (haproxy_leaders("fe1", "fe2"), "active, 6 of 7 up"),
+        (haproxy_leaders(backends=("gate",)), "active, 6 of 7 up"),
+        (haproxy_servers("lb1", server("api_read", "fe3", "down")), "active, 6 of 7 up"),
         # Servers that point to HAProxy itself are not counted.
-        (servers("lb1", server("api_users", "api_waits"), server("changes", "itself")), "active, 7 of 7 up"),
+        (haproxy_servers("lb1", server("api_users", "api_waits"), server("changes", "itself")), "active, 7 of 7 up"),
     ],
 )
-def test_up_count_covers_only_servers_that_should_be_up(fault: Break, does: str) -> None:
-    scene = Scene()
-    fault(scene)
-    view = scene.view()
-    assert balancer.summarize_state(view, view.by_name["lb1"]) == does
+def test_up_count_covers_only_servers_that_should_be_up(inject: Injection, status: str) -> None:
+    scenario = Scenario()
+    inject(scenario)
+    view = scenario.view()
+    assert balancer.summarize_state(view, view.by_name["lb1"]) == status
 
 
 @pytest.mark.parametrize(
     ("backend", "states"), [("web", ["degraded", "healthy"]), ("api_read", ["healthy", "degraded"])]
 )
 def test_down_server_degrades_the_role_behind_its_backend(backend: str, states: list[str]) -> None:
-    scene = Scene()
-    servers("lb1", server(backend, "fe2", "down"))(scene)
-    (about,) = [machine for machine in scene.verdict().machines if machine.name == "fe2"]
-    assert [part.state for part in about.parts] == states
+    scenario = Scenario()
+    haproxy_servers("lb1", server(backend, "fe2", "down"))(scenario)
+    (affected,) = [host for host in scenario.evaluate().machines if host.name == "fe2"]
+    assert [part.state for part in affected.parts] == states
 
 
 def test_missing_vip_is_not_reported_while_a_balancer_is_unreachable() -> None:
     """The unreachable balancer may hold the VIP; the login through the VIP shows whether it does."""
-    scene = Scene()
-    scene.unreachable("lb1")
-    verdict = scene.verdict()
-    assert verdict.codes() == ("machine_unreachable",)
-    assert verdict.holder is None
-    login("connect")(scene)
-    assert scene.verdict().codes() == ("web_unreachable", "machine_unreachable")
-    scene = Scene()
-    scene.fail("lb1", "addresses", "no response within 10.5 s")
-    assert "no_holder" not in scene.verdict().codes()
+    scenario = Scenario()
+    scenario.unreachable("lb1")
+    health = scenario.evaluate()
+    assert health.codes() == ("machine_unreachable",)
+    assert health.holder is None
+    login_fails("connect")(scenario)
+    assert scenario.evaluate().codes() == ("web_unreachable", "machine_unreachable")
+    scenario = Scenario()
+    scenario.fail("lb1", "addresses", "no response within 10.5 s")
+    assert "no_holder" not in scenario.evaluate().codes()
 
 
 def test_single_balancer_serves_on_its_own_address() -> None:
-    scene = Scene({"fe1": ("frontends", "sunstones"), "lb1": ("balancers",)}, floating="")
-    scene.zone_known = False
-    scene.only(["lb1"])
-    verdict = scene.verdict()
-    assert (verdict.web, verdict.holder, verdict.codes()) == ("https://10.0.0.4/", "lb1", ())
-    scene.fail("lb1", "haproxy")
-    assert scene.verdict().codes() == ("holder_down",)
+    scenario = Scenario({"fe1": ("frontends", "sunstones"), "lb1": ("balancers",)}, vip="")
+    scenario.zone_known = False
+    scenario.only(["lb1"])
+    health = scenario.evaluate()
+    assert (health.web, health.holder, health.codes()) == ("https://10.0.0.4/", "lb1", ())
+    scenario.fail("lb1", "haproxy")
+    assert scenario.evaluate().codes() == ("holder_down",)
 
 
 def test_haproxy_probe_reads_the_stats_socket(tmp_path: Path, fixtures: Path) -> None:
@@ -295,16 +302,16 @@ def test_haproxy_probe_reads_the_stats_socket(tmp_path: Path, fixtures: Path) ->
         listener.bind(str(path))
         listener.listen()
 
-        def talk() -> None:
+        def handle() -> None:
             connection, _ = listener.accept()
             with connection:
                 assert connection.recv(100) == b"show stat\n"
                 connection.sendall((fixtures / "cloud" / "haproxy.show-stat.csv").read_bytes())
 
-        threading.Thread(target=talk, daemon=True).start()
-        assert len(ask(balancer.probe_haproxy, socket=str(path))["servers"]) == 5
+        threading.Thread(target=handle, daemon=True).start()
+        assert len(run_probe(balancer.probe_haproxy, socket=str(path))["servers"]) == 5
     gone = str(tmp_path / "no.sock")
-    assert ask(balancer.probe_haproxy, socket=gone)["failure"] == f"the socket {gone} does not exist"
+    assert run_probe(balancer.probe_haproxy, socket=gone)["failure"] == f"the socket {gone} does not exist"
 
 
 def test_haproxy_stats_are_parsed(fixtures: Path) -> None:
@@ -348,7 +355,9 @@ def test_haproxy_error_response_raises() -> None:
 def test_state_of_tracking_servers_is_parsed(fixtures: Path) -> None:
     """In the recording fe1 leads and is drained in gate only, fe2's agent is down, and fe3 is disabled in api."""
     found = balancer.haproxy_servers((fixtures / "cloud/haproxy.balancer.show-stat.csv").read_text())
-    states = {way: [item["state"] for item in found if item["backend"] == way] for way in ("api", "flow", "gate")}
+    states = {
+        backend: [item["state"] for item in found if item["backend"] == backend] for backend in ("api", "flow", "gate")
+    }
     assert states == {
         "api": ["up", "down", "maint"],
         "flow": ["up", "down", "maint"],

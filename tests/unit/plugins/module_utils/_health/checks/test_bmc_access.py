@@ -11,22 +11,26 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import bm
 
 from tests.support.pace import growing_timeouts
 
-from ..clouds import Case, Scene, all_of, assert_catalog_is_covered, assert_reported, fails, says
-from ..probing import ask
+from ..clouds import Case, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
+from ..probing import run_probe
 
 BROKEN = {"node1": {"on": True}, "node2": {"error": "fence_ipmilan: Connection timed out"}}
-OFF = says("fe1", "bmcs", nodes={"node2": {"on": False}})
+OFF = probe_returns("fe1", "bmcs", nodes={"node2": {"on": False}})
 HEALTHY = ("node2", "healthy", "")
 CASES = {
     "a BMC that two front-ends cannot reach": Case(
-        all_of(says("fe2", "bmcs", nodes=BROKEN), says("fe3", "bmcs", nodes=BROKEN)),
+        all_of(probe_returns("fe2", "bmcs", nodes=BROKEN), probe_returns("fe3", "bmcs", nodes=BROKEN)),
         {"bmc_failed": ["node2"]},
         "healthy",
         HEALTHY,
         ["fe2 and fe3 cannot fence node2", "Connection timed out"],
     ),
     "a probe that times out": Case(
-        fails("fe1", "bmcs", "no response within 30 s"), {"bmc_failed": ["fe1"]}, "healthy", HEALTHY, ["within 30 s"]
+        probe_fails("fe1", "bmcs", "no response within 30 s"),
+        {"bmc_failed": ["fe1"]},
+        "healthy",
+        HEALTHY,
+        ["within 30 s"],
     ),
     "another host's BMC": Case(OFF, {"bmc_mismatch": ["node2"]}, "healthy", HEALTHY),
 }
@@ -42,26 +46,26 @@ def test_every_problem_code_and_next_step_has_a_case():
 
 
 def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():
-    scene = Scene()
-    OFF(scene)
-    scene.unreachable("node2")
-    assert scene.said("bmc_mismatch") == []
+    scenario = Scenario()
+    OFF(scenario)
+    scenario.unreachable("node2")
+    assert scenario.messages("bmc_mismatch") == []
 
 
-def test_only_the_status_is_read_and_a_hanging_bmc_hides_no_other(tmp_path, monkeypatch):
-    boards = {"missing": {"agent": "fence_ipmitool"}, "unnamed": {"ip": "192.0.2.101"}}
+def test_bmc_probe_only_reads_power_status_and_reports_all_bmcs_if_one_hangs(tmp_path, monkeypatch):
+    bmcs = {"missing": {"agent": "fence_ipmitool"}, "unnamed": {"ip": "192.0.2.101"}}
     for name, end in {"hangs": "exec sleep 600", "on": "exit 0", "off": "exit 2"}.items():
         (tmp_path / name).write_text(f'#!/bin/sh\n[ "$(cat)" = action=status ] || exit 1\n{end}\n')
         (tmp_path / name).chmod(0o755)
-        boards[name] = {"agent": str(tmp_path / name), "action": "reboot"}
-    (tmp_path / "config").write_text(json.dumps({"boards": boards}))
+        bmcs[name] = {"agent": str(tmp_path / name), "action": "reboot"}
+    (tmp_path / "config").write_text(json.dumps({"boards": bmcs}))
     monkeypatch.setattr(bmc_access, "CONFIG", str(tmp_path / "config"))
     monkeypatch.setattr(bmc_access, "RUNTIME_DIRECTORY", str(tmp_path / "run"))
     monkeypatch.setattr(bmc_access, "SERVICE_USER", "root")
     assert bmc_access.probe_bmcs({}) is None
     (tmp_path / "run").mkdir()
     for seconds in growing_timeouts(0.2):
-        found = ask(bmc_access.probe_bmcs, timeout=seconds)["nodes"]
+        found = run_probe(bmc_access.probe_bmcs, timeout=seconds)["nodes"]
         late = {name for name, result in found.items() if re.search("timed out|not queried", result.get("error", ""))}
         if late <= {"hangs"} and "not queried" not in str(found):
             break

@@ -13,12 +13,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ca
 
 from tests.support.ports import free_port
 
-from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, fails
-from ..probing import HERE, ask
+from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, probe_fails
+from ..probing import LOOPBACK, run_probe
 
 CASES = {
     "one cache is dead": Case(
-        fails("cache1", "cache"),
+        probe_fails("cache1", "cache"),
         {"cache_dead": ["cache1"]},
         "degraded",
         ("cache1", "down", "memcached unresponsive"),
@@ -26,9 +26,9 @@ CASES = {
     ),
     "all caches are dead": Case(
         all_of(
-            fails("cache1", "cache"),
-            lambda scene: scene.unreachable("cache2"),
-            *(fails(f"fe{n}", "web_cache") for n in (1, 2, 3)),
+            probe_fails("cache1", "cache"),
+            lambda scenario: scenario.unreachable("cache2"),
+            *(probe_fails(f"fe{n}", "web_cache") for n in (1, 2, 3)),
         ),
         {
             "caches_dead": [None],
@@ -41,7 +41,7 @@ CASES = {
         ["(cache1, cache2)"],
     ),
     "the caches are unreachable by SSH but serve the web hosts": Case(
-        lambda scene: scene.unreachable("cache1", "cache2"),
+        lambda scenario: scenario.unreachable("cache1", "cache2"),
         {"machine_unreachable": ["cache1", "cache2"]},
         "degraded",
         ("cache2", "down", "unreachable"),
@@ -64,25 +64,28 @@ def memcached(connection: socket.socket, stored: bytes = b"STORED", keeps: bool 
         for line in stream:
             words = line.split()
             if words[0] == b"version":
-                answer = b"VERSION 1.6.18"
+                response = b"VERSION 1.6.18"
             elif words[0] == b"set":
                 values[words[1]] = stream.readline().strip() if keeps else stream.readline()[:0]
-                answer = stored
+                response = stored
             elif words[0] == b"get":
                 value = values.get(words[1])
-                answer = b"VALUE " + words[1] + b" 0 2\r\n" + value + b"\r\nEND" if value else b"END"
+                response = b"VALUE " + words[1] + b" 0 2\r\n" + value + b"\r\nEND" if value else b"END"
             else:
-                answer = b"DELETED" if values.pop(words[1], None) else b"NOT_FOUND"
-            stream.write(answer + b"\r\n")
+                response = b"DELETED" if values.pop(words[1], None) else b"NOT_FOUND"
+            stream.write(response + b"\r\n")
             stream.flush()
 
 
 def test_cache_probe_returns_the_version(serve: Callable[..., int]) -> None:
-    assert ask(cache.probe_cache, address=HERE, port=serve(memcached)) == {"version": "1.6.18", "failure": None}
+    assert run_probe(cache.probe_cache, address=LOOPBACK, port=serve(memcached)) == {
+        "version": "1.6.18",
+        "failure": None,
+    }
 
 
 @pytest.mark.parametrize(
-    ("talk", "said"),
+    ("handle", "message"),
     [
         (lambda connection: None, "the connection was closed"),
         (lambda connection: connection.sendall(b"HTTP/1.1 400\r\n"), "unexpected response"),
@@ -93,15 +96,18 @@ def test_cache_probe_returns_the_version(serve: Callable[..., int]) -> None:
         (partial(memcached, keeps=False), "cannot read the test key back"),
     ],
 )
-def test_cache_probe_reports_bad_responses(serve: Callable[..., int], talk: Any, said: str) -> None:
-    failure = ask(cache.probe_cache, address=HERE, port=serve(talk))["failure"]
-    assert said in failure or failure.startswith("connection reset"), failure
+def test_cache_probe_reports_bad_responses(serve: Callable[..., int], handle: Any, message: str) -> None:
+    failure = run_probe(cache.probe_cache, address=LOOPBACK, port=serve(handle))["failure"]
+    assert message in failure or failure.startswith("connection reset"), failure
 
 
 def test_cache_probe_reports_a_refused_connection() -> None:
-    assert ask(cache.probe_cache, address=HERE, port=free_port())["failure"] == "connection refused"
+    assert run_probe(cache.probe_cache, address=LOOPBACK, port=free_port())["failure"] == "connection refused"
 
 
 def test_cache_probe_times_out_on_a_frozen_server() -> None:
-    with socket.create_server((HERE, 0)) as server:
-        assert ask(cache.probe_cache, address=HERE, port=server.getsockname()[1], timeout=0.3)["failure"] == "timed out"
+    with socket.create_server((LOOPBACK, 0)) as server:
+        assert (
+            run_probe(cache.probe_cache, address=LOOPBACK, port=server.getsockname()[1], timeout=0.3)["failure"]
+            == "timed out"
+        )

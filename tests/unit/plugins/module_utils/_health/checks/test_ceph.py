@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of Ceph."""
+"""Health checks of the hosts' access to Ceph."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ceph
 
-from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, fails, says
-from ..probing import ask
+from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
+from ..probing import run_probe
 
 CASES = {
     "a Ceph that hangs": Case(
-        fails("node2", "ceph", "no response within 5 s"),
+        probe_fails("node2", "ceph", "no response within 5 s"),
         {"ceph_silent": ["node2"]},
         "degraded",
         ("node2", "degraded", "Ceph unresponsive"),
         ["no response within 5 s", "ceph status"],
     ),
     "no Ceph client": Case(
-        fails("node2", "ceph", "ceph is not installed"),
+        probe_fails("node2", "ceph", "ceph is not installed"),
         {"ceph_silent": ["node2"]},
         "degraded",
         ("node2", "degraded", "Ceph unresponsive"),
@@ -28,8 +28,8 @@ CASES = {
     ),
     "a running host whose storage address is blocklisted": Case(
         all_of(
-            says("node2", "addresses", addresses=["10.1.0.2", "fe80::1"]),
-            says("node2", "blocklist", networks=["10.1.0.2", "10.1.0.0/30", "10.1.0.20"]),
+            probe_returns("node2", "addresses", addresses=["10.1.0.2", "fe80::1"]),
+            probe_returns("node2", "blocklist", networks=["10.1.0.2", "10.1.0.0/30", "10.1.0.20"]),
         ),
         {"ceph_blocklisted": ["node2"]},
         "degraded",
@@ -37,17 +37,17 @@ CASES = {
         ["(10.1.0.0/30 and 10.1.0.2)"],
     ),
     "a blocklisted address of no running host": Case(
-        says("node2", "blocklist", networks=["10.1.0.20"]), {}, "healthy", ("node2", "healthy", "")
+        probe_returns("node2", "blocklist", networks=["10.1.0.20"]), {}, "healthy", ("node2", "healthy", "")
     ),
     "a full pool": Case(
-        says("node2", "ceph", pool="one", used=96, free=4),
+        probe_returns("node2", "ceph", pool="one", used=96, free=4),
         {"ceph_full": ["node2"]},
         "degraded",
         ("node2", "degraded", "Ceph pool full"),
         ["pool one"],
     ),
     "a pool at the free-space limit": Case(
-        says("node2", "ceph", pool="one", used=95, free=5), {}, "healthy", ("node2", "healthy", "")
+        probe_returns("node2", "ceph", pool="one", used=95, free=5), {}, "healthy", ("node2", "healthy", "")
     ),
 }
 # Output of `ceph df` in 16.2.15, without the other pools.
@@ -78,5 +78,5 @@ def test_ceph_probe_returns_free_space_or_the_error(
     (tmp_path / "ceph").write_text(f"#!/bin/sh\n{program}\n")
     (tmp_path / "ceph").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
-    answer = ask(ceph.probe_ceph, conf="/c", user="one", pool=pool, timeout=5)
-    assert (answer["failure"], answer.get("free")) == (failure, None if failure else 7838315520)
+    response = run_probe(ceph.probe_ceph, conf="/c", user="one", pool=pool, timeout=5)
+    assert (response["failure"], response.get("free")) == (failure, None if failure else 7838315520)

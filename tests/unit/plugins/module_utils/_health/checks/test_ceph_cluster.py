@@ -14,30 +14,30 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ce
 
 from tests.unit.plugins.module_utils._ceph.recorded import load
 
-from ..clouds import Break, Case, Scene, all_of, assert_catalog_is_covered, assert_reported, fails, good
-from ..probing import ask
+from ..clouds import Case, Injection, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, success
+from ..probing import run_probe
 
 HOSTS = ["fe1", "fe2", "fe3"]
 
 
-def cluster(change: Callable[[dict[str, Any]], object] = len) -> Break:
-    """Add the recorded cluster, after a change to its responses."""
+def cluster(change: Callable[[dict[str, Any]], object] = len) -> Injection:
+    """Add the recorded Ceph cluster to the cloud, after `change` has edited its responses."""
 
-    def add(scene: Scene) -> None:
+    def add(scenario: Scenario) -> None:
         text = json.dumps(load())
         for number, name in enumerate(HOSTS, 1):
             text = text.replace(f'"one{number}"', f'"{name}"')
         responses = json.loads(text)
         change(responses)
-        values = ceph_cluster.summarize(*(responses[words] for words in ceph_cluster.QUERIES))
+        values = ceph_cluster.summarize(*(responses[query] for query in ceph_cluster.QUERIES))
         for name in HOSTS:
-            scene.groups[name] += ("ceph_hosts",)
-            scene.looks(name)["ceph_cluster"] = {**good(), "monitors": HOSTS, **values}
+            scenario.groups[name] += ("ceph_hosts",)
+            scenario.probes(name)["ceph_cluster"] = {**success(), "monitors": HOSTS, **values}
 
     return add
 
 
-def reports(name: str, message: str, severity: str = "HEALTH_WARN", muted: bool = False) -> Break:
+def ceph_warning(name: str, message: str, severity: str = "HEALTH_WARN", muted: bool = False) -> Injection:
     found = {name: {"severity": severity, "summary": {"message": message}, "muted": muted}}
     return cluster(lambda responses: responses["health"].update(checks=found))
 
@@ -56,21 +56,21 @@ def keep_extra_monitor(responses: dict[str, Any]) -> None:
     responses["quorum_status"]["monmap"]["mons"].append({"name": "gone"})
 
 
-WELL = ("fe2", "healthy", "")
+HEALTHY_HOST = ("fe2", "healthy", "")
 CASES = {
     "a healthy cluster": Case(cluster(), {}, "healthy", ("fe2", "healthy", "runs a monitor and 1 OSD")),
     "no file system": Case(
-        cluster(lambda one: one["fs dump"].update(filesystems=[], standbys=[])), {}, "healthy", WELL
+        cluster(lambda one: one["fs dump"].update(filesystems=[], standbys=[])), {}, "healthy", HEALTHY_HOST
     ),
     "no response": Case(
-        all_of(cluster(), fails("fe1", "ceph_cluster", "no response within 10 s")),
+        all_of(cluster(), probe_fails("fe1", "ceph_cluster", "no response within 10 s")),
         {"ceph_no_quorum": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "Ceph unreachable"),
         ["no response within 10 s", "Start the Ceph hosts"],
     ),
     "no Ceph yet": Case(
-        all_of(cluster(), fails("fe1", "ceph_cluster", "ceph is not installed")),
+        all_of(cluster(), probe_fails("fe1", "ceph_cluster", "ceph is not installed")),
         {"ceph_no_quorum": ["fe1"]},
         "degraded",
         ("fe1", "degraded", "Ceph unreachable"),
@@ -84,36 +84,53 @@ CASES = {
         ["mon.fe2, mgr.fe2 and mds.fe2 are down"],
     ),
     "a monitor outside the inventory": Case(
-        cluster(keep_extra_monitor), {"ceph_daemon_down": [None]}, "degraded", WELL, ["mon.gone is down"]
+        cluster(keep_extra_monitor), {"ceph_daemon_down": [None]}, "degraded", HEALTHY_HOST, ["mon.gone is down"]
     ),
     "a stopped OSD": Case(
         cluster(stop_osd), {"ceph_osd_down": ["fe2"]}, "degraded", ("fe2", "degraded", "Ceph OSD down"), ["osd.2"]
     ),
     "inactive data": Case(
-        reports("PG_AVAILABILITY", "9 pgs inactive"), {"ceph_unavailable": [None]}, "degraded", WELL, ["9 pgs inactive"]
+        ceph_warning("PG_AVAILABILITY", "9 pgs inactive"),
+        {"ceph_unavailable": [None]},
+        "degraded",
+        HEALTHY_HOST,
+        ["9 pgs inactive"],
     ),
     "missing replicas, muted": Case(
-        reports("PG_DEGRADED", "9 pgs degraded", muted=True), {"ceph_degraded": [None]}, "degraded", WELL
+        ceph_warning("PG_DEGRADED", "9 pgs degraded", muted=True), {"ceph_degraded": [None]}, "degraded", HEALTHY_HOST
     ),
-    "a full OSD": Case(reports("OSD_FULL", "1 full osd(s)", "HEALTH_ERR"), {"ceph_osd_full": [None]}, "degraded", WELL),
+    "a full OSD": Case(
+        ceph_warning("OSD_FULL", "1 full osd(s)", "HEALTH_ERR"), {"ceph_osd_full": [None]}, "degraded", HEALTHY_HOST
+    ),
     "a nearly full OSD": Case(
-        reports("OSD_NEARFULL", "1 nearfull osd(s)"), {"ceph_nearly_full": [None]}, "degraded", WELL
+        ceph_warning("OSD_NEARFULL", "1 nearfull osd(s)"), {"ceph_nearly_full": [None]}, "degraded", HEALTHY_HOST
     ),
     "maintenance": Case(
-        reports("OSD_FLAGS", "1 OSDs or CRUSH nodes have flags set"), {"ceph_noout": [None]}, "healthy", WELL
+        ceph_warning("OSD_FLAGS", "1 OSDs or CRUSH nodes have flags set"),
+        {"ceph_noout": [None]},
+        "healthy",
+        HEALTHY_HOST,
     ),
     "another error": Case(
-        reports("PG_DAMAGED", "1 pg inconsistent", "HEALTH_ERR"),
+        ceph_warning("PG_DAMAGED", "1 pg inconsistent", "HEALTH_ERR"),
         {"ceph_error": [None]},
         "degraded",
-        WELL,
+        HEALTHY_HOST,
         ["PG_DAMAGED, 1 pg inconsistent"],
     ),
     "another warning": Case(
-        reports("RECENT_CRASH", "1 daemons have crashed"), {"ceph_warning": [None]}, "healthy", WELL, ["RECENT_CRASH"]
+        ceph_warning("RECENT_CRASH", "1 daemons have crashed"),
+        {"ceph_warning": [None]},
+        "healthy",
+        HEALTHY_HOST,
+        ["RECENT_CRASH"],
     ),
-    "a muted warning": Case(reports("RECENT_CRASH", "1 daemons have crashed", muted=True), {}, "healthy", WELL),
-    "a warning that repeats another": Case(reports("POOL_NEARFULL", "4 pool(s) nearfull"), {}, "healthy", WELL),
+    "a muted warning": Case(
+        ceph_warning("RECENT_CRASH", "1 daemons have crashed", muted=True), {}, "healthy", HEALTHY_HOST
+    ),
+    "a warning that repeats another": Case(
+        ceph_warning("POOL_NEARFULL", "4 pool(s) nearfull"), {}, "healthy", HEALTHY_HOST
+    ),
 }
 
 
@@ -126,16 +143,16 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
     assert_catalog_is_covered(CASES, ceph_cluster.KINDS)
 
 
-def test_the_monitors_are_queried(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cluster_probe_returns_the_daemons_or_the_librados_error(monkeypatch: pytest.MonkeyPatch) -> None:
     responses, rados = load(), MagicMock(Error=TimeoutError)
     rados.Rados().__exit__.return_value = False
     command = rados.Rados().__enter__().mon_command
     command.side_effect = lambda text, _input: (0, json.dumps(responses[json.loads(text)["prefix"]]), "")
     monkeypatch.setitem(sys.modules, "rados", rados)
-    found = ask(ceph_cluster.probe_cluster, monitors=["one1"])
+    found = run_probe(ceph_cluster.probe_cluster, monitors=["one1"])
     assert (found["monitors"], found["osds"]["one3"]) == (["one1"], {"0": True})
     assert [sorted(names) for names in found["running"].values()] == [["one1", "one2", "one3"]] * 3
     command.side_effect = TimeoutError("timed out")
-    assert ask(ceph_cluster.probe_cluster, monitors=[])["failure"] == "timed out"
+    assert run_probe(ceph_cluster.probe_cluster, monitors=[])["failure"] == "timed out"
     monkeypatch.setitem(sys.modules, "rados", None)
-    assert ask(ceph_cluster.probe_cluster, monitors=[])["failure"] == "python3-rados is not installed"
+    assert run_probe(ceph_cluster.probe_cluster, monitors=[])["failure"] == "python3-rados is not installed"

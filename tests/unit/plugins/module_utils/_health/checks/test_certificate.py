@@ -9,52 +9,64 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import certificate
 
-from ..clouds import DAY, NOW, Break, Case, Scene, assert_catalog_is_covered, assert_reported, fails, says
+from ..clouds import (
+    DAY,
+    NOW,
+    Case,
+    Injection,
+    Scenario,
+    assert_catalog_is_covered,
+    assert_reported,
+    probe_fails,
+    probe_returns,
+)
 
 
-def has(**values: object) -> Break:
-    return says("lb1", "certificate", **values)
+def certificate_has(**values: object) -> Injection:
+    return probe_returns("lb1", "certificate", **values)
 
 
 CASES = {
     "a month left": Case(
-        has(not_after=NOW + 30 * DAY),
+        certificate_has(not_after=NOW + 30 * DAY),
         {"certificate_aging": ["lb1"]},
         "healthy",
         ("lb1", "healthy", "active"),
         ["in 30 days"],
     ),
-    "more than a month left": Case(has(not_after=NOW + 31 * DAY), {}, "healthy", ("lb1", "healthy", "active")),
+    "more than a month left": Case(
+        certificate_has(not_after=NOW + 31 * DAY), {}, "healthy", ("lb1", "healthy", "active")
+    ),
     "a week left": Case(
-        has(not_after=NOW + 7 * DAY),
+        certificate_has(not_after=NOW + 7 * DAY),
         {"certificate_ending": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate expires within a week"),
         ["in 7 days"],
     ),
     "an expired certificate": Case(
-        has(not_after=NOW - 1),
+        certificate_has(not_after=NOW - 1),
         {"certificate_expired": ["lb1"]},
         "no_service",
         ("lb1", "degraded", "certificate has expired"),
         ["expired."],
     ),
     "a certificate for another name": Case(
-        has(names=["other.example.org"]),
+        certificate_has(names=["other.example.org"]),
         {"certificate_names": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate name mismatch"),
         ["other.example.org, but users connect to 10.0.0.100"],
     ),
     "a certificate without names": Case(
-        has(names=[]),
+        certificate_has(names=[]),
         {"certificate_names": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate name mismatch"),
         ["valid for no name"],
     ),
     "no certificate": Case(
-        fails("lb1", "certificate", "openssl: No such file"),
+        probe_fails("lb1", "certificate", "openssl: No such file"),
         {"certificate_unknown": ["lb1"]},
         "degraded",
         ("lb1", "degraded", "certificate cannot be read"),
@@ -83,11 +95,11 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
     ],
 )
 def test_certificate_must_cover_the_service_name(names: list[str], covered: bool) -> None:
-    scene = Scene()
-    scene.cloud = replace(scene.cloud, service_name="cloud.example.org")
+    scenario = Scenario()
+    scenario.cloud = replace(scenario.cloud, service_name="cloud.example.org")
     for name in ("lb1", "lb2"):
-        scene.looks(name)["certificate"]["names"] = names
-    assert (scene.verdict().codes() == ()) is covered
+        scenario.probes(name)["certificate"]["names"] = names
+    assert (scenario.evaluate().codes() == ()) is covered
 
 
 def test_openssl_output_is_parsed(fixtures: Path) -> None:

@@ -11,15 +11,15 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import fr
 
 from tests.support.ports import free_port
 
-from ..clouds import SERVICES, Break, Case, Scene, all_of, assert_catalog_is_covered, assert_reported
-from ..probing import HERE, ask, http
+from ..clouds import SERVICES, Case, Injection, Scenario, all_of, assert_catalog_is_covered, assert_reported
+from ..probing import LOOPBACK, http_responder, run_probe
 
 
-def service(machine: str, name: str, **found: bool) -> Break:
-    def breaks(scene: Scene) -> None:
-        scene.looks(machine)["services"]["services"][name].update(found)
+def service(host: str, name: str, **found: bool) -> Injection:
+    def inject(scenario: Scenario) -> None:
+        scenario.probes(host)["services"]["services"][name].update(found)
 
-    return breaks
+    return inject
 
 
 CASES = {
@@ -43,7 +43,7 @@ CASES = {
         "degraded",
         ("fe2", "degraded", "runs leader services as a follower"),
     ),
-    "a follower has a service": Case(
+    "a service responds on a follower": Case(
         service("fe2", "OneFlow", runs=False, serves=True),
         {"services_elsewhere": ["fe2"]},
         "degraded",
@@ -71,16 +71,16 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
 
 def test_services_probe_reports_running_and_serving(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
     """A service is expected if its package is installed, runs if systemd reports so, and serves if HTTP responds."""
-    there = {"address": HERE, "port": serve(http("401 Unauthorized", ""))}
-    gone = {"address": HERE, "port": free_port()}
-    plain = {"address": HERE, "port": 0, "package": ""}
-    wanted = [
-        {"name": "there", "unit": "there.service", "package": "dpkg", **there},
-        {"name": "gone", "unit": "gone.service", "package": "", **gone},
-        {"name": "not installed", "unit": "other.service", "package": "no-such-package", **there},
+    listening = {"address": LOOPBACK, "port": serve(http_responder("401 Unauthorized", ""))}
+    closed = {"address": LOOPBACK, "port": free_port()}
+    plain = {"address": LOOPBACK, "port": 0, "package": ""}
+    desired = [
+        {"name": "listening", "unit": "listening.service", "package": "dpkg", **listening},
+        {"name": "closed", "unit": "closed.service", "package": "", **closed},
+        {"name": "not installed", "unit": "other.service", "package": "no-such-package", **listening},
         *({"name": state, "unit": f"{state}.timer", **plain} for state in ("active", "activating", "deactivating")),
     ]
-    states = {"there": "inactive", "gone": "active"}
+    states = {"listening": "inactive", "closed": "active"}
 
     def systemctl(*command: str) -> str:
         if command[0] != "systemctl":
@@ -90,9 +90,9 @@ def test_services_probe_reports_running_and_serving(serve: Callable[..., int], m
 
     output = probes.output
     monkeypatch.setattr(probes, "output", systemctl)
-    assert ask(frontend.probe_services, services=wanted)["services"] == {
-        "there": {"unit": "there", "runs": False, "serves": True},
-        "gone": {"unit": "gone", "runs": True, "serves": False},
+    assert run_probe(frontend.probe_services, services=desired)["services"] == {
+        "listening": {"unit": "listening", "runs": False, "serves": True},
+        "closed": {"unit": "closed", "runs": True, "serves": False},
         "active": {"unit": "active.timer", "runs": True, "serves": True},
         "activating": {"unit": "activating.timer", "runs": True, "serves": False},
         "deactivating": {"unit": "deactivating.timer", "runs": False, "serves": False},
@@ -102,9 +102,9 @@ def test_services_probe_reports_running_and_serving(serve: Callable[..., int], m
 def test_systemd_is_not_queried_without_expected_services(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without unit names, systemd would list all units."""
 
-    def asked(_names: object) -> dict[str, str]:
+    def reject(_names: object) -> dict[str, str]:
         raise probes.ProbeError("systemd was queried")
 
-    monkeypatch.setattr(probes, "units", asked)
-    wanted = [{"name": "OneFlow", "unit": "a.service", "package": "no-such-package", "address": HERE, "port": 1}]
-    assert ask(frontend.probe_services, services=wanted) == {"services": {}, "failure": None}
+    monkeypatch.setattr(probes, "units", reject)
+    desired = [{"name": "OneFlow", "unit": "a.service", "package": "no-such-package", "address": LOOPBACK, "port": 1}]
+    assert run_probe(frontend.probe_services, services=desired) == {"services": {}, "failure": None}

@@ -8,24 +8,24 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import host
 
-from ..clouds import Case, Scene, assert_catalog_is_covered, assert_reported, fails
-from ..probing import HERE, ask
+from ..clouds import Case, Scenario, assert_catalog_is_covered, assert_reported, probe_fails
+from ..probing import LOOPBACK, run_probe
 
 
-def not_a_word(scene: Scene) -> None:
-    scene.results["cache2"] = {"msg": "/usr/bin/python3: not found.\n", "failed": True}
+def remove_python(scenario: Scenario) -> None:
+    scenario.results["cache2"] = {"msg": "/usr/bin/python3: not found.\n", "failed": True}
 
 
 CASES = {
     "a host is unreachable": Case(
-        lambda scene: scene.unreachable("node2"),
+        lambda scenario: scenario.unreachable("node2"),
         {"machine_unreachable": ["node2"]},
         "degraded",
         ("node2", "down", "unreachable"),
         ["(10.0.0.9)", "No route to host"],
     ),
     "a host cannot be probed": Case(
-        not_a_word,
+        remove_python,
         {"machine_unknown": ["cache2"]},
         "degraded",
         ("cache2", "degraded", "probe failed"),
@@ -35,14 +35,14 @@ CASES = {
 
 
 CASES |= {
-    f"a host does not report its {question}": Case(
-        fails(name, question, "no response within 10.5 s"),
+    f"a host does not report its {probe}": Case(
+        probe_fails(name, probe, "no response within 10.5 s"),
         {"machine_unknown": [name]},
         "degraded",
         (name, "degraded", "probe failed"),
         ["no response within 10.5 s"],
     )
-    for name, question in {"node1": "addresses", "lb1": "units", "fe1": "services"}.items()
+    for name, probe in {"node1": "addresses", "lb1": "units", "fe1": "services"}.items()
 }
 
 
@@ -56,7 +56,7 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
 
 
 def test_address_probe_lists_interface_addresses(fixtures: Path) -> None:
-    assert HERE in ask(host.probe_addresses)["addresses"]
+    assert LOOPBACK in run_probe(host.probe_addresses)["addresses"]
     found = host.interface_addresses((fixtures / "cloud/ip.address.json").read_text())
     assert found[:2] == ["127.0.0.1", "::1"]
     assert "10.213.99.21" in found

@@ -6,25 +6,27 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import mo
 
 from tests.support.ports import free_port
 
-from ..clouds import Case, assert_catalog_is_covered, assert_reported, says
+from ..clouds import Case, assert_catalog_is_covered, assert_reported, probe_returns
 
 CASES = {
     "Prometheus is down": Case(
-        says("fe2", "monitoring", down={"nebula-prometheus": "connection refused"}),
+        probe_returns("fe2", "monitoring", down={"nebula-prometheus": "connection refused"}),
         {"monitoring_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "monitoring service down"),
         ["nebula-prometheus on fe2", "connection refused"],
     ),
     "mail is rejected": Case(
-        says("fe1", "mail", error="the server rejects the login of cloud (535 5.7.8 Bad credentials)"),
+        probe_returns("fe1", "mail", error="the server rejects the login of cloud (535 5.7.8 Bad credentials)"),
         {"alerts_undelivered": ["fe1"]},
         "healthy",
         ("fe1", "healthy", "leader"),
         ["by email", "535 5.7.8"],
     ),
     "the heartbeat is rejected": Case(
-        says("fe1", "monitoring", undelivered=["heartbeat"], causes={"heartbeat": "unexpected status code 404"}),
+        probe_returns(
+            "fe1", "monitoring", undelivered=["heartbeat"], causes={"heartbeat": "unexpected status code 404"}
+        ),
         {"alerts_undelivered": ["fe1"]},
         "healthy",
         ("fe1", "healthy", "leader"),
@@ -42,7 +44,7 @@ def test_every_problem_code_and_next_step_has_a_case():
     assert_catalog_is_covered(CASES, monitoring.KINDS)
 
 
-def test_the_probe_names_each_service_that_is_down(monkeypatch):
+def test_monitoring_probe_lists_each_service_that_is_down(monkeypatch):
     for name in ("ALERTMANAGER_PORT", "EXPORTER_PORT", "NODE_EXPORTER_PORT", "PROMETHEUS_PORT"):
         monkeypatch.setattr(monitoring, name, free_port())
     found = monitoring.probe_monitoring({"address": "127.0.0.1", "servers": True, "timeout": 5})
@@ -54,7 +56,7 @@ def test_the_probe_names_each_service_that_is_down(monkeypatch):
     ]
 
 
-def test_the_probe_reads_the_integrations_and_the_journal(monkeypatch, tmp_path):
+def test_monitoring_probe_finds_undelivered_alerts_in_the_journal_and_hides_the_token(monkeypatch, tmp_path):
     path = tmp_path / "alertmanager.yml"
     path.write_text('{"receivers": [{"name": "operators", "email_configs": [], "telegram_configs": [{}]}]}')
     log = (

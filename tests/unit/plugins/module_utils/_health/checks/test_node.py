@@ -11,81 +11,92 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import no
 
 from tests.unit.plugins.module_utils._api import zones
 
-from ..clouds import ADDRESS, Case, Scene, assert_catalog_is_covered, assert_reported, fails, host, hosts, leads, says
-from ..probing import HERE, ask
+from ..clouds import (
+    ADDRESS,
+    Case,
+    Scenario,
+    assert_catalog_is_covered,
+    assert_reported,
+    haproxy_leaders,
+    host,
+    host_pool,
+    probe_fails,
+    probe_returns,
+)
+from ..probing import LOOPBACK, run_probe
 
 NODES = (host("node1", 0), host("node2", 1))
 CASES = {
     "a node is not registered": Case(
-        hosts(NODES[0]), {"node_missing": ["node2"]}, "degraded", ("node2", "down", "not registered in OpenNebula")
+        host_pool(NODES[0]), {"node_missing": ["node2"]}, "degraded", ("node2", "down", "not registered in OpenNebula")
     ),
     "a node is in ERROR": Case(
-        hosts(NODES[0], host("node2", 1, "ERROR", "ssh: no route")),
+        host_pool(NODES[0], host("node2", 1, "ERROR", "ssh: no route")),
         {"node_error": ["node2"]},
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
         ["ssh: no route"],
     ),
     "a node is in INIT": Case(
-        hosts(NODES[0], host("node2", 1, "INIT")),
+        host_pool(NODES[0], host("node2", 1, "INIT")),
         {"node_unmonitored": ["node2"]},
         "degraded",
         ("node2", "degraded", "not MONITORED"),
         ["is INIT", "onehost show 1"],
     ),
     "a dead node has no BMC": Case(
-        says("fe1", "failover", waits=["node2 is unresponsive and cannot be fenced automatically"]),
+        probe_returns("fe1", "failover", waits=["node2 is unresponsive and cannot be fenced automatically"]),
         {"failover_waits": ["fe1"]},
         "degraded",
         ("fe1", "healthy", "VM failover needs attention"),
         ["node2 is unresponsive"],
     ),
     "a node is OFFLINE": Case(
-        hosts(NODES[0], host("node2", 1, "OFFLINE")),
+        host_pool(NODES[0], host("node2", 1, "OFFLINE")),
         {"node_unmonitored": ["node2"]},
         "degraded",
         ("node2", "degraded", "not MONITORED"),
         ["onehost enable 1"],
     ),
     "a node is in ERROR without a message": Case(
-        hosts(NODES[0], host("node2", 1, "MONITORING_ERROR")),
+        host_pool(NODES[0], host("node2", 1, "MONITORING_ERROR")),
         {"node_error": ["node2"]},
         "degraded",
         ("node2", "down", "ERROR in OpenNebula"),
         ["MONITORING_ERROR: no error message"],
     ),
     "a node is being probed": Case(
-        hosts(NODES[0], host("node2", 1, "MONITORING_MONITORED")),
+        host_pool(NODES[0], host("node2", 1, "MONITORING_MONITORED")),
         {},
         "healthy",
         ("node2", "healthy", "MONITORING_MONITORED, 0 VMs"),
     ),
     "a node is registered by address": Case(
-        hosts(NODES[0], host(ADDRESS["node2"], 1)), {}, "healthy", ("node2", "healthy", "MONITORED, 0 VMs")
+        host_pool(NODES[0], host(ADDRESS["node2"], 1)), {}, "healthy", ("node2", "healthy", "MONITORED, 0 VMs")
     ),
     "a node outside the inventory": Case(
-        hosts(*NODES, host("other", 7, "ERROR")),
+        host_pool(*NODES, host("other", 7, "ERROR")),
         {"host_unknown": [None]},
         "healthy",
         ("node2", "healthy", "MONITORED, 0 VMs"),
         ["other (ERROR)", "onehost delete 7"],
     ),
     "libvirt is dead": Case(
-        fails("node1", "libvirt", "virsh: cannot connect"),
+        probe_fails("node1", "libvirt", "virsh: cannot connect"),
         {"hypervisor_down": ["node1"]},
         "degraded",
         ("node1", "down", "libvirt unresponsive"),
         ["virsh: cannot connect"],
     ),
     "host names do not resolve": Case(
-        says("fe2", "names", lost=["node1", "node2"]),
+        probe_returns("fe2", "names", lost=["node1", "node2"]),
         {"names_lost": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "cannot resolve node names"),
         ["node1 and node2"],
     ),
     "no name server responds": Case(
-        fails("node2", "names", "no answer"),
+        probe_fails("node2", "names", "no answer"),
         {"names_lost": ["node2"]},
         "degraded",
         ("node2", "degraded", "cannot resolve node names"),
@@ -103,23 +114,23 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
     assert_catalog_is_covered(CASES, node.KINDS)
 
 
-def test_leaders_host_pool_takes_precedence() -> None:
-    scene = Scene()
-    of = zones.zone(3)
-    scene.answers = [
-        zones.up(number, ServerState.LEADER if number == 1 else ServerState.FOLLOWER, of) for number in range(3)
+def test_nodes_are_evaluated_from_the_leaders_host_pool_if_available() -> None:
+    scenario = Scenario()
+    document = zones.zone(3)
+    scenario.responses = [
+        zones.up(number, ServerState.LEADER if number == 1 else ServerState.FOLLOWER, document) for number in range(3)
     ]
     for name in ("lb1", "lb2"):
-        leads("fe2", of=name)(scene)
-    for name in scene.of("frontends"):
-        scene.looks(name)["services"]["services"] = {}
-        scene.looks(name)["hosts"]["hosts"] = list(NODES if name == "fe2" else ())
-    assert scene.verdict().codes() == ()
-    scene.fail("fe2", "hosts")
-    assert scene.verdict().codes() == ("node_missing",)
+        haproxy_leaders("fe2", on=name)(scenario)
+    for name in scenario.members("frontends"):
+        scenario.probes(name)["services"]["services"] = {}
+        scenario.probes(name)["hosts"]["hosts"] = list(NODES if name == "fe2" else ())
+    assert scenario.evaluate().codes() == ()
+    scenario.fail("fe2", "hosts")
+    assert scenario.evaluate().codes() == ("node_missing",)
 
 
 def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path) -> None:
-    oned = {"address": HERE, "port": 1}
-    assert "does not exist" in ask(node.probe_hosts, **oned, auth_file=str(tmp_path / "no"))["failure"]
-    assert "connection refused" in ask(node.probe_hosts, **oned, auth_file=auth)["failure"]
+    oned = {"address": LOOPBACK, "port": 1}
+    assert "does not exist" in run_probe(node.probe_hosts, **oned, auth_file=str(tmp_path / "no"))["failure"]
+    assert "connection refused" in run_probe(node.probe_hosts, **oned, auth_file=auth)["failure"]

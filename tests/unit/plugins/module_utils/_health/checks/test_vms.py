@@ -14,28 +14,31 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page imp
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 
-from ..clouds import GROUPS, Scene, all_of, fails, says
+from ..clouds import GROUPS, Scenario, all_of, probe_fails, probe_returns
 from ..messages import assert_well_formed
 
 WEB = VmStatus(1, "web", "node1", fencing=["bmc"])
 DOWN = VmStatus(1, "web", "node1", "down", "restart", "is being restarted", "Wait.")
-RUNS = says("fe1", "ha_manager", mode="act", state="active")
-BAD_BMC = says("fe2", "bmcs", nodes={"node1": {"error": "timed out"}})
+MANAGER_ACTIVE = probe_returns("fe1", "ha_manager", mode="act", state="active")
+BAD_BMC = probe_returns("fe2", "bmcs", nodes={"node1": {"error": "timed out"}})
 
 
-def status(*guests, **changes):
+def status(*statuses, **changes):
     empty = {"mode": "act", "paused": False, "conflicts": [], "node_problems": []}
-    return all_of(RUNS, says("fe1", "protection", status={**empty, "vms": [asdict(vm) for vm in guests], **changes}))
+    return all_of(
+        MANAGER_ACTIVE,
+        probe_returns("fe1", "protection", status={**empty, "vms": [asdict(vm) for vm in statuses], **changes}),
+    )
 
 
 def node(kind, error="", **changes):
     return status(node_problems=[{"node": "node1", "kind": kind, "message": "node1 fails", "error": error}], **changes)
 
 
-def report(change, scene=None):
-    scene = scene or Scene()
-    change(scene)
-    return scene.verdict().as_dict()
+def report(change, scenario=None):
+    scenario = scenario or Scenario()
+    change(scenario)
+    return scenario.evaluate().as_dict()
 
 
 @pytest.mark.parametrize(
@@ -54,10 +57,10 @@ def report(change, scene=None):
         (node("storage"), ["node_storage_lost"], False),
         (node("watchdog", "no device"), ["watchdog_unarmed"], False),
         (node("watchdog"), ["watchdog_unarmed"], True),
-        (says("fe2", "ha_manager", mode="act", state="failed"), ["ha_manager_down"], False),
-        (says("fe2", "ha_manager", mode="report", state="failed"), ["ha_manager_down"], True),
-        (all_of(RUNS, fails("fe1", "protection")), ["ha_status_unknown"], False),
-        (all_of(RUNS, says("fe1", "protection", outdated=True)), ["ha_status_unknown"], True),
+        (probe_returns("fe2", "ha_manager", mode="act", state="failed"), ["ha_manager_down"], False),
+        (probe_returns("fe2", "ha_manager", mode="report", state="failed"), ["ha_manager_down"], True),
+        (all_of(MANAGER_ACTIVE, probe_fails("fe1", "protection")), ["ha_status_unknown"], False),
+        (all_of(MANAGER_ACTIVE, probe_returns("fe1", "protection", outdated=True)), ["ha_status_unknown"], True),
     ],
 )
 def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healthy):
@@ -66,31 +69,31 @@ def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healt
     assert_well_formed(found, cloud_lines(found), "machine")
 
 
-def test_the_status_is_evaluated_inside_a_template():
+def test_vm_protection_is_evaluated_inside_an_ansible_template():
     """A filter gets Ansible's lazy containers instead of lists and dicts."""
     result = {"mode": "act", "paused": False, "conflicts": [], "node_problems": [], "vms": [asdict(WEB)]}
 
     def evaluate(lazy):
-        return report(all_of(RUNS, says("fe1", "protection", status=lazy)))["protection"]["vms"]
+        return report(all_of(MANAGER_ACTIVE, probe_returns("fe1", "protection", status=lazy)))["protection"]["vms"]
 
     templar = Templar(DataLoader(), {"result": result, "evaluate": evaluate})
     assert templar.template(trust_as_template("{{ evaluate(result) }}")) == [asdict(WEB)]
 
 
 def test_cloud_without_vms_adds_nothing_to_the_report():
-    assert cloud_lines(report(status(mode="report"))) == cloud_lines(Scene().verdict().as_dict())
+    assert cloud_lines(report(status(mode="report"))) == cloud_lines(Scenario().evaluate().as_dict())
 
 
-def test_nothing_is_checked_without_nodes_or_a_leader():
-    scene = Scene({name: parts for name, parts in GROUPS.items() if "nodes" not in parts})
-    found = report(all_of(status(DOWN), says("fe2", "ha_manager", mode="act", state="inactive")), scene)
+def test_vm_protection_is_not_checked_without_nodes_or_a_leader():
+    scenario = Scenario({name: parts for name, parts in GROUPS.items() if "nodes" not in parts})
+    found = report(all_of(status(DOWN), probe_returns("fe2", "ha_manager", mode="act", state="inactive")), scenario)
     assert (found["codes"], found["protection"]) == ([], None)
-    scene = Scene()
-    scene.zone_known = False
-    assert report(status(DOWN), scene)["protection"] is None
+    scenario = Scenario()
+    scenario.zone_known = False
+    assert report(status(DOWN), scenario)["protection"] is None
 
 
-def test_the_terminal_groups_vms_and_the_page_and_json_name_all():
+def test_terminal_report_groups_unprotected_vms_while_html_and_json_list_each():
     local = [VmStatus(n, f"<vm{n}>", "node1").unprotected("local_disks", "has local disks") for n in range(2, 9)]
     found = report(status(WEB, *local))
     lines, page = cloud_lines(found), cloud_page(found)
@@ -104,7 +107,7 @@ def test_the_terminal_groups_vms_and_the_page_and_json_name_all():
     assert lines[1] in page and "&lt;vm8&gt; (8)" in page and "<vm" not in page
 
 
-def test_only_the_leader_runs_the_command_and_never_that_of_an_earlier_release(tmp_path, monkeypatch):
+def test_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_up_to_date(tmp_path, monkeypatch):
     calls = []
     output = json.dumps({"vms": [{"name": "{{ 1 }}{% x %}\x1b"}]})
     monkeypatch.setattr(vms.probes, "output", lambda *command: calls.append(command) or output)

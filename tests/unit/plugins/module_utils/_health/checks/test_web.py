@@ -22,97 +22,102 @@ from tests.support.ports import free_port
 
 from ..clouds import (
     Case,
-    Scene,
+    Scenario,
     all_of,
     assert_catalog_is_covered,
     assert_reported,
-    fails,
-    login,
-    says,
+    haproxy_servers,
+    login_fails,
+    probe_fails,
+    probe_returns,
     server,
-    servers,
 )
-from ..probing import HERE, ask, http
+from ..probing import LOOPBACK, http_responder, run_probe
 
 # Makes fe3 report FireEdge, as on 7.4.
-FIREEDGE = says("fe3", "web_interface", name="fireedge")
+FIREEDGE = probe_returns("fe3", "web_interface", name="fireedge")
 
 CASES = {
     "a web host is dead": Case(
         all_of(
-            fails("fe3", "web"),
-            servers("lb1", server("web", "fe3", "down")),
+            probe_fails("fe3", "web"),
+            haproxy_servers("lb1", server("web", "fe3", "down")),
         ),
         {"web_down": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive"),
         ["connection refused", "sunstone.error"],
     ),
-    "a web host opens no console": Case(
-        fails("fe3", "consoles"),
+    "a web host's console proxy is down": Case(
+        probe_fails("fe3", "consoles"),
         {"consoles_closed": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "VM consoles unavailable"),
         ["novnc.log"],
     ),
     "a web host with FireEdge is dead": Case(
-        all_of(FIREEDGE, fails("fe3", "web"), fails("fe3", "consoles")),
+        all_of(FIREEDGE, probe_fails("fe3", "web"), probe_fails("fe3", "consoles")),
         {"web_down": ["fe3"], "consoles_closed": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "Sunstone unresponsive, VM consoles unavailable"),
         ["fireedge.error", "opennebula-guacd"],
     ),
     "an untested release of FireEdge": Case(
-        says("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
+        probe_returns("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
         {"logins_apart": ["fe3"]},
         "healthy",
         ("fe3", "healthy", "serves the web UI"),
         ["7.4.1-1"],
     ),
     "a web host reaches no cache": Case(
-        fails("fe3", "web_cache"),
+        probe_fails("fe3", "web_cache"),
         {"web_without_cache": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "session caches unreachable"),
     ),
     "a web host cannot reach the zone": Case(
-        fails("fe3", "web_zone"), {"web_without_zone": ["fe3"]}, "degraded", ("fe3", "degraded", "oned unreachable")
+        probe_fails("fe3", "web_zone"),
+        {"web_without_zone": ["fe3"]},
+        "degraded",
+        ("fe3", "degraded", "oned unreachable"),
     ),
     "the web URL is unreachable": Case(
-        login("connect"),
+        login_fails("connect"),
         {"web_unreachable": [None]},
         "no_service",
         ("fe1", "healthy", "serves the web UI"),
         ["https://10.0.0.100/", "tested from fe1"],
     ),
     "the certificate is refused": Case(
-        login("trust"), {"certificate_untrusted": [None]}, "no_service", ("fe1", "healthy", "")
+        login_fails("trust"), {"certificate_untrusted": [None]}, "no_service", ("fe1", "healthy", "")
     ),
     "the login is refused": Case(
-        login("login"),
+        login_fails("login"),
         {"web_login_refused": [None]},
         "no_service",
         ("fe1", "healthy", ""),
-        ["it says no", "sunstone.error"],
+        ["the request failed", "sunstone.error"],
     ),
     "FireEdge refuses the login": Case(
-        login("login", interface="fireedge"),
+        login_fails("login", interface="fireedge"),
         {"web_login_refused": [None]},
         "no_service",
         ("fe1", "healthy", ""),
         ["fireedge.error"],
     ),
-    "the session is lost": Case(login("page"), {"web_session_lost": [None]}, "no_service", ("fe1", "healthy", "")),
-    "the logout fails": Case(login("logout"), {"web_logout_failed": [None]}, "healthy", ("fe1", "healthy", "")),
+    "the session is lost": Case(
+        login_fails("page"), {"web_session_lost": [None]}, "no_service", ("fe1", "healthy", "")
+    ),
+    "the logout fails": Case(login_fails("logout"), {"web_logout_failed": [None]}, "healthy", ("fe1", "healthy", "")),
     "FireEdge refuses the login from one front-end": Case(
-        login("login", "fe3", interface="fireedge"),
+        login_fails("login", "fe3", interface="fireedge"),
         {"web_unsteady": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
         ["works from fe1, fe2", "fireedge.error"],
     ),
     "the login fails from one front-end": Case(
-        login("page", "fe3"),
+        login_fails("page", "fe3"),
         {"web_unsteady": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
@@ -121,7 +126,7 @@ CASES = {
 }
 CASES |= {
     f"the step {step} fails from one front-end": Case(
-        login(step, "fe3"),
+        login_fails(step, "fe3"),
         {"web_unsteady": ["fe3"]},
         "degraded",
         ("fe3", "degraded", "login fails from this host"),
@@ -153,25 +158,25 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
 class Sunstone(BaseHTTPRequestHandler):
     """A Sunstone test double with recorded responses: login page, cookie, page with a CSRF token, and logout."""
 
-    lives = True  # whether sessions stay valid
-    breaks = False  # whether the login response is truncated
-    said: list[tuple[str, str, str]] = []
+    keeps_sessions = True
+    truncates = False  # whether the login response is truncated
+    requests: list[tuple[str, str, str]] = []
 
     def do_GET(self) -> None:
-        known = self.headers.get("Cookie") == "rack.session=abc" and self.lives
-        self.answer(200, "<script>\nvar csrftoken = 'f00';</script>" if known else "<title>Login</title>")
+        known = self.headers.get("Cookie") == "rack.session=abc" and self.keeps_sessions
+        self.respond(200, "<script>\nvar csrftoken = 'f00';</script>" if known else "<title>Login</title>")
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
-        self.said.append((self.path, self.headers.get("Authorization") or "", body))
-        if self.breaks:
-            return self.answer(200, "", **{"Content-Length": "9"})
+        self.requests.append((self.path, self.headers.get("Authorization") or "", body))
+        if self.truncates:
+            return self.respond(200, "", **{"Content-Length": "9"})
         if self.path == "/login":
             good = self.headers.get("Authorization") == "Basic b25lYWRtaW46c2VjcmV0"
-            return self.answer(204 if good else 401, "", **{"Set-Cookie": "rack.session=abc; path=/; HttpOnly"})
-        return self.answer(204 if json.loads(body) == {"csrftoken": "f00"} else 401, "")
+            return self.respond(204 if good else 401, "", **{"Set-Cookie": "rack.session=abc; path=/; HttpOnly"})
+        return self.respond(204 if json.loads(body) == {"csrftoken": "f00"} else 401, "")
 
-    def answer(self, status: int, body: str, **headers: str) -> None:
+    def respond(self, status: int, body: str, **headers: str) -> None:
         self.send_response(status)
         for name, value in headers.items():
             self.send_header(name, value)
@@ -198,15 +203,15 @@ class FireEdge(Sunstone):
 
     def do_GET(self) -> None:
         if self.path == "/":
-            return self.answer(302, "Found. Redirecting to /fireedge/sunstone", Location="/fireedge/sunstone")
+            return self.respond(302, "Found. Redirecting to /fireedge/sunstone", Location="/fireedge/sunstone")
         if self.path == "/fireedge/sunstone":
-            return self.answer(200, "<title>Sunstone by OpenNebula</title>")
+            return self.respond(200, "<title>Sunstone by OpenNebula</title>")
         known = self.path == "/fireedge/api/user/info" and self.has_cookies()
-        return self.answer(200 if known else 401, '{"data":"expired"}')
+        return self.respond(200 if known else 401, '{"data":"expired"}')
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
-        self.said.append((self.path, self.headers.get("Content-Type") or "", body))
+        self.requests.append((self.path, self.headers.get("Content-Type") or "", body))
         if self.path == "/fireedge/api/auth":
             good = json.loads(body) == {"user": "oneadmin", "token": "secret"}
             self.send_response(200 if good else 401)
@@ -215,22 +220,24 @@ class FireEdge(Sunstone):
             self.send_header("Set-Cookie", "nebula-web=fe1; path=/; HttpOnly; Secure; SameSite=Lax")
             self.send_header("Content-Length", "0")
             return self.end_headers()
-        return self.answer(200, "")
+        return self.respond(200, "")
 
     def has_cookies(self) -> bool:
         sent = (self.headers.get("Cookie") or "").split("; ")
-        return self.lives and sorted(sent) == [self.TOKEN, "nebula-web=fe1"]
+        return self.keeps_sessions and sorted(sent) == [self.TOKEN, "nebula-web=fe1"]
 
 
 @pytest.fixture
 def sunstone(certificate: Path) -> Iterator[Callable[..., int]]:
     started = []
 
-    def start(secure: bool = True, shown: Path = certificate, like: type[Sunstone] = Sunstone, **manner: Any) -> int:
-        one = ThreadingHTTPServer((HERE, 0), type("Handler", (like,), {"said": [], **manner}))
+    def start(
+        secure: bool = True, served: Path = certificate, handler_class: type[Sunstone] = Sunstone, **attributes: Any
+    ) -> int:
+        one = ThreadingHTTPServer((LOOPBACK, 0), type("Handler", (handler_class,), {"requests": [], **attributes}))
         if secure:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(shown)
+            context.load_cert_chain(served)
             one.socket = context.wrap_socket(one.socket, server_side=True)
         threading.Thread(target=one.serve_forever, daemon=True).start()
         started.append(one)
@@ -242,23 +249,23 @@ def sunstone(certificate: Path) -> Iterator[Callable[..., int]]:
         one.server_close()
 
 
-def log_in(port: int, ca: str, auth: str, name: str = HERE) -> ProbeValues:
-    return ask(web.probe_login, login={"address": HERE, "port": port, "name": name, "ca": ca}, auth_file=auth)
+def log_in(port: int, ca: str, auth: str, name: str = LOOPBACK) -> ProbeValues:
+    return run_probe(web.probe_login, login={"address": LOOPBACK, "port": port, "name": name, "ca": ca}, auth_file=auth)
 
 
 def test_login_probe_succeeds_and_hides_the_password(
     sunstone: Callable[..., int], certificate: Path, auth: str
 ) -> None:
-    answer = log_in(sunstone(), certificate.read_text(), auth)
-    assert (answer["step"], answer["failure"]) == ("done", None)
-    assert "secret" not in json.dumps(answer)
+    result = log_in(sunstone(), certificate.read_text(), auth)
+    assert (result["step"], result["failure"]) == ("done", None)
+    assert "secret" not in json.dumps(result)
 
 
 def test_sunstone_login_probe_reports_the_failed_step(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
     ca = certificate.read_text()
-    assert log_in(sunstone(lives=False), ca, auth)["step"] == "page"
+    assert log_in(sunstone(keeps_sessions=False), ca, auth)["step"] == "page"
     (tmp_path / "wrong").write_text("oneadmin:wrong\n")
     refused = log_in(sunstone(), ca, str(tmp_path / "wrong"))
     assert (refused["step"], refused["failure"]) == ("login", "POST /login returned HTTP status 401")
@@ -272,45 +279,47 @@ def test_fireedge_login_probe_reports_the_failed_step(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
     ca = certificate.read_text()
-    said: list[tuple[str, str, str]] = []
-    assert log_in(sunstone(like=FireEdge, said=said), ca, auth) == {"step": "done", "failure": None}
-    assert [path for path, _kind, _body in said] == ["/fireedge/api/auth"], "a logout would also end other sessions"
+    requests: list[tuple[str, str, str]] = []
+    assert log_in(sunstone(handler_class=FireEdge, requests=requests), ca, auth) == {"step": "done", "failure": None}
+    assert [path for path, _kind, _body in requests] == ["/fireedge/api/auth"], "a logout would also end other sessions"
     (tmp_path / "wrong").write_text("oneadmin:wrong\n")
-    assert log_in(sunstone(like=FireEdge), ca, str(tmp_path / "wrong")) == {
+    assert log_in(sunstone(handler_class=FireEdge), ca, str(tmp_path / "wrong")) == {
         "step": "login",
         "interface": "fireedge",
         "failure": "POST /fireedge/api/auth returned HTTP status 401",
     }
-    assert log_in(sunstone(like=FireEdge, lives=False), ca, auth)["step"] == "page"
+    assert log_in(sunstone(handler_class=FireEdge, keeps_sessions=False), ca, auth)["step"] == "page"
 
 
 @pytest.mark.parametrize(("version", "interface"), [("6.10.5-1", "sunstone"), ("7.4.0-1", "fireedge")])
-def test_the_load_balancers_error_page_points_to_the_releases_interface(
+def test_http_503_at_login_advises_the_log_of_the_installed_web_interface(
     sunstone, certificate, auth, monkeypatch, version, interface
 ):
     monkeypatch.setattr(web.probes, "package", {"opennebula": version}.get)
 
     def refuse(handler):
-        handler.answer(503, "No server is available")
+        handler.respond(503, "No server is available")
 
     result = log_in(sunstone(do_GET=refuse, do_POST=refuse), certificate.read_text(), auth)
-    scene = Scene()
-    for name in scene.of("frontends"):
-        scene.looks(name)["login"].update(result)
-    (problem,) = (found for found in scene.verdict().problems if found.code == "web_login_refused")
+    scenario = Scenario()
+    for name in scenario.members("frontends"):
+        scenario.probes(name)["login"].update(result)
+    (problem,) = (found for found in scenario.evaluate().problems if found.code == "web_login_refused")
     assert f"{interface}.error" in problem.next_step
     path = {"sunstone": "/login", "fireedge": "/fireedge/api/auth"}[interface]
     assert f"POST {path} returned HTTP status 503" in problem.sentence
 
 
-def test_missing_credentials_point_to_the_releases_interface(sunstone, certificate, tmp_path, monkeypatch):
+def test_login_probe_reports_the_installed_web_interface_even_without_credentials(
+    sunstone, certificate, tmp_path, monkeypatch
+):
     monkeypatch.setattr(web.probes, "package", {"opennebula": "7.4.0-1"}.get)
     assert log_in(sunstone(), certificate.read_text(), str(tmp_path / "missing"))["interface"] == "fireedge"
 
 
 def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, certificate, auth, monkeypatch):
     monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
-    port = sunstone(do_GET=lambda handler: handler.answer(500, "Internal Server Error"))
+    port = sunstone(do_GET=lambda handler: handler.respond(500, "Internal Server Error"))
     assert log_in(port, certificate.read_text(), auth)["step"] == "page"
 
 
@@ -318,25 +327,25 @@ def test_truncated_response_is_not_a_connection_failure(
     sunstone: Callable[..., int], certificate: Path, auth: str
 ) -> None:
     """A connection failure would send the operator to look for the VIP's holder instead."""
-    answer = log_in(sunstone(breaks=True), certificate.read_text(), auth)
-    assert (answer["step"], answer["failure"]) == ("login", "the response is not HTTP (IncompleteRead)")
+    result = log_in(sunstone(truncates=True), certificate.read_text(), auth)
+    assert (result["step"], result["failure"]) == ("login", "the response is not HTTP (IncompleteRead)")
 
 
-def test_supplied_certificate_is_trusted_without_its_root(
+def test_login_probe_trusts_a_supplied_certificate_without_its_root_ca(
     sunstone: Callable[..., int], certificate: Path, auth: str, tmp_path: Path
 ) -> None:
-    """The file may lack the root CA, which no front-end has, and may contain free text."""
+    """A supplied PEM file may lack the root CA, which no front-end has, and may contain free text."""
     given, key = tmp_path / "given", tmp_path / "given.key"
     command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=leaf"
     files = ["-CA", str(certificate), "-CAkey", str(certificate), "-keyout", str(key), "-out", str(given)]
     subprocess.run([*command.split(), "-addext", "subjectAltName=IP:127.0.0.1", *files], check=True)
     ca = f"Für die Wolke\n{given.read_text()}"
     given.write_text(given.read_text() + key.read_text())
-    assert log_in(sunstone(shown=given), ca, auth) == {"step": "done", "failure": None}
+    assert log_in(sunstone(served=given), ca, auth) == {"step": "done", "failure": None}
 
 
 def test_web_probe_accepts_the_sunstone_login_page(sunstone: Callable[..., int]) -> None:
-    assert ask(web.probe_web, address=HERE, port=sunstone(secure=False)) == {"failure": None}
+    assert run_probe(web.probe_web, address=LOOPBACK, port=sunstone(secure=False)) == {"failure": None}
 
 
 @pytest.fixture
@@ -359,13 +368,15 @@ def test_web_interface_is_detected_from_packages(
 ) -> None:
     monkeypatch.setattr(probes, "package", packages.get)
     version = packages.get(f"opennebula-{name}", "")
-    assert ask(web.probe_interface) == {"name": name, "version": version, "failure": None}
+    assert run_probe(web.probe_interface) == {"name": name, "version": version, "failure": None}
 
 
 @pytest.mark.usefixtures("fireedge")
 def test_web_probe_requires_the_fireedge_page_on_7_4(sunstone: Callable[..., int]) -> None:
-    assert ask(web.probe_web, address=HERE, port=sunstone(secure=False, like=FireEdge)) == {"failure": None}
-    failure = ask(web.probe_web, address=HERE, port=sunstone(secure=False))["failure"]
+    assert run_probe(web.probe_web, address=LOOPBACK, port=sunstone(secure=False, handler_class=FireEdge)) == {
+        "failure": None
+    }
+    failure = run_probe(web.probe_web, address=LOOPBACK, port=sunstone(secure=False))["failure"]
     assert failure == "no login page in the response (HTTP status 200)"
 
 
@@ -373,29 +384,31 @@ def test_web_probe_requires_the_fireedge_page_on_7_4(sunstone: Callable[..., int
 def test_fireedge_console_probe_connects_to_guacd(monkeypatch: pytest.MonkeyPatch, serve: Callable[..., int]) -> None:
     """Guacd sends nothing until it gets a request. Sunstone's console port is ignored."""
     monkeypatch.setattr(web, "GUACD_PORT", serve(lambda connection: None))
-    assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": None}
+    assert run_probe(web.probe_consoles, address=LOOPBACK, console_port=free_port()) == {"failure": None}
     monkeypatch.setattr(web, "GUACD_PORT", free_port())
-    assert ask(web.probe_consoles, address=HERE, console_port=free_port()) == {"failure": "connection refused"}
+    assert run_probe(web.probe_consoles, address=LOOPBACK, console_port=free_port()) == {
+        "failure": "connection refused"
+    }
 
 
 def test_console_probe_accepts_any_http_response(serve: Callable[..., int]) -> None:
     """The console proxy serves no pages and returns an HTTP error."""
-    assert ask(web.probe_consoles, address=HERE, console_port=serve(http("405 Method Not Allowed", ""))) == {
-        "failure": None
-    }
-    assert ask(web.probe_consoles, address=HERE, console_port=serve(lambda connection: None))["failure"]
+    assert run_probe(
+        web.probe_consoles, address=LOOPBACK, console_port=serve(http_responder("405 Method Not Allowed", ""))
+    ) == {"failure": None}
+    assert run_probe(web.probe_consoles, address=LOOPBACK, console_port=serve(lambda connection: None))["failure"]
 
 
 def test_web_probe_rejects_other_pages(serve: Callable[..., int]) -> None:
-    failure = ask(web.probe_web, address=HERE, port=serve(http("200 OK", "It works!")))["failure"]
+    failure = run_probe(web.probe_web, address=LOOPBACK, port=serve(http_responder("200 OK", "It works!")))["failure"]
     assert failure == "no login page in the response (HTTP status 200)"
-    failure = ask(web.probe_web, address=HERE, port=serve(http("502 Bad", "login")))["failure"]
+    failure = run_probe(web.probe_web, address=LOOPBACK, port=serve(http_responder("502 Bad", "login")))["failure"]
     assert failure == "no login page in the response (HTTP status 502)"
-    failure = ask(web.probe_web, address=HERE, port=serve(lambda connection: None))["failure"]
+    failure = run_probe(web.probe_web, address=LOOPBACK, port=serve(lambda connection: None))["failure"]
     assert failure
 
 
 def test_zone_probe_reaches_oned_through_the_proxy(serve: Callable[..., int]) -> None:
-    assert ask(web.probe_zone, oned_port=serve(http("200 OK", "<methodResponse>"))) == {"failure": None}
-    answer = ask(web.probe_zone, oned_port=serve(http("503 Service Unavailable", "none")))
-    assert answer == {"failure": "HTTP status 503"}
+    assert run_probe(web.probe_zone, oned_port=serve(http_responder("200 OK", "<methodResponse>"))) == {"failure": None}
+    result = run_probe(web.probe_zone, oned_port=serve(http_responder("503 Service Unavailable", "none")))
+    assert result == {"failure": "HTTP status 503"}

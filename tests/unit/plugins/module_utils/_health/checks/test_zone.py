@@ -11,17 +11,17 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation
 
 from tests.unit.plugins.module_utils._api import zones
 
-from ..clouds import NOW, Case, Scene, assert_catalog_is_covered, assert_reported
+from ..clouds import NOW, Case, Scenario, assert_catalog_is_covered, assert_reported
 
 
-def no_front_end(scene: Scene) -> None:
-    scene.unreachable("fe1", "fe2", "fe3")
-    scene.zone_known = False
+def lose_all_front_ends(scenario: Scenario) -> None:
+    scenario.unreachable("fe1", "fe2", "fe3")
+    scenario.zone_known = False
 
 
 CASES = {
     "no front-end is left": Case(
-        no_front_end,
+        lose_all_front_ends,
         {"zone_unknown": [None], "machine_unreachable": ["fe1", "fe2", "fe3"]},
         "no_service",
         ("fe1", "down", "unreachable"),
@@ -40,19 +40,19 @@ def test_every_problem_code_and_next_step_has_a_case() -> None:
 
 
 def test_zone_problem_keeps_its_severity_in_the_cloud_status() -> None:
-    scene = Scene()
-    scene.answers = [zones.up(0, ServerState.LEADER, zones.zone(3)), zones.down(1), zones.down(2)]
-    verdict = scene.verdict()
-    assert verdict.codes() == ("no_quorum", "server_unreachable")
-    assert verdict.state.value == "no_service"
-    (third,) = [machine for machine in verdict.machines if machine.name == "fe3"]
+    scenario = Scenario()
+    scenario.responses = [zones.up(0, ServerState.LEADER, zones.zone(3)), zones.down(1), zones.down(2)]
+    health = scenario.evaluate()
+    assert health.codes() == ("no_quorum", "server_unreachable")
+    assert health.state.value == "no_service"
+    (third,) = [host for host in health.machines if host.name == "fe3"]
     assert [(part.part, part.state) for part in third.parts] == [("sunstones", "healthy"), ("frontends", "down")]
     assert third.state == "degraded"
 
 
 def test_unknown_zone_is_reported_with_its_cause() -> None:
-    scene = Scene()
-    verdict = evaluate_cloud(scene.cloud, scene.machines(), None, NOW, "one_auth does not exist.")
-    assert verdict.problems[0].sentence == (
+    scenario = Scenario()
+    health = evaluate_cloud(scenario.cloud, scenario.hosts(), None, NOW, "one_auth does not exist.")
+    assert health.problems[0].sentence == (
         "No front-end reported the zone's status (fe1, fe2, fe3 queried): one_auth does not exist."
     )

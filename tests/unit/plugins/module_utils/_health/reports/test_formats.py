@@ -16,39 +16,37 @@ from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_repo
 from ansible_collections.nebula.ha.plugins.filter.health_table import health_table
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.diagram import WIDTH
 
-from tests.unit.plugins.module_utils._health.clouds import GROUPS, Scene
+from tests.unit.plugins.module_utils._health.clouds import GROUPS, Scenario
 
-EVERY = ("balancers", "sunstones", "caches", "frontends", "nodes")
+ALL_GROUPS = ("balancers", "sunstones", "caches", "frontends", "nodes")
 SVG = "{http://www.w3.org/2000/svg}"
 
 
-def broken() -> dict[str, Any]:
-    scene = Scene()
-    scene.unreachable("lb1")
-    scene.fail("cache1", "cache", "connection <refused>")
-    verdict: dict[str, Any] = scene.verdict().as_dict()
-    return verdict
+def degraded_cloud() -> dict[str, Any]:
+    scenario = Scenario()
+    scenario.unreachable("lb1")
+    scenario.fail("cache1", "cache", "connection <refused>")
+    health: dict[str, Any] = scenario.evaluate().as_dict()
+    return health
 
 
 def clouds() -> dict[str, dict[str, Any]]:
     """Return the status of clouds with different layouts, by name."""
-    blind = Scene()
-    blind.unreachable(*blind.groups)
-    blind.zone_known = False
+    unreachable = Scenario()
+    unreachable.unreachable(*unreachable.groups)
+    unreachable.zone_known = False
     many = {**GROUPS, **{f"node{n}": ("nodes",) for n in range(3, 31)}}
     return {
-        "whole": Scene().verdict().as_dict(),
-        "broken": broken(),
-        "blind": blind.verdict().as_dict(),
-        "compact": Scene({f"fe{n}": EVERY for n in (1, 2, 3)}).verdict().as_dict(),
-        "front-ends": Scene({f"fe{n}": ("frontends",) for n in (1, 2, 3)}, floating="").verdict().as_dict(),
-        "no balancer": Scene({f"fe{n}": ("frontends", "sunstones") for n in (1, 2, 3)}, floating="")
-        .verdict()
+        "healthy": Scenario().evaluate().as_dict(),
+        "degraded": degraded_cloud(),
+        "unreachable": unreachable.evaluate().as_dict(),
+        "compact": Scenario({f"fe{n}": ALL_GROUPS for n in (1, 2, 3)}).evaluate().as_dict(),
+        "front-ends": Scenario({f"fe{n}": ("frontends",) for n in (1, 2, 3)}, vip="").evaluate().as_dict(),
+        "no balancer": Scenario({f"fe{n}": ("frontends", "sunstones") for n in (1, 2, 3)}, vip="").evaluate().as_dict(),
+        "one balancer": Scenario({"fe1": ("frontends", "sunstones"), "lb1": ("balancers",)}, vip="")
+        .evaluate()
         .as_dict(),
-        "one balancer": Scene({"fe1": ("frontends", "sunstones"), "lb1": ("balancers",)}, floating="")
-        .verdict()
-        .as_dict(),
-        "large": Scene(many).verdict().as_dict(),
+        "large": Scenario(many).evaluate().as_dict(),
     }
 
 
@@ -56,7 +54,7 @@ CLOUDS = clouds()
 
 
 def test_text_report_lists_hosts_problems_and_urls() -> None:
-    lines = health_table(broken())
+    lines = health_table(degraded_cloud())
     assert lines[2:6] == [
         "  HOST    ROLES           ADDRESS   HEALTH   STATUS",
         "  fe1     web, front-end  10.0.0.1  healthy  serves the web UI, leader",
@@ -76,7 +74,7 @@ def test_text_report_lists_hosts_problems_and_urls() -> None:
         "OneGate      http://10.0.0.100:5030/",
         "Leader       fe1",
     ]
-    assert health_table(CLOUDS["whole"])[-1] == "Active LB    lb1, at 10.0.0.100"
+    assert health_table(CLOUDS["healthy"])[-1] == "Active LB    lb1, at 10.0.0.100"
 
 
 class Page(HTMLParser):
@@ -121,26 +119,26 @@ def test_html_report_is_self_contained(name: str) -> None:
 
 
 def test_html_report_contains_every_host_and_problem() -> None:
-    verdict = broken()
-    words = "".join(Page(cloud_report(verdict, "x.html")).text)
-    for machine in verdict["machines"]:
-        assert machine["name"] in words
-        assert machine["does"] in words
-    for problem in verdict["problems"]:
-        assert problem["sentence"] in words
-        assert problem["next_step"] in words
-    assert verdict["sentence"] in words
+    health = degraded_cloud()
+    text = "".join(Page(cloud_report(health, "x.html")).text)
+    for host in health["machines"]:
+        assert host["name"] in text
+        assert host["does"] in text
+    for problem in health["problems"]:
+        assert problem["sentence"] in text
+        assert problem["next_step"] in text
+    assert health["sentence"] in text
 
 
 def test_html_report_flags_the_test_double() -> None:
-    scene = Scene()
-    for name in scene.of("frontends"):
-        scene.looks(name)["package"]["version"] = "6.10.5-1+standin1"
-    assert "the STAND-IN: a test double" in cloud_report(scene.verdict().as_dict(), "x.html")
-    assert "STAND-IN" not in cloud_report(CLOUDS["whole"], "x.html")
+    scenario = Scenario()
+    for name in scenario.members("frontends"):
+        scenario.probes(name)["package"]["version"] = "6.10.5-1+standin1"
+    assert "the STAND-IN: a test double" in cloud_report(scenario.evaluate().as_dict(), "x.html")
+    assert "STAND-IN" not in cloud_report(CLOUDS["healthy"], "x.html")
 
 
-def drawn(name: str) -> ElementTree.Element:
+def render_diagram(name: str) -> ElementTree.Element:
     return ElementTree.fromstring(cloud_report(CLOUDS[name], "x.svg"))
 
 
@@ -155,49 +153,52 @@ def cards(svg: ElementTree.Element) -> list[tuple[str, str]]:
 
 @pytest.mark.parametrize("name", CLOUDS)
 def test_diagram_has_one_card_per_host_role_without_overlap(name: str) -> None:
-    svg = drawn(name)
+    svg = render_diagram(name)
     height = float(str(svg.get("viewBox")).split()[3])
     boxes = [rect for rect in svg.iter(f"{SVG}rect") if rect.get("class") == "card"]
-    places = {tuple(float(str(box.get(key))) for key in ("x", "y", "width", "height")) for box in boxes}
-    assert len(places) == sum(len(machine["parts"]) for machine in CLOUDS[name]["machines"])
-    for x, y, wide, high in places:
-        assert x >= 0 and y >= 0 and x + wide <= WIDTH and y + high <= height
+    bounds = {tuple(float(str(box.get(key))) for key in ("x", "y", "width", "height")) for box in boxes}
+    assert len(bounds) == sum(len(host["parts"]) for host in CLOUDS[name]["machines"])
+    for x, y, width, card_height in bounds:
+        assert x >= 0 and y >= 0 and x + width <= WIDTH and y + card_height <= height
         assert not [
             other
-            for other in places - {(x, y, wide, high)}
-            if x < other[0] + other[2] and other[0] < x + wide and y < other[1] + other[3] and other[1] < y + high
+            for other in bounds - {(x, y, width, card_height)}
+            if x < other[0] + other[2]
+            and other[0] < x + width
+            and y < other[1] + other[3]
+            and other[1] < y + card_height
         ]
 
 
 def test_diagram_colours_cards_by_health() -> None:
-    said = dict(cards(drawn("broken")))
-    assert said["lb1 (10.0.0.4): unreachable"] == "down"
-    assert said["lb2 (10.0.0.5): standby, 7 of 7 up"] == "healthy"
+    colours = dict(cards(render_diagram("degraded")))
+    assert colours["lb1 (10.0.0.4): unreachable"] == "down"
+    assert colours["lb2 (10.0.0.5): standby, 7 of 7 up"] == "healthy"
 
 
 def test_diagram_shows_the_configured_ports() -> None:
-    verdict = Scene().verdict().as_dict()
-    verdict["ports"] = {"oned": 1111, "sunstone": 2222, "memcached": 3333}
-    verdict["api"] = "https://10.0.0.100:4444/RPC2"
-    shown = set(re.findall(r":(\d{3,5})\b", re.sub(r"<style>.*</style>", "", cloud_report(verdict, "x.svg"))))
+    health = Scenario().evaluate().as_dict()
+    health["ports"] = {"oned": 1111, "sunstone": 2222, "memcached": 3333}
+    health["api"] = "https://10.0.0.100:4444/RPC2"
+    shown = set(re.findall(r":(\d{3,5})\b", re.sub(r"<style>.*</style>", "", cloud_report(health, "x.svg"))))
     assert {"443", "1111", "2222", "3333", "4444"} <= shown
     assert not {"2633", "9869", "11211"} & shown
 
 
 def test_diagram_is_grey_when_no_host_responds() -> None:
-    found = cards(drawn("blind"))
+    found = cards(render_diagram("unreachable"))
     assert {colour for _, colour in found} == {"unknown"}
     assert ("lb1 (10.0.0.4)", "unknown") in found
 
 
 def test_json_report_contains_the_state() -> None:
     for path in ("/x/y.json", ".json"):
-        assert json.loads(cloud_report(CLOUDS["whole"], path))["state"] == "healthy"
+        assert json.loads(cloud_report(CLOUDS["healthy"], path))["state"] == "healthy"
 
 
 def test_unknown_report_format_is_refused() -> None:
     with pytest.raises(AnsibleFilterError, match=r"'cloud\.pdf': use one of the extensions \.html, \.svg, \.json"):
-        cloud_report(CLOUDS["whole"], "cloud.pdf")
+        cloud_report(CLOUDS["healthy"], "cloud.pdf")
     with pytest.raises(AnsibleFilterError, match="cloud_health"):
         cloud_report({"sentence": "of a zone"}, "cloud.svg")
 
@@ -213,11 +214,11 @@ def test_cloud_health_filter_reads_registered_results() -> None:
         "c1": {"one_address": "10.0.0.2", "__health_machine": {"unreachable": True, "msg": "timed out"}},
         "old": {},
     }
-    verdict = cloud_health({"web_port": "443"}, groups, hostvars, leaving=["old"])
-    assert [(item["name"], item["address"], item["state"]) for item in verdict["machines"]] == [
+    health = cloud_health({"web_port": "443"}, groups, hostvars, leaving=["old"])
+    assert [(item["name"], item["address"], item["state"]) for item in health["machines"]] == [
         ("fe1", "10.0.0.1", "healthy"),
         ("c1", "10.0.0.2", "down"),
     ]
-    assert verdict["problems"][0]["sentence"].endswith("(fe1 queried): one_auth is missing.")
+    assert health["problems"][0]["sentence"].endswith("(fe1 queried): one_auth is missing.")
     with pytest.raises(AnsibleFilterError, match="hosts in the group frontends"):
         cloud_health({}, {"caches": ["c1"]}, hostvars)

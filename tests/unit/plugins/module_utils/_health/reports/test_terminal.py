@@ -9,29 +9,34 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation 
 
 from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 
-from ..clouds import DAY, NOW, Scene, all_of, fails, says
+from ..clouds import DAY, NOW, Scenario, all_of, probe_fails, probe_returns
 
 # A fatal problem, two warnings and one advice.
 OUTAGE = all_of(
-    fails("lb1", "haproxy"),
-    fails("cache1", "cache"),
-    lambda scene: scene.unreachable("node2"),
-    says("lb2", "certificate", not_after=NOW + 30 * DAY),
+    probe_fails("lb1", "haproxy"),
+    probe_fails("cache1", "cache"),
+    lambda scenario: scenario.unreachable("node2"),
+    probe_returns("lb2", "certificate", not_after=NOW + 30 * DAY),
 )
 
 
 @pytest.mark.parametrize(("name", "inject"), [("cloud-healthy", all_of()), ("cloud-out-of-service", OUTAGE)])
 def test_cloud_report_has_the_expected_text(fixtures, name, inject) -> None:
-    scene = Scene()
-    inject(scene)
-    assert health_table(scene.verdict().as_dict()) == (fixtures / f"reports/{name}.txt").read_text().splitlines()
+    scenario = Scenario()
+    inject(scenario)
+    assert health_table(scenario.evaluate().as_dict()) == (fixtures / f"reports/{name}.txt").read_text().splitlines()
 
 
 def test_degraded_zone_report_has_the_expected_text() -> None:
-    of = zone(3)
-    answers = [up(0, ServerState.LEADER, of, index=1000), up(1, ServerState.FOLLOWER, of, index=998), down(2), down(3)]
-    verdict = evaluate_zone(answers, expected(4)).as_dict()
-    assert health_table(verdict) == [
+    document = zone(3)
+    responses = [
+        up(0, ServerState.LEADER, document, index=1000),
+        up(1, ServerState.FOLLOWER, document, index=998),
+        down(2),
+        down(3),
+    ]
+    health = evaluate_zone(responses, expected(4)).as_dict()
+    assert health_table(health) == [
         (
             "Zone OpenNebula is degraded: fe1 leads 2 of 3 servers in term 5 at index 1000. fe3 "
             "(http://10.0.0.3:2633/RPC2) does not respond: connection refused. fe4 "
@@ -51,10 +56,12 @@ def test_degraded_zone_report_has_the_expected_text() -> None:
     ]
 
 
-def test_a_healthy_zone_has_no_problems_below_its_table() -> None:
-    of = zone(3)
+def test_healthy_zone_report_ends_with_the_server_table() -> None:
+    document = zone(3)
     lines = health_table(
-        evaluate_zone([up(0, ServerState.LEADER, of), *(up(i, ServerState.FOLLOWER, of) for i in (1, 2))]).as_dict()
+        evaluate_zone(
+            [up(0, ServerState.LEADER, document), *(up(i, ServerState.FOLLOWER, document) for i in (1, 2))]
+        ).as_dict()
     )
     assert len(lines) == 6
 
