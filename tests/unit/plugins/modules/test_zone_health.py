@@ -22,7 +22,7 @@ from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
 
 from ..module_utils._api.clock import Clock, clock
-from ..module_utils._api.test_polling import agent, status
+from ..module_utils._api.test_client_polling import agent, status
 from ..module_utils._api.zones import down, up, zone
 from .conftest import Run
 

@@ -9,10 +9,6 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
-    warn_about_groups,
-    warn_about_variables,
-)
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -133,35 +129,6 @@ def test_any_input_is_parsed_or_rejected(variable: str, raw: Any) -> None:
         assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()
     else:
         assert read(variable, found) == found, "parsing is idempotent"
-
-
-def test_unknown_variable_warning_suggests_the_closest_name() -> None:
-    known = [*SETTINGS, "one_db_password_before"]
-    typos = {
-        "one_datastore_sorce": "one_datastore_source",
-        "one_ntp_server": "one_ntp_servers",
-        "one_api_prot": "one_api_port",
-        "ONE_VERSION": "one_version",
-        "one-timezone": "one_timezone",
-        "one_time_zone": "one_timezone",
-        "one_servicename": "one_service_name",
-    }
-    for name, suggestion in typos.items():
-        (message,) = warn_about_variables([name, "onerous", "common_packages", *known], known)
-        assert f" {name};" in message and f"did you mean {suggestion}?" in message
-    (message,) = warn_about_variables(["one_xyz"], known)
-    assert "one_xyz" in message and "did you mean" not in message
-
-
-@pytest.mark.parametrize(
-    ("name", "suggestion"),
-    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "web_hosts")],
-)
-def test_group_synonym_gets_a_warning(name: str, suggestion: str) -> None:
-    (message,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
-    assert name in message and f"did you mean {suggestion}?" in message
-    assert warn_about_groups({"frontends": ["a"], name: ["b"], suggestion: ["b"]}) == []
-    assert warn_about_groups({"frontends": ["a"], name: []}) == []
 
 
 @pytest.mark.parametrize(

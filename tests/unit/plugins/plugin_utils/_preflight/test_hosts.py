@@ -521,3 +521,12 @@ def test_nodes_with_different_systems_get_a_warning():
 def test_public_balancer_address_is_a_warning_only_with_ruby_sunstone(version: str, address: str, warned: bool) -> None:
     settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "web_hosts"]})
     assert ["not from lb1" in text for text in collect_host_warnings({}, settings)] == [True] * warned
+
+
+@pytest.mark.parametrize(
+    ("version", "debian", "refused"),
+    [("7.4.0", "12", []), ("7.4.0", "13", []), ("6.10.5", "13", ["system"]), ("7.4.0", "11", ["system"])],
+)
+def test_new_front_end_needs_a_debian_tested_with_its_series(version: str, debian: str, refused: list[str]) -> None:
+    settings = replace(SETTINGS, version=version)
+    assert [finding.variable for finding in check_front_end(settings, release=debian)] == refused

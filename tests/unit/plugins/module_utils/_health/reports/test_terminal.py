@@ -10,6 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation 
 from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 
 from ..clouds import DAY, NOW, Scenario, all_of, probe_fails, probe_returns
+from .samples import CLOUDS, degraded_cloud
 
 # A fatal problem, two warnings and one advice.
 OUTAGE = all_of(
@@ -73,3 +74,27 @@ def test_zone_without_responses_is_out_of_service() -> None:
 def test_health_table_rejects_other_input() -> None:
     with pytest.raises(AnsibleFilterError, match="zone_health"):
         health_table({"changed": False})
+
+
+def test_text_report_lists_hosts_problems_and_urls() -> None:
+    lines = health_table(degraded_cloud())
+    assert lines[2:6] == [
+        "  HOST    ROLES           ADDRESS   HEALTH   STATUS",
+        "  fe1     web, front-end  10.0.0.1  healthy  serves the web UI, leader",
+        "  fe2     web, front-end  10.0.0.2  healthy  serves the web UI, follower",
+        "  fe3     web, front-end  10.0.0.3  healthy  serves the web UI, follower",
+    ]
+    assert "  lb1     balancer        10.0.0.4  down     unreachable" in lines
+    assert "  fe1      0  leader       5    100    0  6.10.5   http://10.0.0.1:2633/RPC2" in lines
+    assert " ! memcached on cache1 does not respond: connection <refused>; its sessions are lost." in lines
+    assert "     On cache1: systemctl status memcached [cache_dead]" in lines
+    assert lines[-7:] == [
+        "",
+        "Web          https://10.0.0.100/",
+        "API          https://10.0.0.100:2633/RPC2",
+        "Reads        https://10.0.0.100:2643/RPC2",
+        "OneFlow      https://10.0.0.100:2474/",
+        "OneGate      http://10.0.0.100:5030/",
+        "Leader       fe1",
+    ]
+    assert health_table(CLOUDS["healthy"])[-1] == "Active LB    lb1, at 10.0.0.100"

@@ -6,7 +6,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .inventories import hosts, list_errors, single_error
+from tests.unit.plugins.plugin_utils._preflight.inventories import hosts, list_errors, single_error
 
 MON_HOST = "[v2:192.0.2.71:3300/0,v1:192.0.2.71:6789/0] [v2:192.0.2.72:3300/0,v1:192.0.2.72:6789/0]"
 

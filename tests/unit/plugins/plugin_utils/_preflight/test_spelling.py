@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preflight's warnings for misspelt variables and groups."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
+    warn_about_groups,
+    warn_about_variables,
+)
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
+
+
+def test_unknown_variable_warning_suggests_the_closest_name() -> None:
+    known = [*SETTINGS, "one_db_password_before"]
+    typos = {
+        "one_datastore_sorce": "one_datastore_source",
+        "one_ntp_server": "one_ntp_servers",
+        "one_api_prot": "one_api_port",
+        "ONE_VERSION": "one_version",
+        "one-timezone": "one_timezone",
+        "one_time_zone": "one_timezone",
+        "one_servicename": "one_service_name",
+    }
+    for name, suggestion in typos.items():
+        (message,) = warn_about_variables([name, "onerous", "common_packages", *known], known)
+        assert f" {name};" in message and f"did you mean {suggestion}?" in message
+    (message,) = warn_about_variables(["one_xyz"], known)
+    assert "one_xyz" in message and "did you mean" not in message
+
+
+@pytest.mark.parametrize(
+    ("name", "suggestion"),
+    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "web_hosts")],
+)
+def test_group_synonym_gets_a_warning(name: str, suggestion: str) -> None:
+    (message,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
+    assert name in message and f"did you mean {suggestion}?" in message
+    assert warn_about_groups({"frontends": ["a"], name: ["b"], suggestion: ["b"]}) == []
+    assert warn_about_groups({"frontends": ["a"], name: []}) == []
