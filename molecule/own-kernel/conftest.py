@@ -37,7 +37,7 @@ def play(whole_site, lab, inventory, tmp_path_factory):
 
     def play(playbook, *options):
         given = (f"--inventory={ADDITION}", "-e", f"@{variables}", *options)
-        return run(playbook, inventory, *given, seconds=1800).must_succeed()
+        return run(playbook, inventory, *given).must_succeed()
 
     return play
 

@@ -42,7 +42,7 @@ echo 'deb [trusted=yes] file:/var/tmp/lab-update ./' >/etc/apt/sources.list.d/la
 def run_with_disks(inventory: Path, on_one2: list[str], *options: str) -> Run:
     """Run the Ceph part of site.yml with other disks for one2."""
     named = f"{{{{ {on_one2} if inventory_hostname == 'one2' else ['{FIRST}'] }}}}"
-    return run(CEPH, inventory, "-e", f'{{"one_ceph_disks": "{named}"}}', *options, seconds=900)
+    return run(CEPH, inventory, "-e", f'{{"one_ceph_disks": "{named}"}}', *options)
 
 
 def succeeds(site: Site, host: str, command: str) -> bool:
@@ -68,7 +68,7 @@ def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
         guests = hyperconverged.spread(site)
         clients = [stack.enter_context(Client(one.address, trial.PATIENCE_S, 1.0)) for one in guests]
         options = ("-e", "maintain_host=ceph_hosts", "-e", "maintain_update=true")
-        done = run("playbooks/maintain.yml", inventory, *options, seconds=1500).must_succeed()
+        done = run("playbooks/maintain.yml", inventory, *options).must_succeed()
         assert [client.end() for client in clients] == [[]] * len(guests)
     figures.append(f"rolling update: VMs pause for at most {max(pause(one.answers) for one in clients):.1f} s")
     assert [len({answer.record.boot for answer in client.answers}) for client in clients] == [1] * len(guests)
@@ -100,8 +100,8 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
         site.shell(host, "systemctl stop 'ceph-osd@*'")
     hangs = "{ stat /var/lib/one/datastores </dev/null >/dev/null 2>&1 & sleep 6; kill -0 $! 2>/dev/null; }"
     hung = wait_for(lambda: succeeds(site, "one1", hangs), bool, 120)
-    unrepaired = run("playbooks/site.yml", inventory, "--tags=always", seconds=300)
-    repaired = run(CEPH, inventory, seconds=600).must_succeed()
+    unrepaired = run("playbooks/site.yml", inventory, "--tags=always")
+    repaired = run(CEPH, inventory).must_succeed()
     hyperconverged.wait_until_healthy(site, inventory)
     assert hung and "CephFS is unresponsive" in " ".join(repaired.said)
     assert "CephFS is unresponsive. Run nebula.ha.site" in " ".join(unrepaired.failures)
@@ -159,7 +159,7 @@ def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inv
             "one2", f"{wait}; v=$(pgrep -f 'ceph-volume [r]aw'); kill -9 $(ps -o ppid= $v) $v $(pgrep -P $v)", 300
         )
         os.killpg(playbook.pid, signal.SIGKILL)
-    run(CEPH, inventory, seconds=900).must_succeed()
+    run(CEPH, inventory).must_succeed()
     osds = ceph(site, "osd dump")["osds"]
     assert [osd["up"] for osd in osds if osd["uuid"] not in uuids] == [1] * 3
     # The old OSDs remain if Ceph needs more than five minutes to rebuild their replicas. docs/ceph.md says what to do.
@@ -167,7 +167,7 @@ def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inv
         assert not any(osd["in"] for osd in remaining)
         safe = f"ceph osd safe-to-destroy {' '.join(map(str, old))}"
         assert wait_for(lambda: succeeds(site, "one1", safe), bool, 900, every=5), "Ceph did not rebuild the replicas"
-        run(CEPH, inventory, seconds=900).must_succeed()
+        run(CEPH, inventory).must_succeed()
         osds = ceph(site, "osd dump")["osds"]
     assert [(osd["up"], osd["uuid"] in uuids) for osd in osds] == [(1, False)] * 3
     hyperconverged.wait_until_healthy(site, inventory)
@@ -183,7 +183,7 @@ def test_a_host_that_lost_its_ceph_files_keeps_its_osd(site: Site, inventory: Pa
         systemctl daemon-reload
     """
     site.shell("one3", script)
-    run(CEPH, inventory, seconds=900).must_succeed()
+    run(CEPH, inventory).must_succeed()
     assert {osd["osd"]: osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["up"]} == before
     hyperconverged.wait_until_healthy(site, inventory)
 
@@ -193,7 +193,7 @@ def test_fourth_ceph_host_can_be_added_and_removed(site: Site, inventory: Path) 
     addition = ROOT / "molecule/ceph-operations/fourth.yml"
     larger, option = read_lab(inventory, addition), f"--inventory={addition}"
     machines.create(larger, inventory)
-    run("playbooks/site.yml", inventory, option, "--skip-tags=health", seconds=1500).must_succeed()
+    run("playbooks/site.yml", inventory, option, "--skip-tags=health").must_succeed()
     assert len(osds_by_host(site)["store4"]) == 1
     removal = ("playbooks/remove.yml", inventory, option, "-e", "remove_confirm=true", "-e", "remove_host=store4")
     site.shell("one3", "systemctl stop 'ceph-osd@*'")
@@ -201,7 +201,7 @@ def test_fourth_ceph_host_can_be_added_and_removed(site: Site, inventory: Path) 
     site.shell("one3", "systemctl start ceph-osd.target ceph-osd@$(ls /var/lib/ceph/osd | cut -d- -f2)")
     assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"
     # The health check starts three Ceph clients on each host at once, which can take two shared cores over ten seconds.
-    run(*removal, "-e", "health_timeout_s=30", seconds=1500).must_succeed()
+    run(*removal, "-e", "health_timeout_s=30").must_succeed()
     assert set(osds_by_host(site)) == {"one1", "one2", "one3"}
     machines.power_cut(larger.host("store4"))
     hyperconverged.wait_until_healthy(site, inventory)

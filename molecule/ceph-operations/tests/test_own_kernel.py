@@ -26,7 +26,7 @@ def test_an_osd_survives_a_power_loss_that_renames_its_disk(site: Site, inventor
     # Give the new OSD no weight: backfilling an emulated host is slow and tests nothing new.
     site.shell("one1", "ceph config set osd osd_crush_initial_weight 0")
     join = ("molecule/ceph-operations/join.yml", inventory, f"--inventory={addition}")
-    run(*join, seconds=1800).must_succeed()
+    run(*join).must_succeed()
     (number,) = next(node["children"] for node in ceph(site, "osd tree")["nodes"] if node["name"] == NAME)
 
     def started() -> int:
@@ -43,4 +43,4 @@ def test_an_osd_survives_a_power_loss_that_renames_its_disk(site: Site, inventor
     owner = f"udevadm trigger --settle /dev/vdc; readlink {block}; stat --dereference --format %U {block}"
     assert site.shell(NAME, owner, 120).split() == ["/dev/vdc", "ceph"]
     # The inventory's /dev/vdb is now another, blank disk, which must not become an OSD.
-    assert run(*join, seconds=1800).must_succeed().changes == ()
+    assert run(*join).must_succeed().changes == ()

@@ -53,7 +53,7 @@ def shell(machines, host):
 
 @pytest.fixture(scope="module")
 def play(inventory):
-    return lambda variables, *options: run(PLAYBOOK, inventory, "-e", json.dumps(variables), *options, seconds=900)
+    return lambda variables, *options: run(PLAYBOOK, inventory, "-e", json.dumps(variables), *options)
 
 
 def read_links(shell):

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.slow
 
 def drill(inventory: Path, page: Path, *variables: str) -> Run:
     options = (f"--extra-vars={one}" for one in ("drill_confirm=true", f"drill_report={page}", *variables))
-    return run("playbooks/drill.yml", inventory, *options, seconds=2400)
+    return run("playbooks/drill.yml", inventory, *options)
 
 
 def assert_nothing_is_left(site: Site) -> None:

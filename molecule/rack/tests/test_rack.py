@@ -25,7 +25,7 @@ monitoring = pytest.mark.skipif(not os.environ.get("LAB_RACK_MONITORING"), reaso
 def play(inventory):
     def play(name, *options):
         vault = {"ANSIBLE_VAULT_PASSWORD_FILE": str(inventory / ".vault-password")}
-        return run(f"playbooks/{name}.yml", inventory, *options, env=vault, seconds=3600)
+        return run(f"playbooks/{name}.yml", inventory, *options, env=vault)
 
     return play
 

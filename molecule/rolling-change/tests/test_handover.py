@@ -6,6 +6,7 @@ from tests.support.client.open_connections import held
 from tests.support.client.web import find_start_page
 from tests.support.faults.site import Site
 from tests.support.members.steps import PATIENCE
+from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for
 
 MOVES = 6
@@ -16,7 +17,7 @@ def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
 ):
     """A write rarely coincides with the move, so `held` keeps slow API calls in progress at all times."""
     site = Site(lab, cloud, machines, endpoints, session)
-    assert site.wrong(90) == []
+    assert site.wrong(TIMEOUT_S) == []
     asked = trial.Asked(cloud.api, auth_file, ca=cloud.ca, interval=0.1, read_interval=1.0, timeout=PATIENCE)
     with (
         trial.client(tmp_path, "handover-", asked) as writer,
@@ -24,7 +25,7 @@ def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
     ):
         for _ in range(MOVES):
             enough = results["call: 200"] + 6
-            assert wait_for(lambda: results["call: 200"], enough.__le__, 30) >= enough
+            assert wait_for(lambda: results["call: 200"], enough.__le__, TIMEOUT_S) >= enough
             holder = machines[site.active()]
             holder.check_output("systemctl stop keepalived")
             holder.check_output("systemctl start keepalived")

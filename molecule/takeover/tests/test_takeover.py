@@ -35,7 +35,6 @@ from tests.support.zone.api import wait_for
 
 NAMES = ("one1", "one2", "one3")
 SITE = "playbooks/site.yml"
-LONGEST = 1800.0  # seconds for one run on a busy host
 VAULT = "group_vars/all/vault.yml"
 # Format 1 has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a running VM.
 FIRST_FORMAT = earlier.selected_format() == 1
@@ -239,7 +238,7 @@ def takeover(customized, zone, machines, inventory, declared) -> Takeover:
     """Run site.yml while clients write."""
     vault, lacked, installed = (inventory / VAULT).read_bytes(), lacking(machines["one1"]), packages(machines)
     began = time.time()
-    step = under_writes(zone, "takeover-", NAMES, lambda: run(SITE, inventory, *declared, seconds=LONGEST))
+    step = under_writes(zone, "takeover-", NAMES, lambda: run(SITE, inventory, *declared))
     return Takeover(vault, lacked, installed, step, began, time.time())
 
 
@@ -260,7 +259,7 @@ def real_opennebula(lab: Lab) -> None:
 def test_check_mode_succeeds_and_changes_nothing(customized, machines, inventory, declared) -> None:
     """Files, packages and processes are compared."""
     prints = {name: fingerprint(machine) for name, machine in machines.items()}
-    run(SITE, inventory, *declared, "--check", "--diff", seconds=LONGEST).must_succeed()
+    run(SITE, inventory, *declared, "--check", "--diff").must_succeed()
     touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
     assert not any(touched.values()), touched
 
@@ -304,7 +303,7 @@ def test_takeover_does_not_change_the_vault(takeover: Takeover, inventory: Path)
 def test_second_run_after_the_takeover_changes_nothing(
     takeover: Takeover, inventory: Path, declared: tuple[str, ...]
 ) -> None:
-    again = run(SITE, inventory, *declared, seconds=LONGEST).must_succeed()
+    again = run(SITE, inventory, *declared).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 

@@ -28,14 +28,14 @@ real = pytest.mark.skipif(
 
 def back_up(inventory: Path) -> str:
     """Run a backup, and return the ID of the control-plane backup."""
-    listed = "\n".join(run("playbooks/backup.yml", inventory, seconds=900).must_succeed().said)
+    listed = "\n".join(run("playbooks/backup.yml", inventory).must_succeed().said)
     return re.findall(r"^  ([0-9a-f]{8}) ", listed, re.MULTILINE)[-1]
 
 
 def restore(inventory: Path, *options: str, **variables: object) -> Run:
     """Run the playbook restore."""
     given = (f"--extra-vars=restore_{name}={value}" for name, value in variables.items())
-    return run("playbooks/restore.yml", inventory, *given, *options, seconds=2400)
+    return run("playbooks/restore.yml", inventory, *given, *options)
 
 
 @contextlib.contextmanager

@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[3]
+# Ends a playbook that hangs. No test depends on how long a playbook takes, which varies with the host's load.
+TIMEOUT_S = 3600
 
 
 @dataclasses.dataclass(frozen=True)
@@ -103,7 +105,6 @@ def run(
     *options: str,
     env: Mapping[str, str] | None = None,
     cwd: Path = ROOT,
-    seconds: float = 600,
 ) -> Run:
     """Run a playbook and return its result. `env` extends the environment."""
     process = subprocess.run(
@@ -112,7 +113,7 @@ def run(
         env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "ansible.posix.json", "ANSIBLE_NOCOLOR": "1", **(env or {})},
         capture_output=True,
         text=True,
-        timeout=seconds,
+        timeout=TIMEOUT_S,
         check=False,
     )
     start = process.stdout.find("{\n")

@@ -15,7 +15,7 @@ from tests.support.client.calls import Call
 from tests.support.drift.play import Run, run
 from tests.support.interrupt.kill_points import DEPLOYMENT, JOIN, KillPoint, Trial
 from tests.support.interrupt.progress import Step, read, steps
-from tests.support.interrupt.run import LONGEST, Killed, kill, progress_environment
+from tests.support.interrupt.run import Killed, kill, progress_environment
 from tests.support.interrupt.writer import Writer
 from tests.support.zone import api, database
 
@@ -60,7 +60,7 @@ class Stage:
 
     def _full_run(self) -> list[Step]:
         log = self._directory / f"{time.time_ns()}.reached"
-        run(SITE, self._inventory, env=progress_environment(log), seconds=LONGEST).must_succeed()
+        run(SITE, self._inventory, env=progress_environment(log)).must_succeed()
         return steps(read(log.read_text()))
 
 
@@ -99,7 +99,7 @@ def conduct(
     with Writer(endpoints, session, f"killed-{time.time_ns()}-") as writer:
         killed = [interrupt(SITE, lab, inventory, moment, directory) for moment in trial.moments]
         began = time.monotonic()
-        finished = run(SITE, inventory, seconds=LONGEST)
+        finished = run(SITE, inventory)
         took = time.monotonic() - began
     wrong = api.wait_until_whole(endpoints, session, HEALTHY_TIMEOUT_S)
     contents = api.wait_for(
@@ -109,7 +109,7 @@ def conduct(
     )
     held = {name: database.documents(host, writer.prefix) for name, host in frontends.items()}
     began = time.monotonic()
-    again = run(SITE, inventory, seconds=LONGEST)
+    again = run(SITE, inventory)
     return Outcome(
         trial=trial,
         killed=killed,
