@@ -25,7 +25,7 @@ from plugins.module_utils._network.ports import Port
 from plugins.module_utils._opennebula.series import NEWEST, Series, series_of
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.client.browser import Visitor
-from tests.support.client.rpc import must_be_next_door
+from tests.support.client.rpc import require_local_link
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.drift.play import ROOT
 from tests.support.guests.cloud import Site
@@ -78,7 +78,7 @@ def lab(inventory: Path) -> Lab:
 @pytest.fixture(scope="session")
 def machines(lab: Lab) -> dict[str, Host]:
     """All hosts by name, connected as the lab user with sudo."""
-    must_be_next_door(str(lab.hosts[0].address))
+    require_local_link(str(lab.hosts[0].address))
     options = shlex.join(["-F", "none", *access.ssh_options(lab)])
     options += f" -o ControlMaster=auto -o ControlPersist=60 -o ControlPath={lab.masters}/%C"
     return {
@@ -165,7 +165,7 @@ def user(zone: Zone, tmp_path_factory: pytest.TempPathFactory) -> Zone:
     """The zone with an ordinary user's credentials, which stay valid when oneadmin's password changes."""
     password = secrets.token_hex(16)
     names = list(zone.frontends)
-    assert ask.wait_until_whole(zone.endpoints(names), zone.session, 90) == []
+    assert ask.wait_until_healthy(zone.endpoints(names), zone.session, 90) == []
     ask.ask(zone.leads(names).endpoint, zone.session, "one.user.allocate", "writer", password, "")
     auth_file = tmp_path_factory.mktemp("writer") / "one_auth"
     auth_file.touch(mode=0o600)

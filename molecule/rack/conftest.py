@@ -5,14 +5,14 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.inventory import read_lab
-from tests.support.client.rpc import must_be_next_door
+from tests.support.client.rpc import require_local_link
 
 
 @pytest.fixture(scope="session")
 def lab():
     lab = read_lab(Path(__file__).with_name("inventory"))
     # With --destroy=never, molecule skips `create` if its state lists hosts that were destroyed by hand.
-    must_be_next_door(str(lab.hosts[0].address))
+    require_local_link(str(lab.hosts[0].address))
     return lab
 
 

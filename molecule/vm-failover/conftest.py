@@ -6,7 +6,7 @@ import secrets
 import pytest
 
 from tests.support.guests import redfish, scenario
-from tests.support.guests.cloud import Site, boards_of
+from tests.support.guests.cloud import Site, bmc_variables
 
 USER = "operator"
 
@@ -30,7 +30,7 @@ def deployed(play, lab, cloud, session, endpoints, machines):
         site = Site(lab, cloud.api, cloud.ca, session, endpoints, machines, boards)
         scenario.reset(site)
         scenario.provide(site)
-        failover = {**boards_of(boards, USER, password), "vm_failover_restarts": scenario.RESTARTS}
+        failover = {**bmc_variables(boards, USER, password), "vm_failover_restarts": scenario.RESTARTS}
         play.variables.write_text(json.dumps({**scenario.resources(lab), **failover}))
         play.run("molecule/vm-failover/guests.yml").must_succeed()
         yield site

@@ -154,7 +154,7 @@ def test_drained_front_end_serves_requests_again_after_its_reboot(
 ) -> None:
     """The front-end is ready at the balancers, and a follower again."""
     assert DRAINED in drained[3].served()
-    assert api.wait_until_whole(list(endpoints.values()), session, 90) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 90) == []
 
 
 @pytest.fixture(scope="module")

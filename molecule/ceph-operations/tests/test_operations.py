@@ -66,7 +66,7 @@ def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
     began = time.monotonic() + GROUP_INTERVAL_S
     with contextlib.ExitStack() as stack:
         guests = hyperconverged.spread(site)
-        clients = [stack.enter_context(Client(one.address, trial.PATIENCE_S, 1.0)) for one in guests]
+        clients = [stack.enter_context(Client(one.address, trial.REQUEST_TIMEOUT_S, 1.0)) for one in guests]
         options = ("-e", "maintain_host=ceph_hosts", "-e", "maintain_update=true")
         done = run("playbooks/maintain.yml", inventory, *options).must_succeed()
         assert [client.end() for client in clients] == [[]] * len(guests)
@@ -103,7 +103,7 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
     unrepaired = run("playbooks/site.yml", inventory, "--tags=always")
     repaired = run(CEPH, inventory).must_succeed()
     hyperconverged.wait_until_healthy(site, inventory)
-    assert hung and "CephFS is unresponsive" in " ".join(repaired.said)
+    assert hung and "CephFS is unresponsive" in " ".join(repaired.debug_lines)
     assert "CephFS is unresponsive. Run nebula.ha.site" in " ".join(unrepaired.failures)
 
 
@@ -128,7 +128,7 @@ def test_disk_with_data_becomes_an_osd_only_if_a_wipe_is_requested(site: Site, i
     refusal = " ".join(run_with_disks(inventory, [FIRST, SECOND]).failures)
     assert f"it holds ext4 data labelled photos; to erase it, run once with -e {wipe}" in refusal
     plan = run_with_disks(inventory, [FIRST, SECOND], "-e", wipe, "--check", "--diff").must_succeed()
-    assert f"one2: Create an OSD on {SECOND} (12 GiB), erasing ext4 data labelled photos" in plan.said
+    assert f"one2: Create an OSD on {SECOND} (12 GiB), erasing ext4 data labelled photos" in plan.debug_lines
     assert "photos" in site.shell("one2", f"blkid --probe {SECOND}")
     run_with_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
     assert len(osds_by_host(site)["one2"]) == 2

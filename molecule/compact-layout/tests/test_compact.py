@@ -11,9 +11,9 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.client import rpc, trial
-from tests.support.client.evaluation import judge_ledger, judge_service, turns
+from tests.support.client.evaluation import compare_writes, list_balancer_periods, measure_service
 from tests.support.client.web import Browser
-from tests.support.faults.injectors import kill_machine
+from tests.support.faults.injectors import kill_host
 from tests.support.zone import api, database
 
 # The session cache dies with the host, and a new login waits for the election like a write. Requests to the read port
@@ -22,7 +22,7 @@ LIMITS = {"write": 12.0, "read": 5.0, "page": 12.0}
 
 
 def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
-    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
 
 
 def test_login_through_the_vip_succeeds(cloud: Any, session: str) -> None:
@@ -67,25 +67,25 @@ def test_cloud_survives_the_loss_of_the_vip_holder(
 ) -> None:
     """The failed host also runs oned, Sunstone and a session cache."""
     holder = rpc.request("GET", cloud.web, 5, ca=cloud.ca).headers[rpc.BALANCED_BY]
-    strike = kill_machine(lab, lab.host(holder))
+    strike = kill_host(lab, lab.host(holder))
     try:
         reads = f"{cloud.web}:{variables['one_api_read_port']}/RPC2"
-        asked = trial.Asked(cloud.api, auth_file, cloud.web, cloud.ca, reads)
+        asked = trial.ClientOptions(cloud.api, auth_file, cloud.web, cloud.ca, reads)
         calls, fault = trial.run(tmp_path, "compact-", asked, strike.do, strike.prove)
     finally:
         strike.heal()
     assert (
-        api.wait_for(lambda: api.wait_until_whole(list(endpoints.values()), session, 30), lambda wrong: not wrong, 90)
+        api.wait_for(lambda: api.wait_until_healthy(list(endpoints.values()), session, 30), lambda wrong: not wrong, 90)
         == []
     )
     for kind, limit in LIMITS.items():
-        service = judge_service(calls, kind, fault)  # type: ignore[arg-type]
+        service = measure_service(calls, kind, fault)  # type: ignore[arg-type]
         figures.append(f"{holder} killed: {kind}s back after {service.outage} s (limit {limit:g} s)")
         assert service.outage is not None
         assert service.longest_gap <= limit
-    assert turns(calls)[0].balancer == holder
-    assert len({turn.balancer for turn in turns(calls)}) == len(turns(calls)) == 2
-    ledger = judge_ledger(
+    assert list_balancer_periods(calls)[0].balancer == holder
+    assert len({turn.balancer for turn in list_balancer_periods(calls)}) == len(list_balancer_periods(calls)) == 2
+    ledger = compare_writes(
         calls, {name: database.documents(host, "compact-") for name, host in frontends.items()}, "compact-"
     )
     assert ledger.sound, ledger

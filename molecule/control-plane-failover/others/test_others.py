@@ -17,9 +17,15 @@ from testinfra.host import Host as Machine
 from lab.hosts.plan import Lab
 from tests.support.client import trial
 from tests.support.client.calls import Call
-from tests.support.client.evaluation import Fault, judge_ledger, judge_service, judge_sessions, turns
+from tests.support.client.evaluation import (
+    Fault,
+    compare_writes,
+    count_lost_sessions,
+    list_balancer_periods,
+    measure_service,
+)
 from tests.support.client.web import FireEdgeBrowser, open_browser
-from tests.support.faults.injectors import Strike, freeze_machine, kill_machine, kill_unit, stop_unit
+from tests.support.faults.injectors import Injector, freeze_host, kill_host, kill_unit, stop_unit
 from tests.support.faults.site import Site, term
 from tests.support.zone import api, database
 from tests.support.zone.raft import Server, leader
@@ -71,7 +77,7 @@ class FaultSite(Site):
         stats = self.machines[next(iter(self.endpoints))].check_output("python3 -c %s %s", script, address)
         return int(next(line.split()[2] for line in stats.splitlines() if line.startswith(f"STAT {counter} ")))
 
-    def strike(self, name: str, leading: str) -> tuple[str, Strike]:
+    def strike(self, name: str, leading: str) -> tuple[str, Injector]:
         """Prepare the fault. Return the name of its target, and the fault."""
         if name == CACHE:
             victim = self.cache_in_use()
@@ -82,8 +88,8 @@ class FaultSite(Site):
         if name in units:
             return victim, kill_unit(self.machines[victim], units[name])
         if name in (FROZEN, BALANCER_FROZEN):
-            return victim, freeze_machine(host)
-        return victim, kill_machine(self.lab, host)
+            return victim, freeze_host(host)
+        return victim, kill_host(self.lab, host)
 
 
 @dataclasses.dataclass
@@ -135,7 +141,7 @@ def result(
     proofs: list[str] = []
     prefix = f"trial-{FAULTS.index(request.param)}-"
     folder = tmp_path_factory.mktemp("trial")
-    asked = trial.Asked(site.cloud.api, auth_file, site.cloud.web, site.cloud.ca)
+    asked = trial.ClientOptions(site.cloud.api, auth_file, site.cloud.web, site.cloud.ca)
     try:
         calls, fault = trial.run(
             folder, prefix, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)
@@ -193,7 +199,7 @@ def test_writes_reads_and_pages_resume_within_the_time_limit(
     limit = BALANCER_LIMIT if result.name in AT_BALANCER else BEHIND_LIMIT
     if (result.name, kind, series.web) == (FROZEN, "page", "fireedge"):
         limit = FROZEN_FIREEDGE_LIMIT
-    service = judge_service(result.calls, kind, result.fault)
+    service = measure_service(result.calls, kind, result.fault)
     figures.append(
         f"{result.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {limit:g} s), "
         f"longest gap {service.longest_gap:.2f} s, {dict(service.counts)}"
@@ -210,7 +216,7 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series:
 
     One login is enough, unless another web host serves a page before it has marked the cache as down too.
     """
-    sessions = judge_sessions(result.calls, result.fault)
+    sessions = count_lost_sessions(result.calls, result.fault)
     if result.name == CACHE and series.web == "sunstone":
         figures.append(
             f"{result.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
@@ -225,7 +231,7 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series:
 
 def test_vip_moves_at_most_once(result: Trial) -> None:
     """The two balancers never alternate, and after recovery exactly one holds the VIP."""
-    balancers = [turn.balancer for turn in turns(result.calls)]
+    balancers = [turn.balancer for turn in list_balancer_periods(result.calls)]
     assert len(balancers) == len(set(balancers)) <= (2 if result.name in AT_BALANCER else 1)
     if result.name in (BALANCER, BALANCER_FROZEN):
         assert balancers == [result.victim, *(set(balancers) - {result.victim})]
@@ -235,7 +241,7 @@ def test_vip_moves_at_most_once(result: Trial) -> None:
 
 def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial, figures: list[str]) -> None:
     """Each write is in all three databases exactly once."""
-    ledger = judge_ledger(result.calls, result.held, result.prefix)
+    ledger = compare_writes(result.calls, result.held, result.prefix)
     figures.append(
         f"{result.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
         f"{len(ledger.applied_unacknowledged)} applied without a response"

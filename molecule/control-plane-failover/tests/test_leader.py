@@ -18,11 +18,11 @@ from tests.support.client.calls import Call
 from tests.support.client.evaluation import (
     NO_TRAFFIC_AFTER,
     Pause,
-    judge_ledger,
-    judge_patience,
-    judge_pause,
-    judge_service,
-    turns,
+    compare_writes,
+    find_avoidable_failures,
+    list_balancer_periods,
+    measure_pause,
+    measure_service,
 )
 from tests.support.drift.play import ROOT
 from tests.support.faults import drill, evaluation
@@ -103,7 +103,7 @@ def result(
     with RECORDS.open("a") as lines:
         lines.write(json.dumps(dataclasses.asdict(record)) + "\n")
     figures.append(
-        f"{request.param}: {found.struck}, then {record.led}: no successful write for {record.gap:.2f} s, "
+        f"{request.param}: {found.victim}, then {record.led}: no successful write for {record.gap:.2f} s, "
         f"{record.ratio:.2f} of {record.timer:g} s, reads {record.read_gap:.2f} s, term +{record.risen}, "
         f"services {record.services} s, {record.skipped} skipped, {record.acknowledged} acknowledged, "
         f"{record.impatient} failed, {record.patient} with a long timeout, "
@@ -117,25 +117,25 @@ def recorded(found: Trial) -> evaluation.Record:
     assert found.elected
     name, at = found.elected
     writes = pause(found)
-    ledger = judge_ledger([*found.calls, *found.patient], found.held, found.prefix)
+    ledger = compare_writes([*found.calls, *found.patient], found.held, found.prefix)
     since = evaluation.holds_since(found.units[name], evaluation.all_run)
     risen = term(found.during) - term(found.before.servers)
     return evaluation.Record(
         profile=found.case.profile,
         fault=found.case.fault,
         trial=found.case.number,
-        struck=found.struck,
+        victim=found.victim,
         led=name,
         timer=found.timer,
         failing=writes.failing,
         back=writes.back,
         gap=writes.gap,
-        read_gap=judge_pause(found.calls, "read", found.fault).gap,
+        read_gap=measure_pause(found.calls, "read", found.fault).gap,
         risen=risen,
         lost=sum(log.count(evaluation.LOST) for log in found.logs.values()),
         collided=evaluation.collided(found.logs),
         services=None if since is None else round(max(0.0, since - at), 1),
-        skipped=len(found.unapplied[found.struck]),
+        skipped=len(found.unapplied[found.victim]),
         acknowledged=len(ledger.acknowledged),
         missing=len(missing(found)),
         unanswered=len(ledger.applied_unacknowledged),
@@ -146,7 +146,7 @@ def recorded(found: Trial) -> evaluation.Record:
 
 def pause(found: Trial) -> Pause:
     """Return the write gap over both clients, because short-timeout calls queue behind long-timeout ones."""
-    return judge_pause([*found.calls, *found.patient], "write", found.fault)
+    return measure_pause([*found.calls, *found.patient], "write", found.fault)
 
 
 def failures(calls: Sequence[Call]) -> int:
@@ -156,7 +156,7 @@ def failures(calls: Sequence[Call]) -> int:
 
 def missing(found: Trial) -> set[str]:
     """Return the acknowledged writes that are missing from the leader's database, or from at least half of all."""
-    ledger = judge_ledger([*found.calls, *found.patient], found.held, found.prefix)
+    ledger = compare_writes([*found.calls, *found.patient], found.held, found.prefix)
     lacking = {
         name: {server for server, names in ledger.missing.items() if name in names} for name in ledger.acknowledged
     }
@@ -167,10 +167,10 @@ def missing(found: Trial) -> set[str]:
 def test_fault_causes_a_leader_change(result: Trial) -> None:
     """The fault took effect, writes failed, and another server leads."""
     assert result.proof
-    assert judge_pause(result.calls, "write", result.fault).failed
-    new = leader({**result.during, result.struck: None})
+    assert measure_pause(result.calls, "write", result.fault).failed
+    new = leader({**result.during, result.victim: None})
     assert new
-    assert new != result.struck
+    assert new != result.victim
     if result.case.fault == ABORTS:
         assert result.aborted.total() - result.aborted["refused"] > 200, result.aborted
 
@@ -180,7 +180,7 @@ def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Tria
     case = result.case
     limits = {"fast": FAST[case.fault] + tolerance(case), "default": FAST[case.fault] + SLOWER + TOLERANCE_S}
     limit = limits.get(case.profile, OTHER_PROFILE_LIMIT)
-    service = judge_service(result.calls, "write", result.fault)
+    service = measure_service(result.calls, "write", result.fault)
     found = pause(result)
     assert service.before >= trial.WARM
     assert service.watched >= result.healed - result.fault.hit
@@ -191,12 +191,12 @@ def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Tria
 def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(result: Trial) -> None:
     """All other calls wait for the next leader. A graceful stop loses no call."""
     planned = result.case.fault == STOPPED
-    assert judge_patience(result.patient, None if planned else result.fault) == []
+    assert find_avoidable_failures(result.patient, None if planned else result.fault) == []
 
 
 def test_reads_continue_during_the_election(result: Trial) -> None:
     """Reads use the read port, and also continue after the election."""
-    service = judge_service(result.calls, "read", result.fault)
+    service = measure_service(result.calls, "read", result.fault)
     assert service.before >= trial.WARM
     assert service.longest_gap <= READ_GAP + tolerance(result.case, READ_TOLERANCE_S), service
 
@@ -212,14 +212,14 @@ def test_leader_failure_causes_no_split_vote_or_second_election(result: Trial) -
 
 def test_vip_does_not_move_when_the_leader_fails(result: Trial) -> None:
     meanwhile, afterwards = result.holders
-    answered = [turn.balancer for turn in turns(result.calls)]
+    answered = [turn.balancer for turn in list_balancer_periods(result.calls)]
     assert meanwhile == afterwards == answered, (meanwhile, afterwards, answered)
     assert len(answered) == 1
 
 
 def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial) -> None:
     """Each write is in the databases of the leader and of a quorum, and in none twice."""
-    ledger = judge_ledger([*result.calls, *result.patient], result.held, result.prefix)
+    ledger = compare_writes([*result.calls, *result.patient], result.held, result.prefix)
     assert len(ledger.acknowledged) > 60
     assert len(result.held) == 3
     assert not any(ledger.repeated.values()), ledger.repeated
@@ -230,11 +230,11 @@ def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial) -> None:
 def test_health_agents_report_every_raft_record_that_a_server_skipped(result: Trial) -> None:
     """Every agent names the affected server, and that server's agent counts the records as its database does."""
     skipping = {name for name, records in result.unapplied.items() if records}
-    assert skipping <= {result.struck}
+    assert skipping <= {result.victim}
     assert result.named == dict.fromkeys(result.named, skipping)
     assert len(result.named) == 3
     for name, records in result.unapplied.items():
-        reported = result.said[name]
+        reported = result.agent_logs[name]
         assert (reported["skipped"], reported["skipped_count"]) == (
             [int(index) for index in records[:20]],
             len(records),
@@ -254,13 +254,13 @@ def test_failed_leader_gets_no_traffic(result: Trial) -> None:
     samples = [sample for sample in result.balanced if sample.at >= since]
     assert len(samples) > 50
     for way in ("api", "flow", "gate"):
-        server = f"{way}/{result.struck}"
+        server = f"{way}/{result.victim}"
         assert evaluation.taken(result.balanced[:1], server), f"{server} was not up before the fault"
         assert evaluation.taken(samples, server) == []
     answered = [call for call in result.calls if call.kind == "write" and call.outcome == "acknowledged"]
-    assert [call for call in answered if call.served_by == result.struck and call.sent >= since] == []
+    assert [call for call in answered if call.served_by == result.victim and call.sent >= since] == []
     if result.case.fault in (KILLED, STOPPED, CUT, HUNG):
-        reported = [sample.saw for sample in result.agent if since <= sample.at <= result.healed]
+        reported = [sample.value for sample in result.agent if since <= sample.at <= result.healed]
         assert len(reported) > 20
         # After a graceful stop of oned, the agent returns 404 for a while.
         assert {status for status, _body in reported} - ({404} if result.case.fault == STOPPED else set()) == {503}, (
@@ -287,7 +287,7 @@ def test_leader_only_services_move_to_the_new_leader(result: Trial) -> None:
         stopped_at = evaluation.holds_since(result.units[name], evaluation.none_runs)
         assert stopped_at is not None and stopped_at <= until, (name, result.units[name][-1:])
     for name in set(result.survivors) - {new}:
-        reported = [sample.saw for sample in result.units[name] if sample.saw]
+        reported = [sample.value for sample in result.units[name] if sample.value]
         assert len(reported) > 10
         assert all(map(evaluation.none_runs, reported)), f"{name} never led and ran services"
     running_after = {name for name, units in result.units_after.items() if not evaluation.none_runs(units)}
@@ -299,7 +299,7 @@ def test_isolated_leader_stops_its_services(result: Trial) -> None:
     """An isolated leader cannot see the new leader, but can detect that it has lost quorum."""
     if result.case.fault != CUT:
         pytest.skip("only for a partitioned leader")
-    samples = [sample for sample in result.units[result.struck] if sample.at <= result.healed]
+    samples = [sample for sample in result.units[result.victim] if sample.at <= result.healed]
     stopped_at = evaluation.holds_since(samples, evaluation.none_runs)
     assert stopped_at is not None, samples[-1:]
     assert stopped_at - result.fault.hit <= SELF_STOP_LIMIT + tolerance(result.case)

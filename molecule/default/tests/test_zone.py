@@ -56,7 +56,7 @@ def wanted(variables: Mapping[str, Any], rank: int) -> dict[str, int]:
 def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
     """Oned reports one leader, equal terms and indexes, and on each server the ID that the zone lists for it."""
     assert len(endpoints) == 3
-    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
 
 
 def test_a_write_on_each_server_reaches_all_databases(

@@ -150,9 +150,9 @@ def test_correct_files_and_processes_are_untouched(repair: Repair) -> None:
 
 def test_no_password_appears_on_a_command_line(repair: Repair) -> None:
     """The processes of the controller and of all hosts are polled dozens of times during the run."""
-    assert repair.argv.looks > 20
+    assert repair.argv.polls > 20
     assert repair.argv.seen == set()
 
 
 def test_zone_is_healthy_after_the_repair(repair: Repair, endpoints: Mapping[str, str], session: str) -> None:
-    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []

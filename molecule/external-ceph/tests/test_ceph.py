@@ -84,7 +84,7 @@ def restarted(guest: Guest, before: str) -> bool:
 
 def test_vms_restart_when_two_unfenced_nodes_regain_power(site: Site, guest: Guest) -> None:
     """Two nodes fail at once, so neither is blocklisted."""
-    site.whole()
+    site.wait_until_healthy()
     here, before = site.running(guest.name), wait_for(lambda: boot(guest), bool, 30)
     for node in (site.lab.host(here.node), next(node for node in site.lab.of(NODE) if node.name != here.node)):
         trial.off(node)
@@ -95,7 +95,7 @@ def test_vms_restart_when_two_unfenced_nodes_regain_power(site: Site, guest: Gue
 
 
 def test_all_vms_of_a_failed_node_restart_within_the_limit(site: Site, guest: Guest, figures: list[str]) -> None:
-    site.whole()
+    site.wait_until_healthy()
     here = site.running(guest.name)
     many = [here, *(site.move(site.start(f"many-{number}"), here.node) for number in range(1, MANY))]
     before = {one: wait_for(partial(boot, one), bool, 30) for one in many}

@@ -18,7 +18,7 @@ from lab.hosts.run import run as execute
 from tests.support.drift.play import run
 from tests.support.guests import client, ipmi, trial
 from tests.support.guests import redfish as board
-from tests.support.guests.cloud import boards_of
+from tests.support.guests.cloud import bmc_variables
 from tests.support.zone.api import wait_for
 
 GUARD = "nebula-vm-guard"
@@ -71,7 +71,7 @@ def health(inventory, tmp_path):
 
 @pytest.fixture
 def vm(site):
-    site.whole()
+    site.wait_until_healthy()
     yield site.kept()
     trial.heal(site)
 
@@ -166,13 +166,13 @@ def test_isolated_node_freezes_its_vms_until_the_guard_is_stopped(site, vm):
 
 
 def test_health_warns_about_misconfigured_bmcs_without_failing(site, inventory, tmp_path):
-    site.whole()
+    site.wait_until_healthy()
     password = secrets.token_hex(8)
     with (
         board.serving(site.lab, "cloud", password, tmp_path) as server,
         ipmi.serving(str(site.lab.gateway), "cloud", password, tmp_path) as lanplus,
     ):
-        redfish = boards_of(server, "cloud", password)["vm_failover_bmc"]
+        redfish = bmc_variables(server, "cloud", password)["vm_failover_bmc"]
         bmcs = {
             "node1": lanplus,
             "node2": redfish,

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.backup.steps import back_up, real
-from tests.support.guests.cloud import ALL, EVERYBODYS, Guest, Site
+from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
 from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
@@ -50,7 +50,7 @@ def guest(site: Site, owner: Site) -> Iterator[Guest]:
 @pytest.fixture(scope="module")
 def backup(owner: Site, guest: Guest, inventory: Path) -> int:
     back_up(inventory)
-    images = ET.fromstring(owner.call("one.imagepool.info", EVERYBODYS, ALL, ALL))
+    images = ET.fromstring(owner.call("one.imagepool.info", ALL_OWNERS, ALL, ALL))
     return next(int(one.findtext("ID")) for one in images if one.findtext("VMS/ID") == str(guest.number))
 
 

@@ -34,7 +34,7 @@ def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, f
     """Inject a fault, check that no write is lost, and wait until the cloud recovers by itself."""
 
     def inject(hosts: list[Host], fault: str) -> Outage:
-        outage = hyperconverged.strike(site, hosts, fault, auth_file, tmp_path)
+        outage = hyperconverged.inject_fault(site, hosts, fault, auth_file, tmp_path)
         figures.append(str(outage))
         with FIGURES.open("a") as lines:
             lines.write(json.dumps(dataclasses.asdict(outage)) + "\n")
@@ -60,12 +60,12 @@ def fail_host(
         assert outage.api_pause < API_PAUSE_S
         assert_virtual_ip_is_announced(site)
         subject = f"] {host.name} has failed"
-        mails = wait_for(lambda: mailbox.since(outage.struck, subject), bool, MAIL_S)
+        mails = wait_for(lambda: mailbox.since(outage.injected_at, subject), bool, MAIL_S)
         # After a host's earlier failure, some Alertmanagers still have its alert group, so mails may be duplicated.
         failed_before = mails != mailbox.since(0, subject)
         (mail,) = drop_copies(mails) if failed_before else mails
-        figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.struck:.0f} s")
-        assert mail.at - outage.struck < MAIL_S
+        figures.append(f"{fault} of {host.name}: first mail after {mail.at - outage.injected_at:.0f} s")
+        assert mail.at - outage.injected_at < MAIL_S
         assert f"These VMs ran on it: on-{host.name} (" in mail.text
 
     return inject

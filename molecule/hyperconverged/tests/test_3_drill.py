@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.backup.steps import ask, kill_when, real
 from tests.support.drift.play import Run, run
-from tests.support.guests.cloud import ALL, EVERYBODYS, Site
+from tests.support.guests.cloud import ALL, ALL_OWNERS, Site
 from tests.support.guests.hyperconverged import health, spread, wait_until_healthy
 from tests.support.zone.api import wait_for
 
@@ -22,8 +22,8 @@ def drill(inventory: Path, page: Path, *variables: str) -> Run:
 
 
 def assert_nothing_is_left(site: Site) -> None:
-    assert "nebula-drill" not in site.call("one.vmpool.info", EVERYBODYS, ALL, ALL, ALL)
-    assert "nebula-drill" not in site.call("one.imagepool.info", EVERYBODYS, ALL, ALL)
+    assert "nebula-drill" not in site.call("one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)
+    assert "nebula-drill" not in site.call("one.imagepool.info", ALL_OWNERS, ALL, ALL)
     hosts = ET.fromstring(site.call("one.hostpool.info"))
     assert {(host.findtext("STATE"), host.findtext("TEMPLATE/RESERVED_CPU", "")) for host in hosts} <= {
         ("1", ""),
@@ -43,7 +43,7 @@ def test_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
 def test_the_drill_passes_and_restarts_no_vm(site: Site, inventory: Path, tmp_path: Path, figures: list[str]) -> None:
     boots = {guest: ask(guest, "record").split()[1] for guest in spread(site)}
     done = drill(inventory, tmp_path / "drill.html").must_succeed()
-    figures += done.said[-6:-1]
+    figures += done.debug_lines[-6:-1]
     assert (tmp_path / "drill.html").read_text().count(">Passed<") == 5
     assert {guest: ask(guest, "record").split()[1] for guest in boots} == boots
     assert [site.running(guest.name).node for guest in boots] == [guest.node for guest in boots]
@@ -90,6 +90,6 @@ def test_isolated_node_rejoins_by_itself_if_the_drill_is_killed(site: Site, inve
         "drill_timeout_s=60 drill_wait_s=90",
     )
     assert wait_for(lambda: site.hosts()[node][2], bool, 120), f"{node} was not fenced"
-    assert wait_for(lambda: "nebula-drill" not in site.call("one.imagepool.info", EVERYBODYS, ALL, ALL), bool, 300)
+    assert wait_for(lambda: "nebula-drill" not in site.call("one.imagepool.info", ALL_OWNERS, ALL, ALL), bool, 300)
     wait_until_healthy(site, inventory)
     assert_nothing_is_left(site)

@@ -17,7 +17,7 @@ from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore
 from tests.support.drift.play import run
 from tests.support.guests import qemu, trial
-from tests.support.guests.cloud import ALL, DISK, EVERYBODYS, RUNNING, Guest, Site, provide
+from tests.support.guests.cloud import ALL, ALL_OWNERS, DISK, RUNNING, Guest, Site, provide
 from tests.support.guests.hyperconverged import health, spread, wait_until_healthy
 from tests.support.zone.api import wait_for
 
@@ -28,7 +28,7 @@ WHOLE_CLOUD_S = 20 * 60
 
 
 def names(site: Site, kind: str) -> set[str]:
-    arguments = () if kind == "user" else (EVERYBODYS, ALL, ALL)
+    arguments = () if kind == "user" else (ALL_OWNERS, ALL, ALL)
     return {
         one.findtext("NAME", "")
         for one in ET.fromstring(site.call(f"one.{kind}pool.info", *arguments)).iterfind(kind.upper())
@@ -89,11 +89,11 @@ def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventor
     terminate(site, guest)
 
     planned = restore(inventory, "--check", vm=name).must_succeed()
-    assert "Later changes to its disks are lost" in planned.said[-1]
+    assert "Later changes to its disks are lost" in planned.debug_lines[-1]
     assert name not in site.guests()
 
     restored = restore(inventory, vm=name).must_succeed()
-    assert "on hold" not in restored.said[-1]
+    assert "on hold" not in restored.debug_lines[-1]
     returned = site.running(name)
     assert (returned.address, ask(returned, "records"), disk_checksum(site, returned)) == (
         guest.address,
@@ -123,7 +123,7 @@ def test_existing_vm_is_restored_as_a_copy(site: Site, inventory: Path) -> None:
     guest = spread(site)[0]
     back_up(inventory)
     process = qemu.running(site, guest)
-    assert "on hold, with new addresses" in restore(inventory, vm=guest.name).must_succeed().said[-1]
+    assert "on hold, with new addresses" in restore(inventory, vm=guest.name).must_succeed().debug_lines[-1]
     copy = site.guests()[f"{guest.name}-restored"]
     assert copy.address not in ("", guest.address)
     assert qemu.running(site, guest) == process
@@ -178,7 +178,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
         for host in site.lab.hosts:
             site.shell(host.name, "systemctl stop opennebula; mariadb -e 'DROP DATABASE opennebula'", 180)
     else:
-        planned = "\n".join(restore(inventory, "--check", control_plane=True).must_succeed().said)
+        planned = "\n".join(restore(inventory, "--check", control_plane=True).must_succeed().debug_lines)
         assert "Users that are lost: later (" in planned
         assert "later" in names(site, "user")
         loading = f"find /var/lib -maxdepth 2 -name {backup}-files.tar"
@@ -200,7 +200,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     )
     assert not restore(inventory, control_plane=True, backup=backup).must_succeed().changes
 
-    site.whole()
+    site.wait_until_healthy()
     assert_monitoring_agents_have_their_host_id(site)
     newest = site.instantiate("newest")
     assert newest.number > max(guest.number for guest in guests)

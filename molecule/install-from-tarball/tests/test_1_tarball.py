@@ -27,4 +27,4 @@ def test_site_from_the_tarball_changes_nothing(second: Run, endpoints: Mapping[s
 
 
 def test_zone_is_healthy_after_the_run(second: Run, endpoints: Mapping[str, str], session: str) -> None:
-    assert api.wait_until_whole(list(endpoints.values()), session, 30) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 30) == []

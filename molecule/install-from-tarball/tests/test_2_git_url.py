@@ -49,6 +49,6 @@ def test_oned_restarts_with_the_new_value(
     changed: Run, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str
 ) -> None:
     """Every oned is newer than its file, the leader reports the value, and the zone is healthy."""
-    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
     assert all(started_after_write(host, "opennebula", CONF) for host in frontends.values())
     assert "123456" in str(api.ask(endpoints["fe1"], session, "one.system.config"))

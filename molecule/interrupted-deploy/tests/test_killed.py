@@ -10,8 +10,8 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.support.client.evaluation import judge_ledger
-from tests.support.interrupt.kill_points import JOIN, Trial, few, many
+from tests.support.client.evaluation import compare_writes
+from tests.support.interrupt.kill_points import JOIN, Trial, plan_default_trials, plan_random_trials
 from tests.support.interrupt.trial import Outcome, Stage, conduct
 from tests.support.zone import database
 
@@ -35,7 +35,7 @@ def trials(stage: Stage, lab: Lab) -> list[Trial]:
         if trial.of == JOIN:
             stage.rehearse()
         return [trial]
-    return many(SEED, TRIALS, stage.rehearse(), names) if TRIALS else few(SEED, names)
+    return plan_random_trials(SEED, TRIALS, stage.rehearse(), names) if TRIALS else plan_default_trials(SEED, names)
 
 
 @pytest.fixture(scope="module", params=range(TRIALS if TRIALS and not GIVEN else 1), ids=lambda number: str(number + 1))
@@ -74,7 +74,7 @@ def test_run_after_the_recovery_changes_nothing(outcome: Outcome) -> None:
 
 def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> None:
     """Even a write to a partly built zone is in every database once, and all databases are equal."""
-    ledger = judge_ledger(outcome.calls, outcome.held, outcome.prefix)
+    ledger = compare_writes(outcome.calls, outcome.held, outcome.prefix)
     figures.append(f"  {len(ledger.acknowledged)} of {len(outcome.calls)} writes acknowledged")
     assert len(ledger.acknowledged) > 0
     assert ledger.sound, ledger

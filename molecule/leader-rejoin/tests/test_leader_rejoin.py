@@ -91,7 +91,7 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
     figures: list[str],
 ) -> None:
     """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
-    assert api.wait_until_whole(list(endpoints.values()), session, HEALTHY_WITHIN) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
     before = servers()
     old_leader = leader(before)
     assert old_leader
@@ -120,7 +120,7 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
     assert follows, "the former leader did not rejoin"
     figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
     written.append(write(endpoints[new], "settle"))
-    assert api.wait_until_whole(list(endpoints.values()), session, HEALTHY_WITHIN) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
     assert term(servers()) == elected, "the former leader's return caused an election"
     contents = api.wait_for(
         lambda: {name: database.contents(machine) for name, machine in frontends.items()},

@@ -13,7 +13,7 @@ def vm(site):
     site.call("one.host.status", number, 1)
     started = site.instantiate("visitor")
     site.call("one.host.status", number, 0)
-    site.whole()
+    site.wait_until_healthy()
     return started
 
 

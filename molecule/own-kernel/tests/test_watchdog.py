@@ -128,7 +128,7 @@ def test_watchdog_resets_an_isolated_node_before_its_vm_starts_elsewhere(site, v
     figures.append(f"{fault}: reset after {reset - cut:.1f} s, qemu runs elsewhere after {done.qemu_seconds:.1f} s")
     bench.keep("kernel", done)
     access.wait_until_answering(site.lab, host)
-    site.whole(guest.TIMEOUT_S)
+    site.wait_until_healthy(guest.TIMEOUT_S)
     wait_until_armed(site)
     assert resets(site) == before + 1
     assert done.qemu_seconds < trial.BACK_WITHIN

@@ -13,7 +13,7 @@ from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import publish_folder
 from tests.support.client import trial
-from tests.support.client.evaluation import judge_patience
+from tests.support.client.evaluation import find_avoidable_failures
 from tests.support.drift.play import ROOT, Run, run
 from tests.support.members.steps import Zone, check, under_writes
 
@@ -69,7 +69,7 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
     figures: list[str],
     tmp_path: Path,
 ) -> None:
-    short_timeout = trial.Asked(
+    short_timeout = trial.ClientOptions(
         user.cloud.api, user.auth_file, ca=user.cloud.ca, interval=0.1, read_interval=1.0, timeout=SHORT_TIMEOUT_S
     )
     prefix = f"{change.replace(' ', '-')}-{number}-"
@@ -80,7 +80,7 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
         nonlocal timed_out
         with trial.client(tmp_path, f"hasty-{prefix}", short_timeout, 600) as running:
             done = changes[change](number)
-            timed_out = len(judge_patience(running.calls()))
+            timed_out = len(find_avoidable_failures(running.calls()))
         one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")
         zone.session = user.session = str(one_auth.content_string).strip()
         return done

@@ -10,7 +10,7 @@ import pytest
 
 from lab.hosts import machines
 from lab.hosts.plan import Lab
-from tests.support.client.evaluation import Ledger, judge_ledger
+from tests.support.client.evaluation import Ledger, compare_writes
 from tests.support.drift.play import Run, run
 from tests.support.members.by_hand import Frontend
 from tests.support.members.runbook import commands
@@ -56,7 +56,7 @@ def old_zone_leads(zone: Zone, lost: tuple[str, str]) -> str:
 @pytest.fixture(scope="module")
 def recovery(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Recovery:
     """Power off the leader and a follower, recover the zone, and power them on with their old zone."""
-    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
     with writing(zone, f"{PREFIX}before", [zone.cloud.api]) as before:
         time.sleep(2)
     assert settled(zone, NAMES) == ([], [])
@@ -82,13 +82,13 @@ def recovery(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Recov
     calls = [call for client in (*before, *alone) for call in client]
     held = {name: database.documents(zone.frontends[name].machine, PREFIX) for name in NAMES}
     again = run("playbooks/site.yml", inventory)
-    ledger = judge_ledger(calls, held, PREFIX)
+    ledger = compare_writes(calls, held, PREFIX)
     return Recovery(survivor, lost, plan, refused, recovered, old_leader, returned, again, ledger, wrong, differing)
 
 
 def test_recover_in_check_mode_shows_which_writes_would_be_lost(recovery: Recovery) -> None:
     recovery.plan.must_succeed()
-    said = " ".join(recovery.plan.said)
+    said = " ".join(recovery.plan.debug_lines)
     assert f"Writes that reached only {' and '.join(sorted(recovery.lost))} would be lost" in said, said
     assert f"{recovery.survivor.name} has the Raft log up to record" in said
     assert f"-e recover_survivor={recovery.survivor.name}" in said
@@ -104,7 +104,7 @@ def test_recover_changes_nothing_unless_the_survivor_is_named(recovery: Recovery
 def test_zone_recovers_from_the_named_survivor(recovery: Recovery) -> None:
     """The run also tells the operator to rejoin the lost hosts with site.yml."""
     recovery.recovered.must_succeed()
-    assert "run nebula.ha.site to rejoin them" in " ".join(recovery.recovered.said)
+    assert "run nebula.ha.site to rejoin them" in " ".join(recovery.recovered.debug_lines)
 
 
 def test_lost_servers_rejoin_the_recovered_zone(recovery: Recovery) -> None:

@@ -183,7 +183,7 @@ def test_cloud_recovers_from_a_power_outage_although_the_nas_boots_late(lab, sit
 @monitoring
 @pytest.mark.usefixtures("alerts_and_backups")
 def test_backup_reads_the_image_from_nfs_with_root_squash(play, backup_server):
-    listing = play("backup").must_succeed().said
+    listing = play("backup").must_succeed().debug_lines
     assert listing[-1].endswith("images: 1"), listing
     assert backup_server.checksums()
 

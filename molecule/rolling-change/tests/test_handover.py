@@ -1,11 +1,11 @@
 """A planned move of the virtual IP loses no request in progress."""
 
 from tests.support.client import trial
-from tests.support.client.evaluation import judge_patience, turns
+from tests.support.client.evaluation import find_avoidable_failures, list_balancer_periods
 from tests.support.client.open_connections import held
 from tests.support.client.web import find_start_page
 from tests.support.faults.site import Site
-from tests.support.members.steps import PATIENCE
+from tests.support.members.steps import REQUEST_TIMEOUT_S
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for
 
@@ -18,7 +18,9 @@ def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
     """A write rarely coincides with the move, so `held` keeps slow API calls in progress at all times."""
     site = Site(lab, cloud, machines, endpoints, session)
     assert site.wrong(TIMEOUT_S) == []
-    asked = trial.Asked(cloud.api, auth_file, ca=cloud.ca, interval=0.1, read_interval=1.0, timeout=PATIENCE)
+    asked = trial.ClientOptions(
+        cloud.api, auth_file, ca=cloud.ca, interval=0.1, read_interval=1.0, timeout=REQUEST_TIMEOUT_S
+    )
     with (
         trial.client(tmp_path, "handover-", asked) as writer,
         held(find_start_page(cloud.web, cloud.ca), cloud.api, cloud.ca) as results,
@@ -31,9 +33,9 @@ def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
             holder.check_output("systemctl start keepalived")
         writer.stop_at(0)
         writes = [call for call in writer.ended(30) if call.kind == "write"]
-    failed = judge_patience(writes)
+    failed = find_avoidable_failures(writes)
     longest = max(call.done - call.sent for call in writes)
     figures.append(f"{MOVES} moves: {len(failed)} of {len(writes)} writes failed, slowest {longest:.1f} s; {results}")
     assert [call.reason for call in failed] == []
     assert {result for result in results if result.startswith("call")} == {"call: 200"}
-    assert len(turns(writes)) >= MOVES
+    assert len(list_balancer_periods(writes)) >= MOVES

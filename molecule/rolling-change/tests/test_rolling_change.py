@@ -16,7 +16,7 @@ from lab.hosts import machines
 from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import publish_folder
-from tests.support.client.evaluation import judge_ledger
+from tests.support.client.evaluation import compare_writes
 from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
@@ -54,11 +54,11 @@ def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[
     for host in lab.hosts:
         machines.power_on(lab, host)
     booted = time.monotonic()
-    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
+    assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
     figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last host was powered on")
     assert settled(zone, NAMES) == ([], [])
     held = {name: database.documents(zone.frontends[name].machine, "power-") for name in NAMES}
-    ledger = judge_ledger(calls[0], held, "power-")
+    ledger = compare_writes(calls[0], held, "power-")
     assert ledger.sound, ledger
 
 
@@ -75,7 +75,7 @@ class CertificateRenewal:
 @pytest.fixture(scope="module")
 def renewal(zone: Zone, inventory: Path) -> CertificateRenewal:
     """Renew the balancers' certificates, as a run does when too few days of validity remain."""
-    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
     address = (zone.cloud.address, 443)
     certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
     with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as responses:
@@ -156,7 +156,7 @@ def declared() -> list[str]:
 @pytest.fixture(scope="module")
 def rolled(zone: Zone, inventory: Path, declared: list[str]) -> RollingChange:
     """Change settings that oned and MariaDB read only at startup."""
-    assert api.wait_until_whole(zone.endpoints(NAMES), zone.session, 60) == []
+    assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
     changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
     declared[:] = changed
     before = term(zone)

@@ -11,7 +11,7 @@ import pytest
 from selenium.webdriver.common.by import By
 
 from lab.hosts.plan import Lab
-from tests.support.client.browser import FINDS_LOGIN, Visitor
+from tests.support.client.browser import LOGIN_FORM, Visitor
 from tests.support.drift.play import run
 from tests.support.zone.api import wait_for
 
@@ -46,7 +46,7 @@ class TestWebInterface:
         untrusting = visit(None)
         untrusting.driver.get(cloud.web)
         assert untrusting.driver.title == "Privacy error"
-        assert untrusting.driver.find_elements(*FINDS_LOGIN) == []
+        assert untrusting.driver.find_elements(*LOGIN_FORM) == []
 
     def test_wrong_password_shows_an_error_and_grants_no_access(
         self, visitor: Visitor, cloud: Any, session: str
@@ -56,9 +56,9 @@ class TestWebInterface:
         visitor.log_in(session.partition(":")[0], "not the password")
         visitor.wait_until("document.getElementById('error_box').innerText.trim() !== ''")
         assert "Wrong user or password" in visitor.driver.find_element(By.ID, "error_box").text
-        assert visitor.driver.find_element(*FINDS_LOGIN).is_displayed()
+        assert visitor.driver.find_element(*LOGIN_FORM).is_displayed()
         visitor.driver.get(cloud.web)
-        visitor.wait_for(*FINDS_LOGIN)
+        visitor.wait_for(*LOGIN_FORM)
 
     def test_login_and_logout_succeed(self, visitor: Visitor, cloud: Any, session: str, lab: Lab, series: Any) -> None:
         """The page shows the user and the nodes, the console has no errors, and no other host is contacted."""
@@ -74,9 +74,9 @@ class TestWebInterface:
         assert {(cookie["secure"], cookie["httpOnly"]) for cookie in cookies} == {(True, True)}, cookies
 
         visitor.driver.find_element(By.ID, "logout").click()
-        visitor.wait_for(*FINDS_LOGIN)
+        visitor.wait_for(*LOGIN_FORM)
         visitor.driver.get(cloud.web)
-        visitor.wait_for(*FINDS_LOGIN)
+        visitor.wait_for(*LOGIN_FORM)
         assert visitor.errors() == []
         asked = [url for url in visitor.asked() if not url.startswith("data:")]
         assert cloud.web + {"sunstone": "/login", "fireedge": "/fireedge/api/auth"}[series.web] in asked

@@ -12,7 +12,7 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
-from tests.support.client.fireedge import LOGIN, Person
+from tests.support.client.fireedge import LOGIN, FireEdgeUser
 from tests.support.client.rpc import NotAnsweredError, NotReachedError
 from tests.support.faults.injectors import stop_unit
 from tests.support.zone import api
@@ -23,38 +23,39 @@ ENDS_WITHIN = 2.0
 
 
 @pytest.fixture
-def person(cloud: Any, session: str) -> Person:
+def person(cloud: Any, session: str) -> FireEdgeUser:
     """Oneadmin, logged in through the VIP."""
-    found = Person(cloud.web, cloud.ca)
+    found = FireEdgeUser(cloud.web, cloud.ca)
     assert found.login(session) == 200
-    assert found.look() == 200
+    assert found.check_session() == 200
     return found
 
 
-def request_status(person: Person) -> int | None:
+def request_status(person: FireEdgeUser) -> int | None:
     """Return the HTTP status of an authenticated request, or None without a response."""
     try:
-        return person.look(1)
+        return person.check_session(1)
     except (NotAnsweredError, NotReachedError):
         return None
 
 
-def direct_clients(lab: Lab, port: int, person: Person) -> Iterator[Person]:
+def direct_clients(lab: Lab, port: int, person: FireEdgeUser) -> Iterator[FireEdgeUser]:
     """Yield a client for each web host, with the same login cookie."""
     for host in lab.of("web_hosts"):
-        yield Person(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
+        yield FireEdgeUser(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
 
 
-def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: Person) -> None:
+def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: FireEdgeUser) -> None:
     """A login reaches the other hosts in about half a second."""
     machines = list(direct_clients(lab, variables["one_sunstone_port"], person))
     assert (
-        api.wait_for(lambda: [one.look() for one in machines], lambda statuses: set(statuses) == {200}, 1) == [200] * 3
+        api.wait_for(lambda: [one.check_session() for one in machines], lambda statuses: set(statuses) == {200}, 1)
+        == [200] * 3
     )
 
 
 def test_login_survives_the_loss_of_the_serving_fireedge(
-    machines: Mapping[str, Machine], person: Person, figures: list[str]
+    machines: Mapping[str, Machine], person: FireEdgeUser, figures: list[str]
 ) -> None:
     """The stopped FireEdge is the one that serves this client."""
     serving_host = person.served_by
@@ -71,25 +72,27 @@ def test_login_survives_the_loss_of_the_serving_fireedge(
         fault.heal()
 
 
-def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, Machine], person: Person) -> None:
+def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, Machine], person: FireEdgeUser) -> None:
     """No request waits for the cache."""
     fault = stop_unit(machines[lab.of("caches")[0].name], "memcached")
     fault.do()
     try:
-        assert [person.look(1) for _ in range(20)] == [200] * 20
+        assert [person.check_session(1) for _ in range(20)] == [200] * 20
     finally:
         fault.heal()
 
 
 def test_logout_applies_on_every_web_host(
-    lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: Person
+    lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: FireEdgeUser
 ) -> None:
     """The logout also applies to a second browser, which got the same token."""
-    second = Person(cloud.web, cloud.ca)
+    second = FireEdgeUser(cloud.web, cloud.ca)
     assert second.login(session) == 200
     assert person.logout() == 200
     machines = list(direct_clients(lab, variables["one_sunstone_port"], person))
-    statuses = api.wait_for(lambda: [one.look() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN)
+    statuses = api.wait_for(
+        lambda: [one.check_session() for one in machines], lambda found: set(found) == {401}, ENDS_WITHIN
+    )
     assert statuses == [401] * 3
 
 
@@ -111,7 +114,7 @@ def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) 
         assert merged == lines, name
 
 
-def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: Person) -> None:
+def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: FireEdgeUser) -> None:
     """The file must be intact and at the same path, because any front-end may lead."""
     data = random.Random(22).randbytes(30_000_000)
     path = person.upload("disk.img", data)

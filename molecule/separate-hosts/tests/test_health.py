@@ -12,8 +12,8 @@ from tests.support.drift.play import run
 def test_health_report_with_a_limit_says_that_it_covers_only_some_hosts(inventory: Path, lab: Lab) -> None:
     asked = [host for host in lab.hosts if "balancers" in host.groups]
     done = run("playbooks/health.yml", inventory, "--limit", "balancers").must_succeed()
-    assert f"covers only the {len(asked)} of " in " ".join(done.said)
-    assert "version unknown" in " ".join(done.said)
+    assert f"covers only the {len(asked)} of " in " ".join(done.debug_lines)
+    assert "version unknown" in " ".join(done.debug_lines)
 
 
 def test_topology_draws_every_host(inventory: Path, lab: Lab, tmp_path: Path) -> None:

@@ -176,5 +176,5 @@ def test_services_move_to_the_new_leader_without_delaying_oneds_stop(
         f"all services on the new leader after {followed:.1f} s (limit {FOLLOW_WITHIN:g} s)"
     )
     assert took <= STOP_WITHIN
-    assert api.wait_until_whole(list(endpoints.values()), session, 60) == []
+    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
     assert running_units() == wanted

@@ -51,7 +51,7 @@ def test_declared_resources_are_created_once_and_updated(
     assert sum(declare(inventory).changed.values()) == 0
     other = declare(inventory, one_networks={"lan": {**LAN, "BRIDGE": "br1", "PERMISSIONS": "644", "AR": RANGES}})
     assert sum(other.changed.values()) == 1
-    api.wait_until_whole(list(endpoints.values()), session, 30)
+    api.wait_until_healthy(list(endpoints.values()), session, 30)
     for endpoint in endpoints.values():
         (network,) = ET.fromstring(str(api.ask(endpoint, session, "one.vnpool.info", -2, -1, -1)))
         values = [network.findtext(name) for name in ("NAME", "TEMPLATE/BRIDGE", "PERMISSIONS/OTHER_U")]

@@ -29,7 +29,7 @@ from tests.support.guests import qemu
 from tests.support.guests.client import Client
 from tests.support.guests.cloud import POWEROFF, Guest, Site
 from tests.support.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
-from tests.support.guests.trial import PATIENCE_S, served
+from tests.support.guests.trial import REQUEST_TIMEOUT_S, served
 from tests.support.members.steps import Step, check, under_writes
 from tests.support.zone.api import wait_for
 
@@ -187,7 +187,7 @@ def guest_client(request: pytest.FixtureRequest) -> Client | None:
     """A client that writes records to the VM."""
     if FIRST_FORMAT:
         return None
-    timeout, interval = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (PATIENCE_S, 1.0)
+    timeout, interval = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (REQUEST_TIMEOUT_S, 1.0)
     return served(Client(request.getfixturevalue("guest").address, timeout, interval))
 
 
@@ -330,7 +330,7 @@ def test_large_log_is_rotated_and_compressed(takeover: Takeover, machines: Mappi
 @pytest.mark.skipif(not FIRST_FORMAT, reason="this cloud has shared storage")
 def test_missing_shared_storage_is_only_a_warning(takeover: Takeover) -> None:
     """The cloud was deployed without shared storage, and must keep working."""
-    assert [line for line in takeover.step.play.said if "each image is stored only on the front-end" in line]
+    assert [line for line in takeover.step.play.debug_lines if "each image is stored only on the front-end" in line]
 
 
 @pytest.mark.skipif(not HYPERCONVERGED, reason="this format has no Ceph, monitoring or backups")
@@ -398,7 +398,7 @@ class TestHyperconverged:
     ) -> None:
         process = qemu.running(site, guest)
         restore(inventory, control_plane=True, backup=backup.id).must_succeed()
-        site.whole()
+        site.wait_until_healthy()
         restore(inventory, confirm=True).must_succeed()
         wait_until_healthy(site, inventory)
         users = site.call("one.userpool.info")

@@ -34,5 +34,5 @@ def test_cold_start_restarts_running_vms_by_priority_and_leaves_stopped_vms_off(
     trial.heal(site)
     assert [qemu.processes(site, vm) for vm in (by_api, inside)] == [[], []]
     assert [site.guests()[vm.name].records for vm in (by_api, inside)] == [1, 1]
-    assert site.boards.fenced == []
+    assert site.bmcs.fenced == []
     assert started["rank-20"] < started["rank-10"] < started["rank-0"]

@@ -23,7 +23,7 @@ def test_a_crashed_vm_is_restarted_on_its_node(site, fault, figures):
     bench.keep("guests", done)
     assert done.wrong == []
     assert done.seconds < trial.limit(fault)
-    assert (qemu.running(site, vm).node, site.boards.fenced) == (vm.node, [])
+    assert (qemu.running(site, vm).node, site.bmcs.fenced) == (vm.node, [])
 
 
 @pytest.mark.soak

@@ -30,7 +30,7 @@ def tpm_accepts(vm, command):
 
 
 def wait_for_boot(vm):
-    assert wait_for(lambda: client.ask(vm.address, "record", trial.PATIENCE_S), bool, BOOT_S)
+    assert wait_for(lambda: client.ask(vm.address, "record", trial.REQUEST_TIMEOUT_S), bool, BOOT_S)
 
 
 def test_uefi_variables_and_tpm_state_survive_a_failover(site):
@@ -40,10 +40,10 @@ def test_uefi_variables_and_tpm_state_survive_a_failover(site):
     assert tpm_accepts(vm, DEFINE_INDEX)
     assert client.ask(vm.address, "efivar?kept", REQUEST_S) == "kept"
     # Let the client run for a while, which gives the node agent the second it needs to copy the TPM's state.
-    with client.Client(vm.address, trial.PATIENCE_S) as watcher:
+    with client.Client(vm.address, trial.REQUEST_TIMEOUT_S) as watcher:
         trial.served(watcher)
 
-    site.boards.defective.add("node1")
+    site.bmcs.defective.add("node1")
     trial.power(site, vm)
     site.running(vm.name, "node2")
     wait_for_boot(vm)

@@ -22,7 +22,7 @@ def test_maintain_migrates_a_vm_live(site, play, figures):
     seen = trial.watched(vm, lambda: play("maintain", "maintain_host=node1", "maintain_reboot=true"))
     figures.append(f"live migration: no response for {seen.pause:.2f} s")
     assert qemu.running(site, vm).node == "node2"
-    assert (seen.wrong, seen.restarted, site.boards.fenced) == ([], False, [])
+    assert (seen.wrong, seen.restarted, site.bmcs.fenced) == ([], False, [])
     assert seen.pause < 3.0
 
 
@@ -45,7 +45,7 @@ def test_interrupted_os_update_is_finished_by_the_next_run(site, play):
     site.call("one.host.status", site.hosts()["node1"][0], DISABLE)
     site.shell("node1", "touch /var/lib/nebula-ha-updating")
     play(*update)
-    site.whole()
+    site.wait_until_healthy()
     assert play(*update).changes == ()
 
 
@@ -62,7 +62,7 @@ def test_paused_ha_neither_fences_nor_restarts_until_it_is_resumed(site, play):
         trial.heal(site)
         play("pause", "pause_ha=false")
     assert qemu.restarted(site, crashed, began, 60).node == "node1"
-    assert (qemu.running(site, isolated), site.boards.fenced) == (before, [])
+    assert (qemu.running(site, isolated), site.bmcs.fenced) == (before, [])
 
 
 @real_only
@@ -92,4 +92,4 @@ def test_running_vms_restart_after_a_graceful_shutdown_of_the_cloud(site, play):
     trial.heal(site)
     qemu.restarted(site, vm, began, 180)
     assert responds(vm)
-    assert (qemu.processes(site, stopped), site.boards.fenced) == ([], [])
+    assert (qemu.processes(site, stopped), site.bmcs.fenced) == ([], [])

@@ -33,7 +33,7 @@ def test_partly_unresponsive_node_is_not_fenced_while_its_vms_run(site, fault):
         # One ssh session, which outlives a stopped sshd.
         site.shell("node1", f"trap '{undo}' EXIT; {inject}; sleep {FAULT_S}; {confirm}", FAULT_S + 45)
     finally:
-        assert site.boards.fenced == []
+        assert site.bmcs.fenced == []
     assert qemu.running(site, vm) == before
     assert site.guests()[vm.name].records == 1
     number, monitored, _mark = site.hosts()["node1"]
@@ -49,10 +49,10 @@ def test_storage_outage_on_all_nodes_fences_none(site):
     before = [qemu.running(site, vm) for vm in vms]
     for server in site.lab.of(SHARE):
         network.switch(server, "down")
-    assert wait_for(lambda: site.boards.fenced, bool, OUTAGE_S) == []
+    assert wait_for(lambda: site.bmcs.fenced, bool, OUTAGE_S) == []
     trial.heal(site)
     # The nodes reconnect one after the other, and the last must not look like the only one without storage.
-    assert wait_for(lambda: site.boards.fenced, bool, 20) == []
+    assert wait_for(lambda: site.bmcs.fenced, bool, 20) == []
     assert [qemu.running(site, vm) for vm in vms] == before
 
 
@@ -68,4 +68,4 @@ def test_two_unresponsive_nodes_are_reported_but_not_fenced(site):
             network.switch(node, "up")
 
     seen = trial.watched(site.start("isolated", node="node1"), outage)
-    assert (seen.wrong, seen.restarted, site.boards.fenced) == ([], False, [])
+    assert (seen.wrong, seen.restarted, site.bmcs.fenced) == ([], False, [])

@@ -24,8 +24,8 @@ def test_vm_survives_its_nodes_failure(site, fault, figures):
     assert done.seconds < trial.limit(fault)
     assert qemu.running(site, vm).node == "node2"
     assert qemu.processes(site, left) == []
-    assert "node2" not in site.boards.fenced
-    assert fault not in trial.PARTIAL or site.boards.fenced == ["node1"]
+    assert "node2" not in site.bmcs.fenced
+    assert fault not in trial.PARTIAL or site.bmcs.fenced == ["node1"]
 
 
 @pytest.mark.soak
@@ -39,7 +39,7 @@ def test_vms_restart_after_an_unannounced_node_reboot(site, figures):
 @pytest.mark.soak
 def test_a_powered_off_vm_of_a_dead_node_can_be_resumed(site):
     vm = site.power_off(site.instantiate("stopped", IDLE, "node1"))
-    site.boards.defective.add("node1")
+    site.bmcs.defective.add("node1")
     trial.power(site, vm)
     site.reaches(vm, POWEROFF, "node2")
     qemu.stays_off(site, [vm], QUIET_S)
@@ -53,7 +53,7 @@ def test_a_powered_off_vm_of_a_dead_node_can_be_resumed(site):
 def test_a_vm_that_is_stopped_while_its_node_is_dead_stays_off(site, action):
     """OpenNebula accepts the command, and drops it when the driver fails."""
     stopped, witness = site.instantiate("stopped", IDLE, "node1"), site.instantiate("witness", IDLE, "node1")
-    site.boards.defective.add("node1")
+    site.bmcs.defective.add("node1")
     trial.power(site, stopped)
     site.call("one.vm.action", action, stopped.number)
     site.running(witness.name, "node2")
@@ -66,13 +66,13 @@ def test_a_vm_that_is_stopped_while_its_node_is_dead_stays_off(site, action):
 def test_health_names_a_vm_that_waits_for_fencing(site, play):
     """Nothing moves while the BMC fails, and the failover completes when it works again."""
     vm = site.instantiate("waiting", IDLE, "node1")
-    site.boards.broken = True
+    site.bmcs.broken = True
     trial.power(site, vm)
     assert "is-off node1" in wait_for(site.waits, bool, 60)
     health = play.health()
     assert (health.severity("vm_down", vm.name), health.returncode != 0) == ("warning", True)
     assert (site.guests()[vm.name].node, qemu.processes(site, vm)) == ("node1", [])
-    site.boards.broken = False
+    site.bmcs.broken = False
     site.running(vm.name, "node2")
 
 
@@ -84,7 +84,7 @@ def test_higher_priority_vm_fails_over_when_capacity_is_short(site, play):
     minor = site.instantiate("minor", large, "node1")
     major = site.instantiate("major", f"{large}NEBULA_HA_PRIORITY = 10", "node1")
     assert play.health().severity("vm_unprotected", minor.name) == "advice"
-    site.boards.defective.add("node1")
+    site.bmcs.defective.add("node1")
     trial.power(site, major)
     site.running(major.name, "node2")
     qemu.stays_off(site, [minor], QUIET_S)

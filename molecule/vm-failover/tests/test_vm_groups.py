@@ -16,7 +16,7 @@ LONGEST_PAUSE_S = 10.0
 
 def longest_pause(address, during):
     """Return the longest time in which the balancer gave no response."""
-    with Client(address, trial.PATIENCE_S, 0.3) as user:
+    with Client(address, trial.REQUEST_TIMEOUT_S, 0.3) as user:
         trial.served(user)
         during()
         return max(pause(user.answers), time.monotonic() - user.answers[-1].at)
@@ -28,7 +28,7 @@ def test_anti_affine_vms_share_the_surviving_node_and_are_separated_again(site, 
     first, second = site.start("web-1", MEMBER, "node1"), site.start("web-2", MEMBER, "node2")
 
     def fail_over():
-        site.boards.defective.add("node1")
+        site.bmcs.defective.add("node1")
         trial.power(site, first)
         site.running(first.name, "node2")
         assert responds(first)
@@ -41,8 +41,8 @@ def test_anti_affine_vms_share_the_surviving_node_and_are_separated_again(site, 
 
     with (
         application.balancer([first.address, second.address], tmp_path) as address,
-        Client(first.address, trial.PATIENCE_S, 1) as one,
-        Client(second.address, trial.PATIENCE_S, 1) as other,
+        Client(first.address, trial.REQUEST_TIMEOUT_S, 1) as one,
+        Client(second.address, trial.REQUEST_TIMEOUT_S, 1) as other,
     ):
         trial.served(one)
         trial.served(other)

@@ -18,7 +18,7 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines as lab_machines
 from lab.hosts.plan import Lab
 from tests.support.client.browser import Visitor
-from tests.support.client.fireedge import LOGIN, Person
+from tests.support.client.fireedge import LOGIN, FireEdgeUser
 from tests.support.faults.injectors import stop_unit
 from tests.support.guests import trial
 from tests.support.guests.cloud import KERNEL, provide
@@ -157,8 +157,8 @@ def test_login_survives_the_loss_of_the_web_host(
 ) -> None:
     """The console works again after a reload."""
     assert browser.console(guest) > TEXT
-    person = Person(cloud.web, cloud.ca, {one["name"]: one["value"] for one in browser.driver.get_cookies()})
-    assert person.look() == 200
+    person = FireEdgeUser(cloud.web, cloud.ca, {one["name"]: one["value"] for one in browser.driver.get_cookies()})
+    assert person.check_session() == 200
     serving_host = lab.host(person.served_by)
     begun = time.monotonic()
     trial.off(serving_host)
@@ -171,7 +171,7 @@ def test_login_survives_the_loss_of_the_web_host(
         assert pause < BACK_WITHIN
     finally:
         lab_machines.power_on(lab, serving_host)
-        assert api.wait_until_whole(list(endpoints.values()), browser.session, 120) == []
+        assert api.wait_until_healthy(list(endpoints.values()), browser.session, 120) == []
 
 
 def test_login_survives_the_loss_of_a_cache(browser: WebSession, machines: Mapping[str, Machine]) -> None:
@@ -190,13 +190,14 @@ def test_logout_invalidates_the_cookie_on_every_web_host(
 ) -> None:
     cookies = {LOGIN: browser.driver.get_cookie(LOGIN)["value"]}
     clients = [
-        Person(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies) for web in lab.of("web_hosts")
+        FireEdgeUser(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies)
+        for web in lab.of("web_hosts")
     ]
     browser.driver.get(browser.web)
-    assert [one.look() for one in clients] == [200] * 3
+    assert [one.check_session() for one in clients] == [200] * 3
     browser.visitor.wait_for(By.ID, "logout").click()
     begun = time.monotonic()
-    statuses = api.wait_for(lambda: [one.look() for one in clients], lambda all_of: set(all_of) == {401}, 10)
+    statuses = api.wait_for(lambda: [one.check_session() for one in clients], lambda all_of: set(all_of) == {401}, 10)
     pause = time.monotonic() - begun
     figures.append(f"Chromium: logged out everywhere after {pause:.1f} s")
     assert (statuses, pause < ENDS_WITHIN) == ([401] * 3, True)

@@ -67,7 +67,7 @@ def first_start(bare: Members, lab: Lab) -> float:
     took = made.seconds(
         "Start oned in solo mode on the first front-end", "Wait until the started servers form a healthy zone"
     )
-    assert api.wait_until_whole(bare.endpoints(FIVE), bare.session, 0) == []
+    assert api.wait_until_healthy(bare.endpoints(FIVE), bare.session, 0) == []
     for host in lab.hosts:
         hosts.raze(host, groups())
     hosts.create(lab, bare.inventory)
@@ -201,7 +201,7 @@ def skip(zone: Members, frontend: Frontend) -> Frontend:
     )
     frontend.run("systemctl start opennebula")
     assert database.unapplied(frontend.machine)
-    api.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
+    api.wait_until_healthy(zone.endpoints(FIVE), zone.session, 60)
     return frontend
 
 
@@ -219,7 +219,7 @@ def skip_leading(zone: Members, _lab: Lab) -> Frontend:
         if zone.leads(FIVE) == frontend:
             return frontend
         zone.leads(others).run("systemctl restart opennebula")
-        api.wait_until_whole(zone.endpoints(FIVE), zone.session, 60)
+        api.wait_until_healthy(zone.endpoints(FIVE), zone.session, 60)
     raise AssertionError(f"{frontend.name} did not become the leader after ten leader restarts")
 
 

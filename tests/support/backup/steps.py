@@ -28,7 +28,7 @@ real = pytest.mark.skipif(
 
 def back_up(inventory: Path) -> str:
     """Run a backup, and return the ID of the control-plane backup."""
-    listed = "\n".join(run("playbooks/backup.yml", inventory).must_succeed().said)
+    listed = "\n".join(run("playbooks/backup.yml", inventory).must_succeed().debug_lines)
     return re.findall(r"^  ([0-9a-f]{8}) ", listed, re.MULTILINE)[-1]
 
 

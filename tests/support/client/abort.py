@@ -20,7 +20,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.support.client.rpc import must_be_next_door
+from tests.support.client.rpc import require_local_link
 
 MAX_COUNT = 5000
 MAX_SECONDS = 60.0
@@ -38,7 +38,7 @@ class Target:
         """Reject an address that is not in a lab on this host."""
         parts = urllib.parse.urlsplit(url)
         self.host, self.port = parts.hostname or "", parts.port or 443
-        must_be_next_door(self.host)
+        require_local_link(self.host)
         self._context = ssl.create_default_context(cafile=ca) if parts.scheme == "https" else None
         body = xmlrpc.client.dumps(("one.zone.info",), "system.methodExist").encode()
         head = f"POST {parts.path or '/'} HTTP/1.1\r\nHost: {self.host}\r\nContent-Type: text/xml\r\n"

@@ -25,7 +25,7 @@ SWITCHES = (
     "--disable-dev-shm-usage",
     "--no-first-run",
 )
-FINDS_LOGIN = (By.ID, "login_form")
+LOGIN_FORM = (By.ID, "login_form")
 
 
 class Visitor:
@@ -64,7 +64,7 @@ class Visitor:
 
     def log_in(self, user: str, password: str) -> None:
         """Fill in and submit the login form."""
-        self.wait_for(*FINDS_LOGIN)
+        self.wait_for(*LOGIN_FORM)
         for field, text in (("username", user), ("password", password)):
             self.driver.find_element(By.ID, field).send_keys(text)
         self.driver.find_element(By.ID, "login_btn").click()

@@ -46,7 +46,7 @@ class Ledger:
         return not any(names for table in (self.missing, self.repeated, self.foreign) for names in table.values())
 
 
-def judge_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
+def measure_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
     """Measure one kind of call around a fault."""
     selected = sorted((call for call in calls if call.kind == kind), key=lambda call: call.sent)
     good = [call for call in selected if call.outcome == "acknowledged"]
@@ -80,7 +80,7 @@ class Pause:
 TAIL = 2.0
 
 
-def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
+def measure_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
     """Measure the longest run of failures, in sending order. A run lasts until the next success.
 
     The first run is not enough, because a server that stops gracefully still answers some calls between failures.
@@ -98,7 +98,7 @@ def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
                 failing, back = call.done - since, call.done - fault.ordered
             since = None
     failed = sum(call.outcome != "acknowledged" for call in selected)
-    gap = judge_service(calls, kind, fault).longest_gap
+    gap = measure_service(calls, kind, fault).longest_gap
     came_back = any(call.outcome == "acknowledged" for call in selected)
     lasting = since is not None and (not came_back or max(call.done for call in selected) - since > TAIL)
     return Pause(None, None, gap, failed) if lasting else Pause(failing, back, gap, failed)
@@ -108,7 +108,7 @@ def judge_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
 NO_TRAFFIC_AFTER = 2.0
 
 
-def judge_patience(calls: Sequence[Call], fault: Fault | None = None) -> list[Call]:
+def find_avoidable_failures(calls: Sequence[Call], fault: Fault | None = None) -> list[Call]:
     """Return the writes of a long-timeout client that failed but should not have.
 
     Calls in progress on the failed server may be lost, with an unknown outcome. A call that reached no server (503, or
@@ -133,7 +133,7 @@ class Sessions:
     holds_after: float | None  # seconds from the fault to a session that lasted until the end; 0 if none was lost
 
 
-def judge_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
+def count_lost_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
     """Count the sessions lost after the fault. A new session counts from its first successful page."""
     pages = sorted(
         (call for call in calls if call.kind == "page" and call.done >= fault.ordered), key=lambda call: call.sent
@@ -148,7 +148,7 @@ def judge_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
 
 
 @dataclasses.dataclass(frozen=True)
-class Turn:
+class BalancerPeriod:
     """A period of consecutive responses from one balancer."""
 
     balancer: str
@@ -156,21 +156,21 @@ class Turn:
     last: float
 
 
-def turns(calls: Iterable[Call]) -> list[Turn]:
+def list_balancer_periods(calls: Iterable[Call]) -> list[BalancerPeriod]:
     """Return which balancer responded when. A balancer that appears twice means that two alternated.
 
     Calls are ordered by sending time, because an earlier call may complete after a later one.
     """
-    found: list[Turn] = []
+    found: list[BalancerPeriod] = []
     for call in sorted((call for call in calls if call.balanced_by), key=lambda call: call.sent):
         if found and found[-1].balancer == call.balanced_by:
             found[-1] = dataclasses.replace(found[-1], last=call.done)
         else:
-            found.append(Turn(call.balanced_by, call.sent, call.done))
+            found.append(BalancerPeriod(call.balanced_by, call.sent, call.done))
     return found
 
 
-def judge_ledger(calls: Iterable[Call], databases: Mapping[str, Sequence[str]], prefix: str) -> Ledger:
+def compare_writes(calls: Iterable[Call], databases: Mapping[str, Sequence[str]], prefix: str) -> Ledger:
     """Compare the client's writes with each database's names, one per row. Names with other prefixes are ignored."""
     written: dict[str, Outcome] = {}
     for call in calls:

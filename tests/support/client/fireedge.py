@@ -12,7 +12,7 @@ API = "/fireedge/api/"
 LOGIN = "FireedgeToken"  # FireEdge's session cookie
 
 
-class Person:
+class FireEdgeUser:
     """One browser with its cookies."""
 
     def __init__(self, base: str, ca: str = "", cookies: dict[str, str] | None = None) -> None:
@@ -26,7 +26,7 @@ class Person:
         user, _, password = session.partition(":")
         return self._send("auth", json.dumps({"user": user, "token": password}).encode()).status
 
-    def look(self, timeout: float = 5) -> int:
+    def check_session(self, timeout: float = 5) -> int:
         """Request a resource that requires a login, and return the HTTP status."""
         return self._request("GET", "zonepool/info", timeout=timeout).status
 

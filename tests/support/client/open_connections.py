@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 
-from tests.support.client.rpc import Connection, must_be_next_door
+from tests.support.client.rpc import Connection, require_local_link
 
 CALLS = 3
 PAUSE = 1.5  # seconds between pages, and between the halves of a call, so that a call is always in progress
@@ -53,7 +53,7 @@ def held(web: str, api: str, ca: str) -> Iterator[Counter[str]]:
 
 def _connection(url: str, ca: str) -> Connection:
     connection = Connection(urllib.parse.urlsplit(url), 10, ca)
-    must_be_next_door(connection.host)
+    require_local_link(connection.host)
     return connection
 
 

@@ -44,7 +44,7 @@ class NotAnsweredError(OSError):
     """The request was sent, but no complete response arrived."""
 
 
-def must_be_next_door(host: str) -> None:
+def require_local_link(host: str) -> None:
     """Reject an address that is not on a local link. Without a lab's bridge, its packets would leave this host."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         probe.connect((host, 9))  # sends nothing: the kernel only selects a route
@@ -77,7 +77,7 @@ def request(
     connection = Connection(parts, timeout, ca or None)
     try:
         try:
-            must_be_next_door(connection.host)
+            require_local_link(connection.host)
             connection.connect()
         except OSError as error:
             raise NotReachedError(f"not reached: {error}") from error

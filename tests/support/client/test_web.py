@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler
 import pytest
 
 from tests.support.client.calls import Call, Outcome
-from tests.support.client.evaluation import Fault, Sessions, judge_sessions, turns
+from tests.support.client.evaluation import Fault, Sessions, count_lost_sessions, list_balancer_periods
 from tests.support.client.local_server import served
 from tests.support.client.web import Browser
 from tests.support.pace import TIMEOUT_S
@@ -100,7 +100,7 @@ ONE, TWO = Sessions(1, 2.3), Sessions(2, 4.1)
 )
 def test_sessions_lost_after_the_fault_are_counted(pages: list[Call], expected: Sessions) -> None:
     """Recovery is the first page after the last loss. Errors and losses before the fault do not count."""
-    found = judge_sessions(pages, FAULT)
+    found = count_lost_sessions(pages, FAULT)
     assert found.lost == expected.lost
     assert found.holds_after == pytest.approx(expected.holds_after)
 
@@ -108,6 +108,11 @@ def test_sessions_lost_after_the_fault_are_counted(pages: list[Call], expected: 
 def test_balancer_periods_distinguish_a_failover_from_alternating_balancers() -> None:
     """A failover gives two turns, and alternation three or more. Responses without the header are ignored."""
     moved = [page(1), page(2), page(3, "failed", ""), page(4, balancer="lb2")]
-    assert [turn.balancer for turn in turns(moved)] == ["lb1", "lb2"]
-    assert (turns(moved)[0].first, turns(moved)[0].last) == (1, 2.1)
-    assert [turn.balancer for turn in turns([*moved, page(5), page(6, balancer="lb2")])] == ["lb1", "lb2", "lb1", "lb2"]
+    assert [turn.balancer for turn in list_balancer_periods(moved)] == ["lb1", "lb2"]
+    assert (list_balancer_periods(moved)[0].first, list_balancer_periods(moved)[0].last) == (1, 2.1)
+    assert [turn.balancer for turn in list_balancer_periods([*moved, page(5), page(6, balancer="lb2")])] == [
+        "lb1",
+        "lb2",
+        "lb1",
+        "lb2",
+    ]

@@ -20,7 +20,7 @@ LONGEST = 240.0
 
 
 @dataclasses.dataclass(frozen=True)
-class Asked:
+class ClientOptions:
     """The client's endpoints, credentials and rates."""
 
     server: str
@@ -87,10 +87,10 @@ class Running:
 
 @contextlib.contextmanager
 def client(
-    folder: Path, prefix: str, asked: Asked, seconds: float = LONGEST, kinds: Sequence[str] = ()
+    directory: Path, prefix: str, options: ClientOptions, seconds: float = LONGEST, kinds: Sequence[str] = ()
 ) -> Iterator[Running]:
     """Start the client and yield it once its calls succeed. It is stopped when the block exits."""
-    log, stop = folder / "client.jsonl", folder / "stop"
+    log, stop = directory / "client.jsonl", directory / "stop"
     command = [
         sys.executable,
         "-m",
@@ -99,28 +99,28 @@ def client(
         f"--log={log}",
         f"--stop-file={stop}",
     ]
-    command += [f"--seconds={seconds}", *asked.options()]
+    command += [f"--seconds={seconds}", *options.options()]
     with subprocess.Popen(command, cwd=Path(__file__).resolve().parents[3]) as process:
         try:
             running = Running(process, log, stop)
-            running.wait_until_warm(kinds or asked.kinds)
+            running.wait_until_warm(kinds or options.kinds)
             yield running
         finally:
             process.kill()
 
 
 def run(
-    folder: Path,
+    directory: Path,
     prefix: str,
-    asked: Asked,
-    strike: Callable[[], object],
+    options: ClientOptions,
+    inject: Callable[[], object],
     prove: Callable[[], object],
     watch: float = WATCH,
 ) -> tuple[list[Call], Fault]:
     """Inject and verify a fault while the client runs. Return the client's log and the times of the fault."""
-    with client(folder, prefix, asked) as running:
+    with client(directory, prefix, options) as running:
         ordered = time.time()
-        strike()
+        inject()
         fault = Fault(ordered=ordered, hit=time.time())
         running.stop_at(fault.hit + watch)
         prove()

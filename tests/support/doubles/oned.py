@@ -22,7 +22,7 @@ class Refused(Exception):
 
 
 @dataclass
-class Answering:
+class ApiDispatcher:
     """Base class that dispatches API calls to methods by name: `_host_allocate` serves one.host.allocate."""
 
     # Injected faults by method: "drop" (applied, no response), "lose" (not applied, no response), or an error message.
@@ -74,7 +74,7 @@ def digest(session: str) -> str:
 
 
 @dataclass
-class Oned(Answering):
+class Oned(ApiDispatcher):
     """One server. `servers` is the zone's server list, which several servers may share."""
 
     state: int = 0

@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass, field
 from xml.sax.saxutils import escape
 
-from .oned import Answering
+from .oned import ApiDispatcher
 
 INIT, MONITORED, ERROR, DISABLED, OFFLINE = 0, 2, 3, 4, 8
 MESSAGE = "Sat Nov 21 16:05:45 2026 : Error monitoring Host kvm1 (0): "
@@ -38,7 +38,7 @@ class Node:
 
 
 @dataclass
-class Pools(Answering):
+class Pools(ApiDispatcher):
     """An oned with hosts, datastores and clusters."""
 
     nodes: list[Node] = field(default_factory=list)

@@ -111,7 +111,7 @@ def black_hole(host: str = "127.0.0.1", port: int = 0) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def deaf(port: int = 0) -> Iterator[str]:
+def full_backlog(port: int = 0) -> Iterator[str]:
     """Yield an endpoint on which connection attempts time out, because its listen queue is full."""
     with socket.socket() as listener, contextlib.ExitStack() as stack:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -22,7 +22,7 @@ class Watch:
         self._end = threading.Event()
         self._thread = threading.Thread(target=self._watch)
         self.seen: set[tuple[int, str]] = set()  # index of the secret, name of the program
-        self.looks = 0
+        self.polls = 0
 
     def __enter__(self) -> Watch:
         """Start polling."""
@@ -39,7 +39,7 @@ class Watch:
         while True:
             ending = self._end.is_set()
             known = self._scan(known)
-            self.looks += 1
+            self.polls += 1
             if ending:
                 return
             self._end.wait(self._pause)

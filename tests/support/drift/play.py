@@ -36,7 +36,7 @@ class Run:
     stats: Mapping[str, Mapping[str, int]]
     failures: tuple[str, ...]
     stderr: str
-    said: tuple[str, ...] = ()  # the output of debug tasks
+    debug_lines: tuple[str, ...] = ()  # the output of debug tasks
     times: tuple[tuple[str, datetime, datetime], ...] = ()  # each task's name, start and end
 
     def of(self, host: str) -> list[Change]:
@@ -74,7 +74,7 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
     """Read the report of Ansible's json callback."""
     changes: list[Change] = []
     failures: list[str] = []
-    said: list[str] = []
+    debug_lines: list[str] = []
     times: list[tuple[str, datetime, datetime]] = []
     for play in document["plays"]:
         for task in play["tasks"]:
@@ -85,7 +85,7 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
                 name = task["task"]["name"]
                 if str(result.get("action", "")).endswith("debug"):
                     message = result.get("msg", "")
-                    said += [str(line) for line in (message if isinstance(message, list) else [message])]
+                    debug_lines += [str(line) for line in (message if isinstance(message, list) else [message])]
                 if result.get("changed"):
                     action, message = str(result.get("action", "")), str(result.get("msg", ""))
                     changes.append(Change(host, name, action, message, tuple(_diffs(result))))
@@ -96,7 +96,7 @@ def read(document: Mapping[str, Any], returncode: int, stderr: str = "") -> Run:
     bad = {host for host, numbers in stats.items() if numbers["failures"] or numbers["unreachable"]}
     # Drop rescued failures, which are in the report but not in the recap.
     unrescued = tuple(text for text in failures if text.split(":")[0] in bad)
-    return Run(returncode, tuple(changes), stats, unrescued, stderr, tuple(said), tuple(times))
+    return Run(returncode, tuple(changes), stats, unrescued, stderr, tuple(debug_lines), tuple(times))
 
 
 def run(

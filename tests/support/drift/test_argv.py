@@ -16,8 +16,8 @@ def test_secret_in_process_arguments_is_detected() -> None:
     secret = uuid.uuid4().hex
     command = ["sh", "-c", "read line", f"--password={secret}"]
     with Watch([uuid.uuid4().hex, secret]) as watch, subprocess.Popen(command, stdin=subprocess.PIPE):
-        looks = watch.looks
-        while watch.looks < looks + 2:
+        polls = watch.polls
+        while watch.polls < polls + 2:
             time.sleep(0.01)
     assert {number for number, _ in watch.seen} == {1}
     assert secret not in repr(watch.seen)
@@ -28,7 +28,7 @@ def test_secret_in_environment_or_stdin_is_not_flagged() -> None:
     with Watch([secret]) as watch:
         subprocess.run(["cat"], input=secret.encode(), env={"SECRET": secret}, stdout=subprocess.DEVNULL, check=True)
     assert not watch.seen
-    assert watch.looks >= 1
+    assert watch.polls >= 1
 
 
 @pytest.mark.parametrize("secrets", [[], ["short"], ["long-enough-1", ""]])

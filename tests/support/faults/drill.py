@@ -21,18 +21,18 @@ from tests.support.client.calls import Call
 from tests.support.client.evaluation import Fault
 from tests.support.drift.play import ROOT, run
 from tests.support.faults import evaluation
-from tests.support.faults.evaluation import Look, none_runs
+from tests.support.faults.evaluation import Observation, none_runs
 from tests.support.faults.injectors import (
-    Strike,
+    Injector,
     cut_link,
-    freeze_machine,
+    freeze_host,
     freeze_unit,
-    kill_machine,
+    kill_host,
     kill_unit,
     stop_unit,
 )
 from tests.support.faults.site import Site, term
-from tests.support.faults.watch import ANSWER, SERVERS, UNITS, asking, watch
+from tests.support.faults.watch import AGENT_RESPONSE, SERVERS, UNITS, poll, watch
 from tests.support.zone import api, database
 from tests.support.zone.raft import FOLLOWER, Server, leader
 
@@ -125,7 +125,7 @@ class Trial:
 
     case: Case
     before: Before
-    struck: str
+    victim: str
     proof: str
     calls: list[Call]
     patient: list[Call]
@@ -137,15 +137,15 @@ class Trial:
     during: Mapping[str, Server | None]
     after: Mapping[str, Server | None]
     holders: tuple[list[str], list[str]]  # hosts with the virtual IP, during and after the fault
-    units: Mapping[str, list[Look]]
+    units: Mapping[str, list[Observation]]
     units_after: Mapping[str, Mapping[str, str]]
-    balanced: list[Look]
-    agent: list[Look]
+    balanced: list[Observation]
+    agent: list[Observation]
     logs: Mapping[str, str] = dataclasses.field(repr=False)  # new oned.log lines of the survivors
     processes: Mapping[str, str]
     held: Mapping[str, list[str]]
     unapplied: Mapping[str, list[str]]
-    said: Mapping[str, Any]  # the log facts that each server's agent reports
+    agent_logs: Mapping[str, Any]  # the log facts that each server's agent reports
     named: Mapping[str, set[str]]  # the servers that each agent reports for skipped records
     aborted: Counter[str]
     ran: list[float]  # times at which the hook ran on the new leader
@@ -156,12 +156,12 @@ class Trial:
     @property
     def survivors(self) -> list[str]:
         """The servers that had no fault injected."""
-        return [name for name in self.before.timers if name != self.struck]
+        return [name for name in self.before.timers if name != self.victim]
 
     @property
     def reached(self) -> list[str]:
         """The hosts that stayed reachable throughout, which excludes a partitioned, frozen or powered-off one."""
-        return [*self.survivors, *([self.struck] if self.case.fault in (KILLED, STOPPED, HUNG) else [])]
+        return [*self.survivors, *([self.victim] if self.case.fault in (KILLED, STOPPED, HUNG) else [])]
 
     @property
     def timer(self) -> float:
@@ -185,16 +185,16 @@ class Drill:
             run("playbooks/site.yml", self._inventory, "--extra-vars", f"one_timing={profile}").must_succeed()
             self._profile = profile
 
-    def strike(self, fault: str, name: str) -> Strike:
+    def prepare_fault(self, fault: str, name: str) -> Injector:
         """Prepare the fault."""
         host, machine = self._site.lab.host(name), self._site.machines[name]
-        injectors: dict[str, Callable[[], Strike]] = {
+        injectors: dict[str, Callable[[], Injector]] = {
             KILLED: lambda: kill_unit(machine, ONED),
             STOPPED: lambda: stop_unit(machine, ONED, wait=False),
             CUT: lambda: cut_link(host),
-            FROZEN: lambda: freeze_machine(host),
+            FROZEN: lambda: freeze_host(host),
             HUNG: lambda: freeze_unit(machine, ONED),
-            ABORTS: lambda: kill_machine(self._site.lab, host),
+            ABORTS: lambda: kill_host(self._site.lab, host),
         }
         return injectors[fault]()
 
@@ -202,11 +202,11 @@ class Drill:
         """Run one trial: check that the zone is healthy, inject the fault under load, undo it, and await recovery."""
         site = self._site
         before = self._observe_before(case)
-        struck, prefix = before.leading, f"drill-{case}-{time.time_ns()}-"
-        survivors = {name: endpoint for name, endpoint in site.endpoints.items() if name != struck}
+        victim, prefix = before.leading, f"drill-{case}-{time.time_ns()}-"
+        survivors = {name: endpoint for name, endpoint in site.endpoints.items() if name != victim}
         balancer = site.lab.host(site.active())
-        address = str(site.lab.host(struck).address)
-        asked = trial.Asked(
+        address = str(site.lab.host(victim).address)
+        asked = trial.ClientOptions(
             site.cloud.api,
             self._auth_file,
             ca=site.cloud.ca,
@@ -221,10 +221,10 @@ class Drill:
             }
             balanced = stack.enter_context(watch(balancer, SERVERS, BALANCERS_SOCKET, every=0.1))
             leader_check = (address, str(self._health_port), "/leader")
-            agent = stack.enter_context(watch(site.lab.host(struck), ANSWER, *leader_check, every=0.1))
-            states = stack.enter_context(asking(lambda: api.raft_states(survivors, site.session), 0.25))
+            agent = stack.enter_context(watch(site.lab.host(victim), AGENT_RESPONSE, *leader_check, every=0.1))
+            states = stack.enter_context(poll(lambda: api.raft_states(survivors, site.session), 0.25))
             if case.thorough:
-                stack.enter_context(self._hook(struck))
+                stack.enter_context(self._hook(victim))
             client = stack.enter_context(trial.client(directory, prefix, asked))
             waits = dataclasses.replace(asked, timeout=LONG_TIMEOUT_S, read_interval=1.0)
             (directory / "patient").mkdir()
@@ -232,30 +232,30 @@ class Drill:
                 trial.client(directory / "patient", f"{prefix}patient-", waits, kinds=("write",))
             )
             if case.thorough:
-                assert api.wait_for(lambda: self._ran(struck), bool, HOOK_WITHIN), (
+                assert api.wait_for(lambda: self._ran(victim), bool, HOOK_WITHIN), (
                     "the hook did not run before the fault"
                 )
-            strike = self.strike(case.fault, struck)
+            injector = self.prepare_fault(case.fault, victim)
             storm: Counter[str] = Counter()
             if case.fault == ABORTS:
                 stack.enter_context(self._aborts(storm))
             try:
                 ordered = time.time()
-                strike.do()
+                injector.do()
                 fault = Fault(ordered, time.time())
-                proof = strike.prove()
+                proof = injector.prove()
                 seen = api.wait_for(
-                    lambda: evaluation.elected(states.looks, term(before.servers)), bool, HEALTHY_WITHIN
+                    lambda: evaluation.elected(states.observations, term(before.servers)), bool, HEALTHY_WITHIN
                 )
                 assert seen, f"no survivor leads within {HEALTHY_WITHIN:g} s"
-                self._wait_for_services(case, struck, seen, units)
+                self._wait_for_services(case, victim, seen, units)
                 # The fault must last for a minimum time, so this is a fixed wait.
                 time.sleep(max(0.0, fault.hit + MIN_FAULT_S - time.time()))
-                during, holding = site.servers(but=struck), site.holders()
+                during, holding = site.servers(but=victim), site.holders()
             finally:
-                strike.heal()
+                injector.heal()
             healed = time.time()
-            follows = api.wait_for(lambda: self._follows(struck, seen[0]), bool, FOLLOWS_WITHIN + LATE)
+            follows = api.wait_for(lambda: self._follows(victim, seen[0]), bool, FOLLOWS_WITHIN + LATE)
             followed = time.time() - healed if follows else None
             if case.thorough:
                 api.wait_for(lambda: [at for at in self._ran(seen[0]) if at >= seen[1]], bool, HOOK_WITHIN)
@@ -282,7 +282,7 @@ class Drill:
         result = Trial(
             case=case,
             before=before,
-            struck=struck,
+            victim=victim,
             proof=proof,
             calls=calls,
             patient=patient_calls,
@@ -294,15 +294,15 @@ class Drill:
             during=during,
             after=after,
             holders=(holding, site.holders()),
-            units={name: found.looks for name, found in units.items()},
+            units={name: found.observations for name, found in units.items()},
             units_after=self._units(),
-            balanced=balanced.looks,
-            agent=agent.looks,
+            balanced=balanced.observations,
+            agent=agent.observations,
             logs=self._logs(before),
             processes=self._processes(),
             held={name: database.documents(host, prefix) for name, host in self._frontends().items()},
             unapplied=unapplied,
-            said={name: self._query_agent(name, "/status")["machine"]["log"] for name in site.endpoints},
+            agent_logs={name: self._query_agent(name, "/status")["machine"]["log"] for name in site.endpoints},
             named=named,
             aborted=Counter(storm),
             ran=ran,
@@ -394,12 +394,12 @@ class Drill:
         one, other = servers[name], servers[new]
         return bool(one and other and one.state == FOLLOWER and one.term == other.term)
 
-    def _wait_for_services(self, case: Case, struck: str, seen: tuple[str, float], units: Mapping[str, Any]) -> None:
+    def _wait_for_services(self, case: Case, victim: str, seen: tuple[str, float], units: Mapping[str, Any]) -> None:
         """Wait until the leader's services run on the new leader and nowhere else, or until the timeout."""
-        others = [name for name in units if name != seen[0] and (name != struck or case.fault not in (FROZEN, ABORTS))]
+        others = [name for name in units if name != seen[0] and (name != victim or case.fault not in (FROZEN, ABORTS))]
 
         def settled() -> bool:
-            last = {name: found.looks[-1].saw if found.looks else None for name, found in units.items()}
+            last = {name: found.observations[-1].value if found.observations else None for name, found in units.items()}
             return evaluation.all_run(last[seen[0]]) and all(none_runs(last[name]) for name in others)
 
         api.wait_for(settled, bool, seen[1] + SERVICES_WITHIN + LATE - time.time())

@@ -17,11 +17,11 @@ ENDED = ("inactive", "failed")
 
 
 @dataclasses.dataclass(frozen=True)
-class Look:
+class Observation:
     """An observation and its time."""
 
     at: float
-    saw: Any
+    value: Any
 
 
 def election_timeout(conf: str) -> float:
@@ -41,29 +41,29 @@ def collided(logs: Mapping[str, str]) -> bool:
     return any(TAKEN in log for log in logs.values())
 
 
-def elected(looks: Iterable[Look], after: int) -> tuple[str, float] | None:
+def elected(observations: Iterable[Observation], after: int) -> tuple[str, float] | None:
     """Return the first server seen to lead in a term above `after`, and when. Observations map names to statuses."""
-    for look in looks:
-        servers: Mapping[str, Server | None] = look.saw
+    for observation in observations:
+        servers: Mapping[str, Server | None] = observation.value
         leading = [
             name for name, server in servers.items() if server and server.state == LEADER and server.term > after
         ]
         if leading:
-            return leading[0], look.at
+            return leading[0], observation.at
     return None
 
 
-def holds_since(looks: Sequence[Look], true: Callable[[Any], bool]) -> float | None:
+def holds_since(observations: Sequence[Observation], true: Callable[[Any], bool]) -> float | None:
     """Return the time from which a condition held until the end, or None if it is false in the last observation.
 
     Earlier observations without a response are ignored, because a busy host may miss a poll.
     """
     since: float | None = None
-    for look in [*(look for look in looks[:-1] if look.saw), *looks[-1:]]:
-        if not true(look.saw):
+    for observation in [*(observation for observation in observations[:-1] if observation.value), *observations[-1:]]:
+        if not true(observation.value):
             since = None
         elif since is None:
-            since = look.at
+            since = observation.at
     return since
 
 
@@ -77,9 +77,13 @@ def none_runs(units: Mapping[str, str] | None) -> bool:
     return bool(units) and all(state in ENDED for state in (units or {}).values())
 
 
-def taken(looks: Iterable[Look], server: str) -> list[Look]:
+def taken(observations: Iterable[Observation], server: str) -> list[Observation]:
     """Return the observations in which HAProxy would route to this server, ignoring polls without a response."""
-    return [look for look in looks if look.saw is not None and str(look.saw.get(server, "UP")).startswith("UP")]
+    return [
+        observation
+        for observation in observations
+        if observation.value is not None and str(observation.value.get(server, "UP")).startswith("UP")
+    ]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -89,7 +93,7 @@ class Record:
     profile: str
     fault: str
     trial: int
-    struck: str
+    victim: str
     led: str  # the leader after the fault
     timer: float  # the lowest election timeout among the survivors
     failing: float | None  # seconds from the first failed write to the next successful one

@@ -17,7 +17,7 @@ from tests.support.zone.api import wait_for
 STOPS_WITHIN = 30.0
 
 
-class Strike(NamedTuple):
+class Injector(NamedTuple):
     """A prepared fault: functions to inject it, to verify that it took effect, and to undo it."""
 
     do: Callable[[], object]
@@ -35,17 +35,17 @@ def unreachable(host: Host) -> None:
         socket.create_connection((str(host.address), 22), timeout=0.5)
 
 
-def kill_machine(lab: Lab, host: Host) -> Strike:
+def kill_host(lab: Lab, host: Host) -> Injector:
     """Cut the host's power."""
 
     def prove() -> str:
         unreachable(host)
         return f"{host.address} is unreachable"
 
-    return Strike(lambda: machines.power_cut(host), prove, lambda: machines.power_on(lab, host))
+    return Injector(lambda: machines.power_cut(host), prove, lambda: machines.power_on(lab, host))
 
 
-def cut_link(host: Host) -> Strike:
+def cut_link(host: Host) -> Injector:
     """Take the host's link down. The host keeps running with its old view of the zone."""
 
     def prove() -> str:
@@ -54,10 +54,10 @@ def cut_link(host: Host) -> Strike:
         unreachable(host)
         return f"{host.name} runs, and its link {host.link} is down"
 
-    return Strike(lambda: network.switch(host, "down"), prove, lambda: network.switch(host, "up"))
+    return Injector(lambda: network.switch(host, "down"), prove, lambda: network.switch(host, "up"))
 
 
-def freeze_machine(host: Host) -> Strike:
+def freeze_host(host: Host) -> Injector:
     """Freeze all processes of the host. Its kernel keeps acknowledging packets."""
     ways = cgroups.groups()
 
@@ -69,7 +69,7 @@ def freeze_machine(host: Host) -> Strike:
                 connection.recv(1)
         return f"{host.name} accepts connections but does not respond"
 
-    return Strike(lambda: ways.freeze(host), prove, lambda: ways.freeze(host, thaw=True))
+    return Injector(lambda: ways.freeze(host), prove, lambda: ways.freeze(host, thaw=True))
 
 
 def main_process(machine: Machine, unit: str) -> int:
@@ -79,7 +79,7 @@ def main_process(machine: Machine, unit: str) -> int:
     return pid
 
 
-def freeze_unit(machine: Machine, unit: str) -> Strike:
+def freeze_unit(machine: Machine, unit: str) -> Injector:
     """Freeze all processes of a unit while the rest of the host, including its agent, keeps running."""
     pid = main_process(machine, unit)
 
@@ -88,19 +88,19 @@ def freeze_unit(machine: Machine, unit: str) -> Strike:
         assert state == "T", f"process {pid} of {unit} is in state {state}"
         return f"process {pid} of {unit} is stopped by a signal"
 
-    return Strike(
+    return Injector(
         lambda: machine.check_output("systemctl kill --signal STOP %s", unit),
         prove,
         lambda: machine.check_output("systemctl kill --signal CONT %s", unit),
     )
 
 
-def kill_unit(machine: Machine, unit: str) -> Strike:
+def kill_unit(machine: Machine, unit: str) -> Injector:
     """Kill all processes of a unit. Verify that its main process is gone and that systemd logged the signal."""
     pid = str(main_process(machine, unit))
     before = int(time.time())
 
-    def strike() -> None:
+    def inject() -> None:
         gone = 'systemctl kill --signal KILL "$1"; while [ -d "/proc/$2" ]; do sleep 0.01; done'
         machine.check_output("timeout 5 sh -c %s sh %s %s", gone, unit, pid)
 
@@ -109,10 +109,10 @@ def kill_unit(machine: Machine, unit: str) -> Strike:
         assert "status=9/KILL" in told
         return f"process {pid} of {unit} is gone, killed by signal 9"
 
-    return Strike(strike, prove, nothing)
+    return Injector(inject, prove, nothing)
 
 
-def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Strike:
+def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Injector:
     """Stop a unit as an operator would. Without `wait`, the fault counts from the command, not from the unit's exit."""
 
     def state() -> str:
@@ -123,7 +123,7 @@ def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Strike:
         assert found in ("inactive", "failed"), f"{unit} is {found} after {STOPS_WITHIN:g} s of stopping"
         return f"{unit} is {found}"
 
-    return Strike(
+    return Injector(
         lambda: machine.check_output("systemctl stop %s" if wait else "systemctl stop --no-block %s", unit),
         prove,
         lambda: machine.check_output("systemctl start %s", unit),

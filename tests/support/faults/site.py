@@ -34,7 +34,7 @@ class Site:
 
     def wrong(self, seconds: float) -> list[str]:
         """Wait for the zone to be healthy, and return the remaining problems."""
-        return api.wait_until_whole(list(self.endpoints.values()), self.session, seconds)
+        return api.wait_until_healthy(list(self.endpoints.values()), self.session, seconds)
 
     def active(self) -> str:
         """Return the name of the balancer that responds at the virtual IP."""

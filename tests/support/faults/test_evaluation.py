@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.faults import evaluation
 from tests.support.faults.drill import ABORTS, FAULTS, FROZEN, KILLED, cases, chosen
-from tests.support.faults.evaluation import Look, Record
+from tests.support.faults.evaluation import Observation, Record
 from tests.support.zone.raft import CANDIDATE, FOLLOWER, LEADER, Server
 
 CONF = """
@@ -29,9 +29,9 @@ def raft_status(state: int, term: int) -> Server:
     return Server(0, state, term, 9, 9, {})
 
 
-def looks(*seen: object) -> list[Look]:
+def observations(*seen: object) -> list[Observation]:
     """Build observations one second apart, starting at time 100."""
-    return [Look(100.0 + second, saw) for second, saw in enumerate(seen)]
+    return [Observation(100.0 + second, value) for second, value in enumerate(seen)]
 
 
 def test_election_timeout_is_read_from_the_raft_block() -> None:
@@ -65,7 +65,7 @@ def test_split_vote_is_detected_in_the_logs(logs: Mapping[str, str], expected: b
 
 def test_elected_server_is_the_first_leader_in_a_higher_term() -> None:
     """Candidates, leaders of the old term and unresponsive servers are ignored."""
-    seen = looks(
+    seen = observations(
         {"a": None, "b": raft_status(FOLLOWER, 4)},
         {"a": raft_status(LEADER, 4), "b": raft_status(CANDIDATE, 5)},
         {"a": None, "b": raft_status(LEADER, 5)},
@@ -87,17 +87,17 @@ def test_units_are_classified_as_all_running_or_all_stopped() -> None:
 
 def test_holds_since_returns_the_time_from_which_the_condition_stayed_true() -> None:
     """An early success that did not last is ignored. A condition that is false at the end never held."""
-    assert evaluation.holds_since(looks(DOWN, UP, PART, UP, UP), evaluation.all_run) == 103.0
-    assert evaluation.holds_since(looks(UP, UP), evaluation.all_run) == 100.0
-    assert evaluation.holds_since(looks(DOWN, UP, None, UP), evaluation.all_run) == 101.0
-    assert evaluation.holds_since(looks(UP, None), evaluation.all_run) is None
+    assert evaluation.holds_since(observations(DOWN, UP, PART, UP, UP), evaluation.all_run) == 103.0
+    assert evaluation.holds_since(observations(UP, UP), evaluation.all_run) == 100.0
+    assert evaluation.holds_since(observations(DOWN, UP, None, UP), evaluation.all_run) == 101.0
+    assert evaluation.holds_since(observations(UP, None), evaluation.all_run) is None
     assert evaluation.holds_since([], evaluation.all_run) is None
 
 
 def test_server_counts_as_routed_to_while_haproxy_reports_up() -> None:
     """`UP 1/2` counts as up, and so does a server that HAProxy does not list. Polls without a response are ignored."""
-    seen = looks({"api/a": "UP"}, {"api/a": "UP 1/2"}, {"api/a": "DOWN"}, {"api/a": "MAINT"}, {}, None)
-    assert [look.at for look in evaluation.taken(seen, "api/a")] == [100.0, 101.0, 104.0]
+    seen = observations({"api/a": "UP"}, {"api/a": "UP 1/2"}, {"api/a": "DOWN"}, {"api/a": "MAINT"}, {}, None)
+    assert [observation.at for observation in evaluation.taken(seen, "api/a")] == [100.0, 101.0, 104.0]
 
 
 RECORD = Record("default", KILLED, 0, "a", "b", 4.0, 4.4, 4.5, 4.5, 0.2, 1, 0, False, 3.0, 0, 200, 0, 0, 45, 2)

@@ -18,24 +18,24 @@ from typing import IO, Any
 
 from lab.hosts import cgroups
 from lab.hosts.plan import Host
-from tests.support.faults.evaluation import Look
+from tests.support.faults.evaluation import Observation
 
 MAX_SECONDS = 240.0
 # The prelude of every probe program. Its loop ends when stdin closes, or at the time limit.
-LOOKS = """
+POLL_LOOP = """
 import json, select, sys, time
-def looks(look, every, longest):
+def poll(probe, every, longest):
     end = time.monotonic() + longest
     while time.monotonic() < end:
         began = time.time()
-        print(json.dumps({"at": began, "saw": look()}), flush=True)
+        print(json.dumps({"at": began, "value": probe()}), flush=True)
         if select.select([sys.stdin], [], [], max(0.01, began + every - time.time()))[0]:
             return
 """
 # Probe: the state of each unit by name, or None if systemd does not respond, as on a frozen host.
 UNITS = """
 import subprocess
-def look():
+def probe():
     command = ["systemctl", "show", "--property", "Id,ActiveState", *sys.argv[1:]]
     try:
         output = subprocess.run(command, capture_output=True, text=True, timeout=2, check=True).stdout
@@ -45,9 +45,9 @@ def look():
     return {block["Id"]: block["ActiveState"] for block in blocks}
 """
 # Probe: the health agent's response to a balancer check, as status and body, or 0 and the error.
-ANSWER = """
+AGENT_RESPONSE = """
 import http.client
-def look():
+def probe():
     connection = http.client.HTTPConnection(sys.argv[1], int(sys.argv[2]), timeout=1)
     try:
         connection.request("GET", sys.argv[3])
@@ -61,7 +61,7 @@ def look():
 # Probe: the status of each server in HAProxy's backends.
 SERVERS = """
 import csv, io, socket
-def look():
+def probe():
     with socket.socket(socket.AF_UNIX) as wire:
         wire.settimeout(1)
         try:
@@ -97,28 +97,28 @@ class Watch:
     """The observations collected so far."""
 
     def __init__(self) -> None:
-        self._looks: list[Look] = []
+        self._observations: list[Observation] = []
 
-    def add(self, look: Look) -> None:
-        self._looks.append(look)
+    def add(self, observation: Observation) -> None:
+        self._observations.append(observation)
 
     @property
-    def looks(self) -> list[Look]:
+    def observations(self) -> list[Observation]:
         """All observations so far, oldest first."""
-        return list(self._looks)
+        return list(self._observations)
 
 
 @contextlib.contextmanager
 def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[Watch]:
     """Run a probe inside the host for the duration of the block."""
-    text = f"{LOOKS}{program}\nlooks(look, {every}, {MAX_SECONDS})\n"
+    text = f"{POLL_LOOP}{program}\npoll(probe, {every}, {MAX_SECONDS})\n"
     command = inside(host, "python3", "-c", text, *arguments)
     seen = Watch()
 
     def read(lines: IO[str]) -> None:
         for line in lines:
             output = json.loads(line)
-            seen.add(Look(output["at"], output["saw"]))
+            seen.add(Observation(output["at"], output["value"]))
 
     with (
         subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd="/") as process,
@@ -139,14 +139,14 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
 
 
 @contextlib.contextmanager
-def asking(query: Callable[[], Any], every: float) -> Iterator[Watch]:
+def poll(query: Callable[[], Any], every: float) -> Iterator[Watch]:
     """Poll from the controller for the duration of the block."""
     seen, stop = Watch(), threading.Event()
 
     def loop() -> None:
         while not stop.is_set():
             began = time.time()
-            seen.add(Look(began, query()))
+            seen.add(Observation(began, query()))
             stop.wait(max(0.01, began + every - time.time()))
 
     with ThreadPoolExecutor(1) as pool:

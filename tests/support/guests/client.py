@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
 
 # A lost SYN is retransmitted after a second, so a longer timeout would measure that delay.
-EVERY_S, PATIENCE_S = 0.05, 0.4
+EVERY_S, REQUEST_TIMEOUT_S = 0.05, 0.4
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,7 +36,7 @@ def parse(line: str) -> Record:
     return Record(int(number), boot)
 
 
-def ask(address: str, what: str, timeout: float = PATIENCE_S) -> str:
+def ask(address: str, what: str, timeout: float = REQUEST_TIMEOUT_S) -> str:
     """Send one request. Return the body, or an empty string without a complete, successful response."""
     try:
         response = request("GET", f"http://{address}/cgi-bin/{what}", timeout)
@@ -48,7 +48,7 @@ def ask(address: str, what: str, timeout: float = PATIENCE_S) -> str:
 class Client:
     """Request records in a background thread until stopped."""
 
-    def __init__(self, address: str, timeout: float = PATIENCE_S, interval: float = EVERY_S) -> None:
+    def __init__(self, address: str, timeout: float = REQUEST_TIMEOUT_S, interval: float = EVERY_S) -> None:
         self.address = address
         self._timeout = timeout
         self.interval = interval

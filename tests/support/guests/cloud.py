@@ -15,14 +15,14 @@ from lab.hosts import access
 from lab.hosts.plan import BRIDGE, NODE, Host, Lab
 from tests.support.client.rpc import call
 from tests.support.guests import client
-from tests.support.guests.redfish import Boards
+from tests.support.guests.redfish import BmcServer
 from tests.support.zone import api as ask
 from tests.support.zone import raft
 
 NETWORK, IMAGE, TEMPLATE = "guests", "records", "recorder"
 # The paths of the guest's kernel on every node, and of its empty disk on every front-end.
 KERNEL, DISK = "srv/guest", "var/tmp/guest.img"
-EVERYBODYS, ALL = -2, -1
+ALL_OWNERS, ALL = -2, -1
 RUNNING, POWEROFF = (3, 3), (8, 0)
 # State 1 is a monitored host that is being probed again.
 MONITORED = ("1", "2")
@@ -72,14 +72,14 @@ def hyperconverged_resources(lab: Lab) -> dict[str, Any]:
     return declared
 
 
-def boards_of(boards: Boards, user: str, password: str) -> dict[str, Any]:
+def bmc_variables(bmcs: BmcServer, user: str, password: str) -> dict[str, Any]:
     """Return inventory variables that give each node a BMC."""
-    address, port = boards.server_address[:2]
-    board = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
+    address, port = bmcs.server_address[:2]
+    bmc = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
     return {
         "vm_failover_mode": "act",
         "vm_failover_bmc": {
-            **board,
+            **bmc,
             "ssl_insecure": 1,
             "systems_uri": "/redfish/v1/Systems/{{ inventory_hostname }}",
         },
@@ -125,7 +125,7 @@ class Site:
     session: str
     endpoints: Mapping[str, str]
     machines: Mapping[str, Machine]
-    boards: Boards | None = None
+    bmcs: BmcServer | None = None
     # Seconds in which a VM has to reach the state RUNNING.
     timeout: float = 120
 
@@ -137,7 +137,7 @@ class Site:
 
     def guests(self) -> dict[str, Guest]:
         """Return all VMs that are not terminated, by name."""
-        pool = ET.fromstring(self.call("one.vmpool.infoextended", EVERYBODYS, ALL, ALL, ALL))
+        pool = ET.fromstring(self.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL))
         return {guest.name: guest for guest in map(Guest.read, pool.iter("VM"))}
 
     def shell(self, host: str, script: str, timeout: float = 60) -> str:
@@ -147,17 +147,17 @@ class Site:
         assert done.returncode == 0, f"{host}: `{script}` exited with {done.returncode}: {done.stderr}"
         return done.stdout
 
-    def create(self, name: str, wishes: str = "", node: str = "") -> None:
+    def create(self, name: str, extra_template: str = "", node: str = "") -> None:
         """Create a VM from the template. If a node is given, deploy it there regardless of capacity."""
-        pool = ET.fromstring(self.call("one.templatepool.info", EVERYBODYS, ALL, ALL))
+        pool = ET.fromstring(self.call("one.templatepool.info", ALL_OWNERS, ALL, ALL))
         template = next(int(one.findtext("ID", "")) for one in pool if one.findtext("NAME") == TEMPLATE)
-        number = self.call("one.template.instantiate", template, name, bool(node), wishes, False)
+        number = self.call("one.template.instantiate", template, name, bool(node), extra_template, False)
         if node:
             self.call("one.vm.deploy", number, self.hosts()[node][0], False, -1, "")
 
-    def instantiate(self, name: str, wishes: str = "", node: str = "") -> Guest:
+    def instantiate(self, name: str, extra_template: str = "", node: str = "") -> Guest:
         """Create a VM from the template, and wait until its qemu runs."""
-        self.create(name, wishes, node)
+        self.create(name, extra_template, node)
         return self.running(name, node)
 
     def reaches(self, guest: Guest, state: tuple[int, int], node: str = "", timeout: float = 120) -> Guest:
@@ -175,9 +175,9 @@ class Site:
         self.call("one.vm.action", action, guest.number)
         return self.reaches(guest, POWEROFF)
 
-    def start(self, name: str, wishes: str = "", node: str = "") -> Guest:
+    def start(self, name: str, extra_template: str = "", node: str = "") -> Guest:
         """Create a VM from the template, and wait until it responds."""
-        found = self.instantiate(name, wishes, node)
+        found = self.instantiate(name, extra_template, node)
         assert ask.wait_for(lambda: client.ask(found.address, "record"), bool, 60), f"{found} does not respond"
         return found
 
@@ -232,10 +232,10 @@ class Site:
         def outcome() -> str:
             return call(self.api, "one.system.version", (self.session,), CALL_S, self.ca).outcome
 
-        assert ask.wait_until_whole(list(self.endpoints.values()), self.session, seconds) == []
+        assert ask.wait_until_healthy(list(self.endpoints.values()), self.session, seconds) == []
         assert ask.wait_for(outcome, "acknowledged".__eq__, seconds) == "acknowledged"
 
-    def whole(self, seconds: float = 180) -> None:
+    def wait_until_healthy(self, seconds: float = 180) -> None:
         """Wait until every node is monitored and has no fencing marker."""
         self.wait_for_api(seconds)
         found = ask.wait_for(

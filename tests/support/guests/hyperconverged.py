@@ -16,7 +16,7 @@ from typing import Any
 from lab.hosts import machines, network
 from lab.hosts.plan import NODE, Host
 from tests.support.client import trial as api_trial
-from tests.support.client.evaluation import judge_ledger
+from tests.support.client.evaluation import compare_writes
 from tests.support.drift.play import run
 from tests.support.guests import qemu, trial
 from tests.support.guests.client import Client, pause
@@ -45,7 +45,7 @@ class Outage:
     records: int
     wrong: list[str]
     # The moment of the fault, on the monotonic clock.
-    struck: float
+    injected_at: float
 
     def __str__(self) -> str:
         return (
@@ -62,13 +62,13 @@ def ceph(site: Site, *words: str, host: str = "one1") -> Any:
 def health(inventory: Path, *options: str) -> dict[str, Any]:
     """Return the health report."""
     done = run("playbooks/health.yml", inventory, "-e", "health_format=json", *options)
-    assert done.said, done.failures
-    return dict(json.loads(done.said[-1]))
+    assert done.debug_lines, done.failures
+    return dict(json.loads(done.debug_lines[-1]))
 
 
 def wait_until_healthy(site: Site, inventory: Path, seconds: float = 300) -> None:
     """Wait until the cloud has recovered by itself."""
-    site.whole(seconds)
+    site.wait_until_healthy(seconds)
     wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 60)
     report = wait_for(lambda: health(inventory), lambda found: found["healthy"], seconds)
     assert report["healthy"], report["problems"]
@@ -84,7 +84,7 @@ def spread(site: Site) -> list[Guest]:
     return [site.move(site.running(name), node) for name, node in names.items()]
 
 
-def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, directory: Path) -> Outage:
+def inject_fault(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, directory: Path) -> Outage:
     """Inject a fault into hosts, wait for their VMs, and end the fault. If all hosts fail, the fault ends at once."""
     guests, names, prefix = spread(site), {host.name for host in hosts}, f"hci-{time.time_ns()}-"
     with contextlib.ExitStack() as stack:
@@ -96,21 +96,21 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
             assert wait_for(lambda client=client: client.answers, bool, 120), f"{client.address} does not respond"
         boots = {guest: client.answers[-1].record.boot for guest, client in clients.items()}
         lost = [guest for guest in guests if guest.node in names]
-        struck = math.inf
+        injected_at = math.inf
 
         def inject() -> None:
-            nonlocal struck
-            struck = time.monotonic()
+            nonlocal injected_at
+            injected_at = time.monotonic()
             machines.each(FAULTS[fault], hosts)
             if len(hosts) == len(guests):
                 machines.each(lambda host: machines.power_on(site.lab, host), hosts)
 
         def restarted(guest: Guest) -> float:
             return next(
-                (one.at - struck for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf
+                (one.at - injected_at for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf
             )
 
-        asked = api_trial.Asked(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=0.5)
+        asked = api_trial.ClientOptions(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=0.5)
         calls, _fault = api_trial.run(directory, prefix, asked, inject, lambda: None)
         back = wait_for(lambda: max(map(restarted, lost)), math.isfinite, BACK_WITHIN_S)
         for client in clients.values():
@@ -118,14 +118,14 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
         trial.heal(site)
         wrong = [f"{guest.name}: {problem}" for guest, client in clients.items() for problem in client.end()]
     for guest, client in clients.items():
-        moments = [answer.at - struck for answer in client.answers]
+        moments = [answer.at - injected_at for answer in client.answers]
         gaps = [f"{one:.1f} to {later:.1f}" for one, later in itertools.pairwise(moments) if later - one > 4]
         print(f"{guest.name} did not respond, in seconds after the fault: {', '.join(gaps)}", flush=True)
     survivors = [guest for guest in guests if guest not in lost]
     wrong += [f"{guest.name} was restarted" for guest in survivors if math.isfinite(restarted(guest))]
     wrong += [f"{one.name} runs {count} times" for one in guests if (count := len(qemu.processes(site, one))) != 1]
     stored = {host.name: database.documents(site.machines[host.name], prefix) for host in site.lab.of("frontends")}
-    if not (ledger := judge_ledger(calls, stored, prefix)).sound:
+    if not (ledger := compare_writes(calls, stored, prefix)).sound:
         wrong.append(f"API writes: {ledger}")
     writes = [call for call in calls if call.kind == "write"]
     moments = [*(call.done for call in writes if call.outcome == "acknowledged"), writes[-1].done]
@@ -136,5 +136,5 @@ def strike(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, direc
         max(later - earlier for earlier, later in pairwise(moments)),
         sum(len(client.answers) for client in clients.values()),
         wrong,
-        struck,
+        injected_at,
     )

@@ -20,7 +20,7 @@ SYSTEMS = "/redfish/v1/Systems/"
 RESET = "/Actions/ComputerSystem.Reset"
 
 
-class Boards(ThreadingHTTPServer):
+class BmcServer(ThreadingHTTPServer):
     """One server for the BMCs of all hosts."""
 
     def __init__(self, lab: Lab, user: str, password: str) -> None:
@@ -49,7 +49,7 @@ class Boards(ThreadingHTTPServer):
 class Handler(BaseHTTPRequestHandler):
     """Handle one Redfish request."""
 
-    server: Boards
+    server: BmcServer
 
     def _start_response(self) -> str:
         """Send the response headers. Return the requested host, or an empty string after an error."""
@@ -80,7 +80,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def serving(lab: Lab, user: str, password: str, directory: Path) -> Iterator[Boards]:
+def serving(lab: Lab, user: str, password: str, directory: Path) -> Iterator[BmcServer]:
     """Serve the BMCs over TLS with a self-signed certificate, like a factory-new BMC."""
     key, certificate = directory / "board.key", directory / "board.crt"
     subject = ["-subj", "/CN=board", "-days", "1", "-keyout", str(key), "-out", str(certificate)]
@@ -91,7 +91,7 @@ def serving(lab: Lab, user: str, password: str, directory: Path) -> Iterator[Boa
     )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
-    with Boards(lab, user, password) as bmcs:
+    with BmcServer(lab, user, password) as bmcs:
         bmcs.socket = context.wrap_socket(bmcs.socket, server_side=True)
         thread = threading.Thread(target=bmcs.serve_forever, daemon=True)
         thread.start()

@@ -70,9 +70,9 @@ def resources(lab: Lab) -> dict[str, Any]:
 
 def reset(site: Site) -> None:
     """Undo all faults, and terminate all VMs."""
-    assert site.boards is not None
-    site.boards.broken = False
-    site.boards.defective.clear()
+    assert site.bmcs is not None
+    site.bmcs.broken = False
+    site.bmcs.defective.clear()
     trial.heal(site)
     for host in (*site.lab.of("frontends"), *site.lab.of(NODE)):
         access.wait_until_answering(site.lab, host)
@@ -88,7 +88,7 @@ def reset(site: Site) -> None:
         return left
 
     assert wait_for(terminate, lambda left: not left, 120) == []
-    site.boards.fenced.clear()
+    site.bmcs.fenced.clear()
 
 
 def shut_down_inside(site: Site, guest: Guest) -> None:
@@ -100,7 +100,7 @@ def shut_down_inside(site: Site, guest: Guest) -> None:
 
 
 def responds(guest: Guest) -> bool:
-    return bool(wait_for(lambda: client.ask(guest.address, "record", trial.PATIENCE_S), bool, trial.BACK_WITHIN))
+    return bool(wait_for(lambda: client.ask(guest.address, "record", trial.REQUEST_TIMEOUT_S), bool, trial.BACK_WITHIN))
 
 
 @dataclasses.dataclass(frozen=True)

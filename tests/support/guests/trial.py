@@ -24,7 +24,7 @@ SLOWER = {"hang": 25.0, "storage": 60.0, "disk": 30.0, "reboot": 60.0}
 FAULT_S = 180
 AGENT, AGENT_STATE = "nebula-vm-agent", "/var/lib/nebula-vm-agent"
 # The timeout of one request. An emulated guest is slow while a node boots.
-PATIENCE_S = 2.0
+REQUEST_TIMEOUT_S = 2.0
 # The fencing markers of a node that can no longer write: powered off by its BMC, or blocklisted in Ceph.
 PROVEN = (["off"], ["shut-out"])
 
@@ -161,7 +161,7 @@ def heal(site: Site) -> None:
             network.switch(host, "up")
 
     machines.each(restore, site.lab.hosts)
-    site.whole()
+    site.wait_until_healthy()
 
 
 def served(client: Client) -> Client:
@@ -173,18 +173,20 @@ def served(client: Client) -> Client:
 
 def try_one(site: Site, guest: Guest, fault: str) -> Trial:
     """Inject a fault while a client sends requests to a VM."""
-    with Client(guest.address, PATIENCE_S) as client:
-        boot, struck = served(client).answers[-1].record.boot, time.monotonic()
+    with Client(guest.address, REQUEST_TIMEOUT_S) as client:
+        boot, injected_at = served(client).answers[-1].record.boot, time.monotonic()
         {**FAULTS, **PARTIAL, **CRASHES, "reboot": reboot}[fault](site, guest)
 
         def back() -> float:
-            return next((answer.at - struck for answer in client.answers if answer.record.boot != boot), 0.0)
+            return next((answer.at - injected_at for answer in client.answers if answer.record.boot != boot), 0.0)
 
         seconds = wait_for(back, bool, limit(fault) + BACK_WITHIN) or math.inf
-        started = min((one.started for one in qemu.processes(site, guest) if one.started > struck), default=math.inf)
+        started = min(
+            (one.started for one in qemu.processes(site, guest) if one.started > injected_at), default=math.inf
+        )
         heal(site)
         time.sleep(STEADY_S)
-        return Trial(fault, seconds, client.end(), len(client.answers), started - struck)
+        return Trial(fault, seconds, client.end(), len(client.answers), started - injected_at)
 
 
 @dataclasses.dataclass

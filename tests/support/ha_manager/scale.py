@@ -31,7 +31,7 @@ from plugins.daemons.vm_failover.service import BUSY_S
 from plugins.daemons.vm_failover.state import OFF
 from plugins.module_utils._api.client import Client
 from plugins.module_utils._placement.scheduler import UNKNOWN
-from tests.support.doubles.oned import SESSION, Answering
+from tests.support.doubles.oned import SESSION, ApiDispatcher
 from tests.support.programs import installed
 
 NODES, VMS, GROUPS = 50, 2000, 200
@@ -66,7 +66,7 @@ def list_ids(numbers: range) -> str:
 
 
 @dataclass
-class Zone(Answering):
+class Zone(ApiDispatcher):
     """A read-only oned. Pairs of VMs are anti-affine, and one name needs Python's widest string representation."""
 
     def __post_init__(self) -> None:

@@ -101,7 +101,7 @@ CRITICAL_STEPS = {
 }
 
 
-def few(seed: int, machines: Sequence[str]) -> list[Trial]:
+def plan_default_trials(seed: int, machines: Sequence[str]) -> list[Trial]:
     """Return one deployment that is killed at each critical step in turn. At one of them, a host also loses power."""
     rng = random.Random(seed)
     ranges = CRITICAL_STEPS[DEPLOYMENT]
@@ -113,7 +113,9 @@ def few(seed: int, machines: Sequence[str]) -> list[Trial]:
     return [Trial(DEPLOYMENT, moments)]
 
 
-def many(seed: int, count: int, runs: Mapping[str, Sequence[Step]], machines: Sequence[str]) -> list[Trial]:
+def plan_random_trials(
+    seed: int, count: int, runs: Mapping[str, Sequence[Step]], machines: Sequence[str]
+) -> list[Trial]:
     """Return `count` trials with one kill point each: the critical steps, then random steps that changed something.
 
     In every third trial a host also loses power.

@@ -8,7 +8,15 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.support.interrupt.kill_points import CRITICAL_STEPS, DEPLOYMENT, JOIN, KillPoint, Trial, few, many
+from tests.support.interrupt.kill_points import (
+    CRITICAL_STEPS,
+    DEPLOYMENT,
+    JOIN,
+    KillPoint,
+    Trial,
+    plan_default_trials,
+    plan_random_trials,
+)
 from tests.support.interrupt.progress import Event, Step, due, reached, read, steps
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
@@ -69,29 +77,29 @@ def test_progress_log_gives_each_task_once_with_its_duration() -> None:
 @pytest.mark.parametrize("seed", range(20))
 def test_default_trial_kills_one_deployment_at_each_critical_step(seed: int) -> None:
     """The kill points are in run order, and a host loses power at exactly one of them."""
-    (trial,) = few(seed, HOSTS)
+    (trial,) = plan_default_trials(seed, HOSTS)
     assert [moment.task for moment in trial.moments] == [kill_range.task for kill_range in CRITICAL_STEPS[DEPLOYMENT]]
     assert Counter(bool(moment.off) for moment in trial.moments) == {True: 1, False: 3}
-    assert few(seed, HOSTS) == [trial]
+    assert plan_default_trials(seed, HOSTS) == [trial]
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_kill_point_follows_the_addition_of_a_second_server(seed: int) -> None:
     """The first result adds the first server. With no other, the next run would skip the database copy."""
-    (trial,) = few(seed, HOSTS)
+    (trial,) = plan_default_trials(seed, HOSTS)
     results = {moment.task: moment.results for moment in trial.moments}
     assert results["frontend : Add the front-ends to the new zone"] > 1
 
 
 def test_different_seeds_give_different_trials() -> None:
-    assert len({str(few(seed, HOSTS)) for seed in range(20)}) > 15
+    assert len({str(plan_default_trials(seed, HOSTS)) for seed in range(20)}) > 15
 
 
 @pytest.mark.parametrize("count", [8, 20, 33])
 def test_random_trials_cover_the_critical_steps_and_steps_that_change_something(count: int) -> None:
     """Deployment and join get equal shares, no step repeats, and a host loses power in a third of the trials."""
-    trials = many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
-    assert trials == many(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
+    trials = plan_random_trials(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
+    assert trials == plan_random_trials(7, count, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)
     assert len(trials) == count
     assert len({(trial.of, trial.moments[0].task) for trial in trials}) == count
     critical = {kill_range.task for known in CRITICAL_STEPS.values() for kill_range in known}
@@ -105,7 +113,7 @@ def test_random_trials_cover_the_critical_steps_and_steps_that_change_something(
 
 def test_trial_round_trips_through_its_printed_form() -> None:
     """The printed form is how a trial is repeated."""
-    for trial in (*few(3, HOSTS), *many(3, 20, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)):
+    for trial in (*plan_default_trials(3, HOSTS), *plan_random_trials(3, 20, {DEPLOYMENT: STEPS, JOIN: STEPS}, HOSTS)):
         assert Trial.read(str(trial)) == trial
     assert KillPoint.read("one : first + 0.5 s") == KillPoint("one : first", 0, 0.5)
 

@@ -101,7 +101,7 @@ def conduct(
         began = time.monotonic()
         finished = run(SITE, inventory)
         took = time.monotonic() - began
-    wrong = api.wait_until_whole(endpoints, session, HEALTHY_TIMEOUT_S)
+    wrong = api.wait_until_healthy(endpoints, session, HEALTHY_TIMEOUT_S)
     contents = api.wait_for(
         lambda: {name: database.contents(host) for name, host in frontends.items()},
         lambda found: not database.differing(found),

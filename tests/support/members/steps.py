@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 from tests.support.client import trial
 from tests.support.client.calls import Call
-from tests.support.client.evaluation import Fault, Ledger, judge_ledger, judge_patience, judge_service
+from tests.support.client.evaluation import Fault, Ledger, compare_writes, find_avoidable_failures, measure_service
 from tests.support.client.run import LONGEST_S
 from tests.support.drift.play import Run
 from tests.support.members.by_hand import Frontend
@@ -21,7 +21,7 @@ from tests.support.zone.raft import leader
 # The longest allowed gap in writes during a playbook, in seconds: one election, plus a call that hangs during it.
 LONGEST_PAUSE = 15.0
 # The request timeout of a client at the VIP.
-PATIENCE = 15.0
+REQUEST_TIMEOUT_S = 15.0
 
 
 @dataclasses.dataclass
@@ -70,7 +70,7 @@ class Step:
 def settled(zone: Zone, names: Sequence[str]) -> tuple[list[str], list[str]]:
     """Write once so that an idle zone catches up. Return the zone's problems and the tables that differ."""
     api.ask(zone.leads(names).endpoint, zone.session, "one.document.allocate", f'NAME = "{time.time_ns()}"', 4200)
-    wrong = api.wait_until_whole(zone.endpoints(names), zone.session, 60)
+    wrong = api.wait_until_healthy(zone.endpoints(names), zone.session, 60)
     differing = api.wait_for(
         lambda: database.differing({name: database.contents(zone.frontends[name].machine) for name in names}),
         lambda found: not found,
@@ -89,16 +89,16 @@ def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[li
             folder = zone.folder / f"{prefix}{number}"
             folder.mkdir()
             if server.startswith("https"):
-                asked = trial.Asked(
+                asked = trial.ClientOptions(
                     server,
                     zone.auth_file,
                     ca=zone.cloud.ca,
                     interval=zone.write_interval,
                     read_interval=1.0,
-                    timeout=PATIENCE,
+                    timeout=REQUEST_TIMEOUT_S,
                 )
             else:
-                asked = trial.Asked(server, zone.auth_file)
+                asked = trial.ClientOptions(server, zone.auth_file)
             clients.append(stack.enter_context(trial.client(folder, f"{prefix}{number}-", asked, LONGEST_S)))
         yield calls
         assert all(client.is_running() for client in clients), "a client ended early, and would miss a later outage"
@@ -120,9 +120,9 @@ def under_writes(
     return Step(
         play=done,
         calls=every,
-        ledger=judge_ledger(every, held, prefix),
-        failed=judge_patience(every),
-        pause=judge_service(every, "write", Fault(ordered + trial.WARM, ordered + trial.WARM)).longest_gap,
+        ledger=compare_writes(every, held, prefix),
+        failed=find_avoidable_failures(every),
+        pause=measure_service(every, "write", Fault(ordered + trial.WARM, ordered + trial.WARM)).longest_gap,
         wrong=wrong,
         differing=differing,
         unapplied={name: database.unapplied(zone.frontends[name].machine) for name in names},

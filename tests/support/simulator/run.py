@@ -52,7 +52,7 @@ def case(seed: int) -> Case:
     return Case(world, poll(world), consult(world))
 
 
-def verdict_on(item: Case, by: Evaluator) -> ZoneHealth:
+def evaluate_case(item: Case, by: Evaluator) -> ZoneHealth:
     responses = item.responses
     return by(responses.answers, responses.expected, earlier=responses.earlier, machines=responses.machines)
 
@@ -95,7 +95,7 @@ def differences(item: Case, health: ZoneHealth) -> tuple[set[tuple[str, str]], s
 def run(cases: Iterable[Case], by: Evaluator = evaluate_zone) -> Score:
     score = Score()
     for item in cases:
-        health = verdict_on(item, by)
+        health = evaluate_case(item, by)
         score.zones += 1
         score.states[health.state.value] += 1
         missing, false = differences(item, health)
@@ -116,7 +116,7 @@ def run(cases: Iterable[Case], by: Evaluator = evaluate_zone) -> Score:
 def caught(cases: Iterable[Case], by: Evaluator) -> bool:
     """Return whether any case shows the evaluation function to be wrong."""
     for item in cases:
-        health = verdict_on(item, by)
+        health = evaluate_case(item, by)
         if faults(item, health) or any(differences(item, health)):
             return True
     return False

@@ -56,7 +56,7 @@ def wait_for(query: Callable[[], T], good: Callable[[T], bool], seconds: float, 
     return answer
 
 
-def wait_until_whole(endpoints: Sequence[str], session: str, seconds: float) -> list[str]:
+def wait_until_healthy(endpoints: Sequence[str], session: str, seconds: float) -> list[str]:
     """Wait up to `seconds` for a healthy zone, and return the remaining problems."""
     return wait_for(lambda: problems(servers(endpoints, session)), lambda found: not found, seconds)
 

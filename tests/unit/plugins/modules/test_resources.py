@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from lab.standin.oned.template import element, parse
-from tests.support.doubles.oned import SESSION, Answering
+from tests.support.doubles.oned import SESSION, ApiDispatcher
 
 from .conftest import Run
 
@@ -48,7 +48,7 @@ def parse_attributes(template: str) -> list[tuple[str, str]]:
 
 
 @dataclass
-class Zone(Answering):
+class Zone(ApiDispatcher):
     resources: dict[str, list[StoredResource]] = field(default_factory=lambda: {api_prefix: [] for api_prefix in TAGS})
     states: tuple[int, ...] = (READY,)
     # The capacity that the datastore `default` reports, and its images.

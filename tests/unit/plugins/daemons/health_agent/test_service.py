@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from lab.standin.tests.zone import Database
-from tests.support.doubles.servers import deaf
+from tests.support.doubles.servers import full_backlog
 from tests.support.pace import TIMEOUT_S, quickest, slowness
 from tests.unit.plugins.daemons.health_agent.cost import measure, wait_for_startup
 from tests.unit.plugins.daemons.health_agent.harness import (
@@ -256,7 +256,7 @@ def test_restarting_oned_is_not_reported_as_leader_from_its_previous_status(
         one = agents[0]
         one.oned.stop()
         wait_for("the refusal", lambda: refuses(one, "/leader", "oned is not running on one1"))
-        with deaf(one.oned.port):
+        with full_backlog(one.oned.port):
             wait_for(
                 "oned to be reported as exited",
                 lambda: refuses(one, "/leader", "it has exited and not responded since"),

@@ -23,7 +23,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
-from tests.support.doubles.servers import Fake, black_hole, deaf, failure, resets, self_signed, success
+from tests.support.doubles.servers import Fake, black_hole, failure, full_backlog, resets, self_signed, success
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
 
@@ -81,7 +81,7 @@ def call_and_catch(url: str, timeout: float = TIMEOUT_S, method: str = "one.zone
 
 def test_connect_timeout_is_separate_from_response_timeout() -> None:
     start = time.monotonic()
-    with deaf() as url, pytest.raises(CallError, match=r"no response within 0\.2 s"):
+    with full_backlog() as url, pytest.raises(CallError, match=r"no response within 0\.2 s"):
         Client(url, SESSION, TIMEOUT_S, connect=0.2).raft_status()
     assert time.monotonic() - start < TIMEOUT_S / 2
     with oned(0, 3, [], delay=0.6) as server:

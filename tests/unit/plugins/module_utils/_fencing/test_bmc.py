@@ -38,8 +38,8 @@ def redfish_bmc(tmp_path, monkeypatch):
     """Yield the README's example, pointed at a self-signed BMC whose password has quotes and ends with a space."""
     resets, password = ["On"], f'"{PASSWORD}" '
     monkeypatch.setenv("no_proxy", LOOPBACK)
-    monkeypatch.setattr(redfish.Boards, "runs", lambda _self, _name: resets[-1] == "On")
-    monkeypatch.setattr(redfish.Boards, "reset", lambda _self, _name, kind: resets.append(kind))
+    monkeypatch.setattr(redfish.BmcServer, "runs", lambda _self, _name: resets[-1] == "On")
+    monkeypatch.setattr(redfish.BmcServer, "reset", lambda _self, _name, kind: resets.append(kind))
     example = next(text for text in re.findall(r"```yaml(.*?)```", README.read_text(), re.DOTALL) if "redfish" in text)
     lab = SimpleNamespace(gateway=LOOPBACK, hosts=[SimpleNamespace(name="1")])
     with redfish.serving(lab, "cloud", password, tmp_path) as server:

@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.problems import 
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
 from tests.support.simulator import oracle, world
-from tests.support.simulator.run import Case, Score, case, caught, differences, faults, run, verdict_on
+from tests.support.simulator.run import Case, Score, case, caught, differences, evaluate_case, faults, run
 
 ZONES = int(os.environ.get("SIMULATOR_ZONES", "10000"))
 FIRST = int(os.environ.get("SIMULATOR_SEED", "0"))
@@ -72,21 +72,21 @@ def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> No
 
 
 def find_case(state: str) -> Case:
-    return next(item for item in map(case, range(500)) if verdict_on(item, evaluate_zone).state.value == state)
+    return next(item for item in map(case, range(500)) if evaluate_case(item, evaluate_zone).state.value == state)
 
 
 def test_faulty_evaluation_is_detected() -> None:
     """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
     item = find_case("degraded")
-    health = verdict_on(item, evaluate_zone)
+    health = evaluate_case(item, evaluate_zone)
     assert not faults(item, health)
     omitting = replace(health, problems=())
     assert differences(item, omitting)[0] == item.truth.must
     other = find_case("no_service")
-    inventing = replace(health, problems=verdict_on(other, evaluate_zone).problems)
+    inventing = replace(health, problems=evaluate_case(other, evaluate_zone).problems)
     assert any(differences(item, inventing))
     falsely_healthy = replace(
-        verdict_on(other, evaluate_zone), state=verdict_on(find_case("healthy"), evaluate_zone).state
+        evaluate_case(other, evaluate_zone), state=evaluate_case(find_case("healthy"), evaluate_zone).state
     )
     assert any("healthy" in mistake for mistake in faults(other, falsely_healthy))
     assert caught([item], lambda *_arguments, **_named: omitting)
