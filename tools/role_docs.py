@@ -191,7 +191,8 @@ def plugin_rows(folder: str) -> list[str]:
         )
         if found:
             said = sentence(yaml.safe_load(found[1])["short_description"])
-            rows.append(f"| `nebula.ha.{path.stem}` | {said} |")
+            mark = " (internal)" if "- nebula.ha.internal" in found[1] else ""
+            rows.append(f"| `nebula.ha.{path.stem}` | {said}{mark} |")
     return rows
 
 

@@ -11,6 +11,8 @@ short_description: Select the hosts that must query the package repository, and 
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - A host queries the repository if it lacks OpenNebula packages, has packages of a different release than the cloud,
     or tracks a release series.

@@ -11,6 +11,8 @@ short_description: Derive how the cloud's hosts reach the backup repository
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - The SSH key is derived from the repository's password, so that new hosts need nothing but the vault.
 options:

@@ -11,6 +11,8 @@ short_description: Render the keyring of a user of the cloud's own Ceph cluster
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - The user's key is derived from the secret and the user's name, so it is the same on every run.
 options:

@@ -11,6 +11,8 @@ short_description: Describe a host's part in the cloud's own Ceph cluster
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Uses only the inventory. Hosts in C(one_leaving) are left out.
 options:

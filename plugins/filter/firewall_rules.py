@@ -11,6 +11,8 @@ short_description: Compute a host's firewall rules from the inventory
 version_added: 0.3.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns a rule for each port of the port table on which the host listens, with the addresses that need access. SSH
     and loopback ports get no rule. Only the inventory is used.

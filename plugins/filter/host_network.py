@@ -11,6 +11,8 @@ short_description: Collect a host's network declaration
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns the arguments of M(nebula.ha.host_network) for a host. They are empty if the host has neither
     C(one_interfaces) nor, as a node, C(one_bridge).

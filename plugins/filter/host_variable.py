@@ -11,6 +11,8 @@ short_description: Read a variable of another host under its current or former n
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Internal to this collection, and may change in any release.
   - C(hostvars) lacks the role defaults that connect a renamed variable to its former name.

@@ -11,6 +11,8 @@ short_description: List the systemd units to stop on a host that is removed from
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Collects the units from C(meta/leaving.yml) of each role that runs on the host's groups, in reverse start order.
 options:

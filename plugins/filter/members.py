@@ -11,6 +11,8 @@ short_description: Expand host and group names into a list of hosts
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns each host once, in the order given. Names that are not in the inventory are kept, so that the caller can
     report them.

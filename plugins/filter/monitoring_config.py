@@ -11,6 +11,8 @@ short_description: Build a configuration file of the monitoring services
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns a file for the current host as JSON, from the cloud's hosts and variables.
 options:

@@ -11,6 +11,8 @@ short_description: Suggest the commands to run after a health report
 version_added: 0.1.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Explains how to log in, and gives complete commands for the report's next steps.
   - The commands use the same inventory and vault options as the current run.

@@ -11,6 +11,8 @@ short_description: List the destinations that bypass the HTTP proxy
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns C(one_no_proxy) with loopback and the cloud's own hosts, subnets and virtual IP.
 options:

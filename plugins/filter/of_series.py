@@ -11,6 +11,8 @@ short_description: Look up a property of the cloud's OpenNebula release series
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Reads a field of the table of series, C(plugins/module_utils/_opennebula/series.py).
   - The series is taken from the release that preflight selected, or else from C(one_version). If neither is available

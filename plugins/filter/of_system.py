@@ -11,6 +11,8 @@ short_description: Look up a value that depends on the host's operating system
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Reads a field of the table in C(plugins/plugin_utils/_settings/distributions.py).
   - The facts C(distribution) and C(distribution_version) select the system. Without them, and on a system that the

@@ -11,6 +11,8 @@ short_description: Select the HTTP proxy for a URL
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Applies C(one_http_proxy) and C(one_no_proxy).
   - Loopback and the cloud's own hosts, subnets and virtual IP are always direct.

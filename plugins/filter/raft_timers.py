@@ -11,6 +11,8 @@ short_description: Compute a server's Raft timers and health polling interval
 version_added: 0.3.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns the values of a timing profile for the server of a given rank, in milliseconds.
   - M(nebula.ha.preflight_inventory) checks that overridden values are consistent with each other.

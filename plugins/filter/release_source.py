@@ -11,6 +11,8 @@ short_description: Determine the repository directory and apt pin for an OpenNeb
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Most inventories specify only a series, or no version at all. Preflight then selects one release for all hosts.
 options:

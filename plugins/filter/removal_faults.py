@@ -11,6 +11,8 @@ short_description: List the reasons why hosts cannot be removed from the cloud
 version_added: 0.2.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Uses only the inventory. Whether a node still has VMs is checked later, when it is deleted from OpenNebula.
 options:

@@ -11,6 +11,8 @@ short_description: List the problems that nebula.ha.recover repairs and those th
 version_added: 0.2.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Classifies the problems of a health result by their codes.
 options:

@@ -11,6 +11,8 @@ short_description: Build per-host blocks for known_hosts or authorized_keys
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Uses the host keys collected by preflight, or the key pairs created by the role P(nebula.ha.oneadmin_ssh#role).
 options:

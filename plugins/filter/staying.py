@@ -11,6 +11,8 @@ short_description: List the hosts of a group, except those being removed
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns the hosts in inventory order, without those in C(one_leaving). An undefined group gives an empty list.
 options:

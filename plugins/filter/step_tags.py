@@ -11,6 +11,8 @@ short_description: Tag a task that serves several of the steps install, configur
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Ansible skips a task if any of its tags is skipped, so C(--skip-tags install) would also keep
     M(nebula.ha.service) from configuring and starting its service.

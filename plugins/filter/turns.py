@@ -11,6 +11,8 @@ short_description: List the hosts on which a service was started or needs a rest
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Builds the input of P(nebula.ha.rolling_restart#role), which handles one host at a time. Hosts that are no longer in
     the play are left out.

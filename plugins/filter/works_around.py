@@ -11,6 +11,8 @@ short_description: Test whether a workaround for an OpenNebula defect is enabled
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - True unless C(one_workarounds_off) names the workaround. The names are those of the table in
     C(plugins/module_utils/_opennebula/workarounds.py), which C(docs/upstream.md) shows.

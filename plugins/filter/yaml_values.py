@@ -11,6 +11,8 @@ short_description: Update variables in a YAML document without reformatting it
 version_added: 0.2.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - All other content is preserved exactly, including comments and order.
 options:

@@ -11,6 +11,8 @@ short_description: List the names and oned endpoints of front-ends
 version_added: 0.1.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Only the inventory is used, so the result does not depend on which hosts are reachable.
 options:

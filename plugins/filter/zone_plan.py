@@ -11,6 +11,8 @@ short_description: Plan the steps that make all front-ends members of one zone
 version_added: 0.1.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Builds the plan from the results of M(nebula.ha.zone_member) on all front-ends.
 options:

@@ -11,6 +11,8 @@ short_description: Plan the recovery of a zone that has lost quorum or is stalle
 version_added: 0.4.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Uses the result of P(nebula.ha.zone_plan#filter) and an inspection of each front-end's Raft log.
 options:

@@ -11,6 +11,8 @@ short_description: Collect the files of one of the collection's programs for a h
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Returns a private copy of a program in C(plugins/daemons), for the C(files) of M(nebula.ha.service). This lookup is
     internal to the collection's roles.

@@ -11,6 +11,8 @@ short_description: Render a role's templates without copying the host's variable
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
 description:
   - Renders files like P(ansible.builtin.template#lookup). In ansible-core 2.19 that lookup makes a deep copy of all
     variables and facts for each file, which takes longer than rendering it.

@@ -18,6 +18,7 @@ description:
   - An edited driver keeps its owner, group and mode. It may be a symbolic link only to a file in the same copy.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   corrections:
     description: Contents of the files for C(tm/lib), by name.

@@ -18,6 +18,7 @@ requirements:
   - cryptography, if O(ca) is set and the key exists
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   certificate:
     description: Path of the certificate. The key has the same path with C(.key) appended.

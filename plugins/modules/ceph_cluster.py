@@ -16,6 +16,7 @@ description:
   - Pools have three replicas on different hosts, and accept writes while two are available.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   settings:
     description: Global options for the monitors' configuration database.

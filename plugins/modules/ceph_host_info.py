@@ -15,6 +15,7 @@ description:
   - Reads the host's disks and files only, so it needs neither Ceph's packages nor a running cluster.
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   name:
     description: The host's name in the cluster.

@@ -15,6 +15,7 @@ description:
   - Sets and clears the flag C(noout) of one host, with which Ceph does not move the host's data while it is down.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   name:
     description: The host's name in the cluster.

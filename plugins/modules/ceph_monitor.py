@@ -18,6 +18,7 @@ description:
   - If the cluster lists a monitor of this name at another address, that entry is replaced.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   name:
     description: The monitor's name.

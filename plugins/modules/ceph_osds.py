@@ -17,6 +17,7 @@ description:
   - Runs every OSD of the cluster that it finds on the host, whatever the device is called now. It never removes one.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   name:
     description: The host's name in the cluster.

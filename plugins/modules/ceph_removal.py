@@ -16,6 +16,7 @@ description:
   - Each state is one step of a removal. The hosts that leave may be down.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   hosts:
     description: The hosts to remove, with their OSDs.

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.connection
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

@@ -17,6 +17,7 @@ description:
   - Does not fail if libvirt is missing or does not respond, but returns RV(cpu.error).
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

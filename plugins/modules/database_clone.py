@@ -26,6 +26,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.attributes
   - nebula.ha.peer
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

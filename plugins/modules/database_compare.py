@@ -23,6 +23,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
   - nebula.ha.peer
+  - nebula.ha.internal
 seealso:
   - module: nebula.ha.database_clone
 """

@@ -17,6 +17,7 @@ description:
   - Does not reload HAProxy.
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

@@ -19,6 +19,7 @@ description:
     perform the rollback.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   state:
     description:

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.proxy
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   sources:
     description: URLs that apt will request, in addition to those of the host's sources.

@@ -21,6 +21,7 @@ description:
     determined from timestamps, so the next run completes an interrupted one.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   settings:
     description:

@@ -17,6 +17,7 @@ description:
   - In check mode, reports a change if libvirt is not installed yet.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   uuid:
     description: The UUID by which VMs refer to the secret.

@@ -19,6 +19,7 @@ description:
   - With O(storage), it also reports whether the mounted storage needs any work, which saves a role several tasks.
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

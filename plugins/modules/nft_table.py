@@ -20,6 +20,7 @@ description:
     run. The live table is only loaded by the unit, which O(load) triggers.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   name:
     description: Name of the table in the C(inet) family.

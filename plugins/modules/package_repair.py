@@ -24,6 +24,7 @@ description:
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

@@ -19,6 +19,7 @@ description:
     while it installs C(python3-apt).
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   name:
     description: The packages. Not needed with O(upgrade) or O(update_cache) alone.

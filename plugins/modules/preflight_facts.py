@@ -18,6 +18,7 @@ description:
   - Pass the results of all hosts to M(nebula.ha.preflight_machines).
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   address:
     description:

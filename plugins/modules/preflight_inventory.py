@@ -19,6 +19,7 @@ description:
   - Runs on the controller and requires C(netaddr).
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options: {}
 seealso:
   - module: nebula.ha.preflight_machines

@@ -20,6 +20,7 @@ description:
   - Runs on the controller. Run it once for all hosts.
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   found:
     description:

@@ -18,6 +18,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.proxy
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   url:
     description: URL of the ASCII-armored key.

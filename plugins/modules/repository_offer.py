@@ -20,6 +20,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.proxy
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   address:
     description:

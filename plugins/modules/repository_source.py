@@ -22,6 +22,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.proxy
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   source:
     description: Contents of the sources file.

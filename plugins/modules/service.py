@@ -28,6 +28,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
   - nebula.ha.files
+  - nebula.ha.internal
 options:
   packages:
     description: Debian packages to install, without recommended packages.

@@ -18,6 +18,7 @@ description:
     a GlusterFS volume with write-behind. On storage that is already in use, write-behind causes a warning.
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

@@ -18,6 +18,7 @@ description:
   - This is a single task because it runs on every host.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   user:
     description: The user and group that own the key pair.

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - ansible.builtin.files
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   path:
     description: Path of the file.

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
   - nebula.ha.files
+  - nebula.ha.internal
 """
 
 EXAMPLES = r"""

@@ -18,6 +18,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   name:
     description: The unit, with or without C(.service).

@@ -17,6 +17,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   units:
     description: The units that make up the service.

@@ -21,6 +21,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 attributes:
   check_mode:
     support: full

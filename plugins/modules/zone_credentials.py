@@ -19,6 +19,7 @@ author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
   - nebula.ha.attributes
+  - nebula.ha.internal
 options:
   files:
     description:

@@ -20,6 +20,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.database
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   endpoints:
     description: The new endpoints by zone server name. Other servers are left unchanged.

@@ -24,6 +24,7 @@ extends_documentation_fragment:
   - nebula.ha.database
   - nebula.ha.connection
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   wait:
     description: Seconds to wait for oned to apply the replaced records and continue.

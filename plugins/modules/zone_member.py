@@ -20,6 +20,7 @@ extends_documentation_fragment:
   - nebula.ha.database
   - nebula.ha.connection
   - nebula.ha.attributes.read_only
+  - nebula.ha.internal
 options:
   name:
     description: The name of this front-end in the inventory.

@@ -22,6 +22,7 @@ description:
 extends_documentation_fragment:
   - nebula.ha.database
   - nebula.ha.attributes.declared
+  - nebula.ha.internal
 options:
   endpoint:
     description: This front-end's endpoint in the zone's server list.

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What users may rely on grows only by a change to this file: shared Python is private, and plugins are internal."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
+PUBLIC = {
+    "modules": {
+        *("alert_silence", "alert_test", "datastore", "evacuation", "host", "machine_info", "oned_conf", "rebalancing"),
+        *("resources", "service_conf", "zone_health", "zone_info", "zone_name", "zone_password", "zone_server"),
+    },
+    "filter": {"cloud_health", "cloud_report", "health_table", "host_address", "setting"},
+    "lookup": set(),
+    "callback": {"phases", "preload"},
+}
+
+
+@pytest.mark.parametrize("directory", PUBLIC)
+def test_plugins_are_listed_as_public_or_extend_the_fragment_internal(directory):
+    files = (PLUGINS / directory).glob("*.py")
+    unmarked = {path.stem for path in files if "\n  - nebula.ha.internal\n" not in path.read_text(encoding="utf-8")}
+    assert unmarked == PUBLIC[directory]
+
+
+@pytest.mark.parametrize("directory", ["module_utils", "plugin_utils"])
+def test_shared_python_has_a_leading_underscore(directory):
+    public = {path.relative_to(PLUGINS / directory).parts[0] for path in (PLUGINS / directory).glob("[!_]*/**/*.py")}
+    assert public | {path.name for path in (PLUGINS / directory).glob("[!_]*.py")} == set()
+
+
+def test_no_current_code_imports_the_compatibility_package():
+    files = [path for path in PLUGINS.rglob("*.py") if "_compat" not in path.parts]
+    assert [path.name for path in files if "_compat" in path.read_text(encoding="utf-8")] == []
