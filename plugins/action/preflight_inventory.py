@@ -83,7 +83,7 @@ class ActionModule(ActionBase):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
             faults += check_limit(map_host_groups(groups), run)
-        faults = [*map(typed.restore_in, faults), *typed.check_conflicts(self._normalize)]
+        faults = [*map(typed.restore_in, faults), *typed.check_conflicts(self._normalize, AnsibleError)]
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
         faults = [fault.redacted(secrets) for fault in faults]
         unknown_names = [

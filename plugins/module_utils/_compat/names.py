@@ -245,7 +245,10 @@ RENAMED = {
         "NEW": "_compat.removed.NEW",
     },
     "network.firewall": {"rules": "_compat.removed.rules"},
-    "network.ports": {"FLOATING": "VIRTUAL_IP", "machines": "map_host_groups", "claims": "_compat.removed.claims"},
+    "network.ports": {
+        "FLOATING": "VIRTUAL_IP", "machines": "map_host_groups", "claims": "_compat.removed.claims",
+        "listening": "_compat.removed.listening",
+    },
     "opennebula.connection": {"parameter_fault": "validate_connection"},
     "opennebula.credentials": {"FOLDERS": "DIRECTORIES", "shared_files": "list_shared_files"},
     "opennebula.oned_conf": {"faults": "find_errors"},

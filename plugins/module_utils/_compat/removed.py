@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 from typing import Any
 
+from .._inventory.former_names import GROUPS
 from .._network import ports
 from .._opennebula.series import SERIES
 from .forwarding import load
@@ -57,4 +58,15 @@ def rules(*arguments: Any, **options: Any) -> Any:
 
 
 def claims(*arguments: Any, **options: Any) -> Any:
-    return _call_with_table(ports.claims, arguments, options)
+    def claim(table: Sequence[ports.Port], groups: Collection[str], *others: Any, **named: Any) -> Any:
+        return ports.claims(table, _rename_groups(groups), *others, **named)
+
+    return _call_with_table(claim, arguments, options)
+
+
+def listening(port: ports.Port, groups: Collection[str]) -> bool:
+    return ports.listening(port, _rename_groups(groups))
+
+
+def _rename_groups(groups: Collection[str]) -> set[str]:
+    return {GROUPS.get(group, group) for group in groups}

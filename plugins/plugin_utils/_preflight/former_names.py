@@ -10,7 +10,6 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible.errors import AnsibleError
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import (
     GROUPS,
     VARIABLES,
@@ -47,8 +46,11 @@ class TypedNames:
         used += [f"{old} is now {new}" for old, new in VARIABLES.items() if _is_set(old, self.hosts.values())]
         return [f"Former names keep working: {', '.join(used)}."] if used else []
 
-    def check_conflicts(self, normalize: Callable[[str, Any], Any]) -> list[Finding]:
-        """Report what has different values under its two names. `normalize` parses the value of a current variable."""
+    def check_conflicts(self, normalize: Callable[[str, Any], Any], render_error: type[Exception]) -> list[Finding]:
+        """Report what has different values under its two names.
+
+        `normalize` parses the value of a current variable. An unrenderable value raises `render_error`.
+        """
         findings = []
         for old, new in GROUPS.items():
             former, current = self.groups.get(old), self.groups.get(new)
@@ -57,7 +59,7 @@ class TypedNames:
                 fix = f"keep only {new}, or give {new} another name if it is unrelated"
                 findings.append(Finding(f"group {old}", ", ".join(former), None, problem, fix))
         for old in VARIABLES:
-            by_host = {name: _check_variable(old, own, normalize) for name, own in self.hosts.items()}
+            by_host = {name: _check_variable(old, own, normalize, render_error) for name, own in self.hosts.items()}
             found = [replace(finding, host=name) for name, finding in by_host.items() if finding]
             findings += [replace(found[0], host=None)] if len(found) == len(by_host) > 1 else found
         return findings
@@ -73,14 +75,16 @@ def _is_set(variable: str, hosts: Collection[Mapping[str, Any]]) -> bool:
     return any(variable in own for own in hosts)
 
 
-def _check_variable(old: str, own: Mapping[str, Any], normalize: Callable[[str, Any], Any]) -> Finding | None:
+def _check_variable(
+    old: str, own: Mapping[str, Any], normalize: Callable[[str, Any], Any], render_error: type[Exception]
+) -> Finding | None:
     new = VARIABLES[old]
     if old not in own or new not in own:
         return None
     fix = f"remove {old}, and keep the intended value in {new}"
     try:
         former, current = nested(read_former(own, old)), nested(own[new])
-    except AnsibleError:
+    except render_error:
         # Ansible's error may quote a secret.
         return Finding(old, "", None, f"it is the former name of {new}, and one of the two cannot be rendered", fix)
     if normalize(new, former) == normalize(new, current):
