@@ -59,18 +59,18 @@ class ActionModule(ActionBase):
         typed = TypedNames(groups, {name: variables["hostvars"][name] for name in map_host_groups(groups)})
         variables = {**variables, "hostvars": {name: CurrentNames(own) for name, own in typed.hosts.items()}}
         hosts = {name: self._values(name, variables) for name in typed.hosts}
-        faults = check_inventory(groups, hosts, self._files(hosts))
+        findings = check_inventory(groups, hosts, self._files(hosts))
         for name in hosts:
-            faults += [
+            findings += [
                 one
                 for one in check_role_variables(name, variables["hostvars"][name])
                 if one.variable != bmc_settings.VARIABLE
             ]
         numbers = {name: role_numbers(name, variables["hostvars"][name]) for name in groups.get("frontends", ())}
-        faults += check_host_timers(build_cloud(groups, hosts)[0], numbers)
+        findings += check_host_timers(build_cloud(groups, hosts)[0], numbers)
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
-        faults += bmc_settings.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
+        findings += bmc_settings.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
         members = dict.fromkeys((*groups.get("frontends", ()), *nodes))
         shared = build_cloud(groups, hosts)[0].has_shared_storage
         watchdogs = {
@@ -78,28 +78,28 @@ class ActionModule(ActionBase):
             for name in members
             if name in hosts and name not in groups.get("leaving", ())
         }
-        faults += watchdog.check_watchdog(watchdogs, groups.get("frontends", ()))
+        findings += watchdog.check_watchdog(watchdogs, groups.get("frontends", ()))
         if variables.get("ansible_limit"):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
-            faults += check_limit(map_host_groups(groups), run)
-        faults = [*map(typed.restore_in, faults), *typed.check_conflicts(self._normalize, AnsibleError)]
+            findings += check_limit(map_host_groups(groups), run)
+        findings = [*map(typed.restore_in, findings), *typed.check_conflicts(self._normalize, AnsibleError)]
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
-        faults = [fault.redacted(secrets) for fault in faults]
+        findings = [finding.redacted(secrets) for finding in findings]
         unknown_names = [
             *warn_about_groups(groups),
             *warn_about_variables(self._names(hosts, variables), (*SETTINGS, *OLD_PASSWORDS)),
         ]
         if unknown_names:
             result["warnings"] = unknown_names
-        advice = [] if faults else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
+        advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
         result.update(
             changed=False,
-            faults=[fault.as_dict() for fault in faults],
-            advice=[*map(typed.restore, advice), *([] if faults else typed.list_notices())],
+            faults=[finding.as_dict() for finding in findings],
+            advice=[*map(typed.restore, advice), *([] if findings else typed.list_notices())],
         )
-        if faults:
-            result.update(failed=True, msg=report(faults, "in the inventory"))
+        if findings:
+            result.update(failed=True, msg=report(findings, "in the inventory"))
         return result
 
     def _normalize(self, name: str, value: Any) -> Any:

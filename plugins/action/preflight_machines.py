@@ -80,39 +80,39 @@ class ActionModule(ActionBase):
         settings = self._settings(variables)
         choice = self._choice(args, found, settings, variables)
         settings = dataclasses.replace(settings, version=str(choice.release or settings.version))
-        faults = [*check_hosts(found, settings, limits), *choice.faults]
+        findings = [*check_hosts(found, settings, limits), *choice.faults]
         future = host_network.foresee(found, args["plans"])
-        faults += host_network.check_plans(args["plans"])
-        faults += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
-        faults += check_networks(
+        findings += host_network.check_plans(args["plans"])
+        findings += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
+        findings += check_networks(
             self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts, settings.dedicated
         )
-        faults += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
+        findings += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         leaving = self._value(variables, "one_leaving", ())
         staying = (name for name in found if settings.in_group(name, "frontends") and name not in leaving)
         frontends = {name: facts for name in staying if (facts := found[name]) is not None}
-        faults += check_alertmanager_release(
+        findings += check_alertmanager_release(
             self._value(variables, "one_alert_webhook", ""),
             self._value(variables, "one_alert_format", "auto"),
             frontends,
         )
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
-        faults += ceph_faults
+        findings += ceph_faults
         own = variables["inventory_hostname"]
         typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})
-        advice = [] if faults else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice]
+        advice = [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice]
         # Repository URLs and the errors of apt and Ansible can contain credentials.
-        faults = [typed.restore_in(fault).redacted(()) for fault in faults]
+        findings = [typed.restore_in(finding).redacted(()) for finding in findings]
         result.update(
             changed=False,
-            faults=[fault.as_dict() for fault in faults],
+            faults=[finding.as_dict() for finding in findings],
             advice=[redact(typed.restore(text)) for text in advice],
             outdated=choice.outdated,
             addresses=settings.addresses,
             ansible_facts={"one_release": str(choice.release or "")},
         )
-        if faults:
-            result.update(failed=True, msg=report(faults, "on the hosts"))
+        if findings:
+            result.update(failed=True, msg=report(findings, "on the hosts"))
         return result
 
     def _facts(self, response: Any) -> Mapping[str, Any] | None:

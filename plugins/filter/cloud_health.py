@@ -99,8 +99,8 @@ def cloud_health(
             own = hostvars[name]  # each access copies the host's facts
             hosts.append(build_host(name, host_address(name, own), parts, own.get(machine)))
     found = [hostvars[name].get(zone) for name in groups["frontends"]]
-    zone_results = [verdict for verdict in found if isinstance(verdict, Mapping)]
-    failure = next((str(verdict["msg"]) for verdict in zone_results if verdict.get("msg")), "")
+    zone_results = [health for health in found if isinstance(health, Mapping)]
+    failure = next((str(health["msg"]) for health in zone_results if health.get("msg")), "")
     return evaluate_cloud(cloud_from(cloud), hosts, best_zone(zone_results), time.time(), failure).as_dict()
 
 

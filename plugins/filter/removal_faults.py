@@ -51,7 +51,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.removal impor
 
 def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[str]:
     """Return one message for each reason that prevents the removal."""
-    return [fault.sentence for fault in check_removal(groups, hosts, last)]
+    return [finding.sentence for finding in check_removal(groups, hosts, last)]
 
 
 class FilterModule:

@@ -204,9 +204,9 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
     after = oned_conf.edit(before, params["settings"], sections)
     if params.get("rebalancing") is not None:
         after = rebalancing.edit_conf(after, params["rebalancing"])
-    faults = oned_conf.find_errors(after) if after != before else []
-    if faults:
-        raise ConfError("; ".join(faults))
+    findings = oned_conf.find_errors(after) if after != before else []
+    if findings:
+        raise ConfError("; ".join(findings))
     return after, oned_conf.changes(before, after)
 
 

@@ -400,12 +400,12 @@ def loopback_names(root: str) -> List[str]:
 
 def database_facts(root: str, name: str) -> Dict[str, Any]:
     """Inspect MariaDB's data directory directly, because the server may not be running."""
-    folder = os.path.join(root, "var/lib/mysql")
+    directory = os.path.join(root, "var/lib/mysql")
     try:
-        names = sorted(item for item in os.listdir(folder) if os.path.isdir(os.path.join(folder, item)))
+        names = sorted(item for item in os.listdir(directory) if os.path.isdir(os.path.join(directory, item)))
     except OSError:
         names = []
-    tables = [os.path.join(folder, name, "zone_pool" + ending) for ending in (".ibd", ".frm")]
+    tables = [os.path.join(directory, name, "zone_pool" + ending) for ending in (".ibd", ".frm")]
     return {
         "names": [item for item in names if item not in OWN_DATABASES and not item.startswith("#")],
         "ours": os.path.exists(os.path.join(root, DATABASE_MARK)),

@@ -122,8 +122,8 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    folders = params["folders"] or [""]
-    addresses = list(dict.fromkeys(params["address"].replace("{folder}", folder) for folder in folders))
+    directories = params["folders"] or [""]
+    addresses = list(dict.fromkeys(params["address"].replace("{folder}", directory) for directory in directories))
     source = Source(
         addresses, params["suite"], params["components"], params["key"], params["token"], params["token_for"]
     )

@@ -299,17 +299,17 @@ def watch(
     history: List[str] = []
     last = None
     while True:
-        verdict = look()
+        health = look()
         passed = clock() - start
         # Terms and indexes change constantly, so record only changes of status, leader or problem codes.
-        kind = (verdict.state, verdict.leader, verdict.codes())
+        kind = (health.state, health.leader, health.codes())
         if kind != last:
-            history.append(f"{passed:.1f} s: {verdict.sentence}")
+            history.append(f"{passed:.1f} s: {health.sentence}")
             last = kind
-        if not hopeless(verdict):
+        if not hopeless(health):
             hopeful = clock()
-        if enough(verdict) or passed >= seconds or clock() - hopeful >= PERSIST_SECONDS:
-            return verdict, passed, history
+        if enough(health) or passed >= seconds or clock() - hopeful >= PERSIST_SECONDS:
+            return health, passed, history
         pause(min(PAUSE, max(seconds - passed, 0.01)))
 
 
@@ -324,14 +324,14 @@ def first_unapplied(socket: str, database: str) -> Optional[Record]:
         return None
 
 
-def clean(verdict: ZoneHealth) -> bool:
+def clean(health: ZoneHealth) -> bool:
     """Return whether a second poll is unnecessary because the zone is healthy and no server lags."""
-    return verdict.healthy and not any(server.lag for server in verdict.servers)
+    return health.healthy and not any(server.lag for server in health.servers)
 
 
-def explain(verdict: ZoneHealth) -> str:
+def explain(health: ZoneHealth) -> str:
     """Format all problems with their codes and next steps."""
-    return " ".join(f"[{item.code}] {item.sentence} {item.next_step.rstrip('.')}." for item in verdict.problems)
+    return " ".join(f"[{item.code}] {item.sentence} {item.next_step.rstrip('.')}." for item in health.problems)
 
 
 def main() -> None:
@@ -351,11 +351,11 @@ def main() -> None:
         supports_check_mode=True,
     )
     params: Dict[str, Any] = module.params
-    fault = validate_connection(params)
+    finding = validate_connection(params)
     if not 0 <= params["agent_port"] < 65536:
-        fault = f"agent_port is {params['agent_port']}: use a port from 1 to 65535, or 0 to skip the health agents."
-    if fault:
-        module.fail_json(msg=fault)
+        finding = f"agent_port is {params['agent_port']}: use a port from 1 to 65535, or 0 to skip the health agents."
+    if finding:
+        module.fail_json(msg=finding)
     servers = expected_from(params)
     wait = 0 if module.check_mode else params["wait"]
     endpoints = [first_endpoint(params)] + [item.endpoint for item in servers]
@@ -372,43 +372,43 @@ def main() -> None:
     poll_all = partial(poll_zone, endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
 
     def evaluate(found: Poll, earlier: Sequence[ServerResponse]) -> ZoneHealth:
-        verdict = evaluate_zone(found.answers, servers, params["max_lag"], earlier, found.machines)
-        if "record_refused" not in verdict.codes():
-            return verdict
+        health = evaluate_zone(found.answers, servers, params["max_lag"], earlier, found.machines)
+        if "record_refused" not in health.codes():
+            return health
         record = first_unapplied(params["socket"], params["database"])
         return evaluate_zone(found.answers, servers, params["max_lag"], earlier, found.machines, record)
 
     def poll_health() -> ZoneHealth:
         found = poll_all()
-        verdict = evaluate(found, polls[-1].answers if polls else ())
+        health = evaluate(found, polls[-1].answers if polls else ())
         polls[:] = [found]
-        if wait > 0 or clean(verdict):
+        if wait > 0 or clean(health):
             # While waiting, each poll is compared with the previous one, so no extra poll is needed.
-            return verdict
+            return health
         # poll_again skips the servers that timed out, and one slow response is no outage.
-        found = poll_all() if found.timed_out and not verdict.serving else found
+        found = poll_all() if found.timed_out and not health.serving else found
         found = poll_again(found, session, params["timeout"], params["zone_id"])
         return evaluate(found, found.earlier)
 
-    def enough(verdict: ZoneHealth) -> bool:
-        if params["stopping"] and not verdict.serves_without(params["stopping"]):
+    def enough(health: ZoneHealth) -> bool:
+        if params["stopping"] and not health.serves_without(params["stopping"]):
             return False
         if params["until"] == "leader":
-            return verdict.serving
-        return verdict.healthy_without(params["missing"])
+            return health.serving
+        return health.healthy_without(params["missing"])
 
-    def hopeless(verdict: ZoneHealth) -> bool:
-        left = verdict.problems_without(params["missing"])
+    def hopeless(health: ZoneHealth) -> bool:
+        left = health.problems_without(params["missing"])
         return params["until"] == "healthy" and any(item.code in LASTING for item in left)
 
-    verdict, waited, history = watch(poll_health, enough, wait, hopeless)
-    result = dict(verdict.as_dict(), changed=False, waited=round(waited, 1), history=history)
-    if wait > 0 and not enough(verdict):
+    health, waited, history = watch(poll_health, enough, wait, hopeless)
+    result = dict(health.as_dict(), changed=False, waited=round(waited, 1), history=history)
+    if wait > 0 and not enough(health):
         wanted = "is not healthy" if params["until"] == "healthy" else "has no leader"
-        if params["stopping"] and verdict.serving and not verdict.serves_without(params["stopping"]):
+        if params["stopping"] and health.serving and not health.serves_without(params["stopping"]):
             wanted = f"would have no quorum without {params['stopping']}"
         module.fail_json(
-            msg=f"The zone {wanted} after {waited:.0f} s. {verdict.sentence} Next steps: {explain(verdict)}", **result
+            msg=f"The zone {wanted} after {waited:.0f} s. {health.sentence} Next steps: {explain(health)}", **result
         )
     module.exit_json(**result)
 

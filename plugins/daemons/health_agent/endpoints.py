@@ -137,15 +137,15 @@ class Endpoints:
     def evaluate(self, now: float) -> tuple[float, ZoneHealth]:
         """Return the time and result of the zone evaluation, which uses the reports of all agents."""
         if self._cached is None or now - self._cached[0] > EVALUATION_AGE:
-            machines = {peer.view.endpoint: peer.machine for peer in self._agent.peers if peer.machine is not None}
-            machines[self._agent.own.endpoint] = self.host_facts()
+            host_facts = {peer.view.endpoint: peer.machine for peer in self._agent.peers if peer.machine is not None}
+            host_facts[self._agent.own.endpoint] = self.host_facts()
             earlier = self._samples[-1][1] if len(self._samples) > 1 else []
-            self._cached = now, evaluate_zone(self._responses(), self._expected, earlier=earlier, machines=machines)
+            self._cached = now, evaluate_zone(self._responses(), self._expected, earlier=earlier, machines=host_facts)
         return self._cached
 
     def _health(self, now: float) -> Response:
-        evaluated, verdict = self.evaluate(now)
-        return _json(200, {**verdict.as_dict(), "age": _age(now, evaluated)})
+        evaluated, health = self.evaluate(now)
+        return _json(200, {**health.as_dict(), "age": _age(now, evaluated)})
 
     def _metrics(self, now: float) -> Response:
         return 200, PROMETHEUS, "".join(f"{line}\n" for line in self._lines(now)).encode("utf-8")
@@ -154,8 +154,8 @@ class Endpoints:
         agent = self._agent
         raft = agent.own.raft if agent.own.failure is None else None
         leading = self.leading(now)
-        verdict = self.evaluate(now)[1]
-        leader = next((item for item in verdict.servers if item.name == verdict.leader), None)
+        health = self.evaluate(now)[1]
+        leader = next((item for item in health.servers if item.name == health.leader), None)
         lines: list[str] = []
 
         def gauge(name: str, text: str, *values: tuple[str, float | int | bool | None]) -> None:
@@ -220,10 +220,10 @@ class Endpoints:
                 "log_swept_index", "Index up to which the Raft log was scanned for skipped records.", ("", agent.swept)
             )
             gauge("skipped_records", "Number of log records that this server never applied.", ("", log.skipped_count))
-        gauge("zone_healthy", "1 if the zone is healthy.", ("", verdict.healthy))
-        gauge("quorum", "Number of servers needed for a quorum.", ("", verdict.quorum))
+        gauge("zone_healthy", "1 if the zone is healthy.", ("", health.healthy))
+        gauge("quorum", "Number of servers needed for a quorum.", ("", health.quorum))
         counts = dict.fromkeys(CODES, 0)
-        for problem in verdict.problems:
+        for problem in health.problems:
             counts[problem.code] += 1
         gauge(
             "problems",

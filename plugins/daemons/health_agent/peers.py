@@ -87,14 +87,14 @@ class AgentConnection:
         sock.settimeout(_time_left(deadline))
         sock.sendall(f"GET {path} HTTP/1.1\r\nHost: {self._host}\r\n\r\n".encode("ascii"))
         try:
-            answer = read_response(lambda: self._receive(sock, deadline), MAX_RESPONSE_BYTES)
+            response = read_response(lambda: self._receive(sock, deadline), MAX_RESPONSE_BYTES)
         except ValueError as error:
             raise PeerError(FailureKind.PROTOCOL, f"its health agent's response {error}") from None
-        if answer.ends:
+        if response.ends:
             self.close()
-        if answer.status != 200:
-            raise PeerError(FailureKind.HTTP, f"its health agent returned HTTP status {answer.status}")
-        return answer.body
+        if response.status != 200:
+            raise PeerError(FailureKind.HTTP, f"its health agent returned HTTP status {response.status}")
+        return response.body
 
     def _receive(self, sock: socket.socket, deadline: float) -> bytes:
         sock.settimeout(_time_left(deadline))
@@ -122,13 +122,13 @@ def parse_peer_status(
     except ValueError as error:
         raise PeerError(FailureKind.PROTOCOL, f"its health agent returned an invalid status: {error}") from None
     # Identify the peer by its endpoint in the inventory, not by the one that it reports.
-    answer = replace(status.answer, endpoint=peer.endpoint)
-    view = replace(before.view, failure=answer.failure)
+    response = replace(status.answer, endpoint=peer.endpoint)
+    view = replace(before.view, failure=response.failure)
     oned_asked = asked - max(status.age, 0.0)
-    if answer.raft is not None:
-        view = Observation(peer.name, peer.endpoint, answer.raft, oned_asked, answer.failure)
+    if response.raft is not None:
+        view = Observation(peer.name, peer.endpoint, response.raft, oned_asked, response.failure)
     since = responsive_since(before.since, before.heard, asked, silence)
-    return PeerStatus(view, answer, status.machine, asked, since, status.machine.start, asked=oned_asked)
+    return PeerStatus(view, response, status.machine, asked, since, status.machine.start, asked=oned_asked)
 
 
 class PeerProbe:

@@ -223,11 +223,11 @@ class Guard:
                 self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
                 time.sleep(PAUSE)
 
-    def _report(self, sentence: str) -> None:
-        if sentence != self._last_message:
-            self._last_message = sentence
-            log(sentence)
-            self._systemd.notify(f"STATUS={sentence}")
+    def _report(self, message: str) -> None:
+        if message != self._last_message:
+            self._last_message = message
+            log(message)
+            self._systemd.notify(f"STATUS={message}")
 
 
 def main(arguments: list[str]) -> int:

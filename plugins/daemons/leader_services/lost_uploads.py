@@ -22,13 +22,13 @@ LOCKED = "4"
 ALL_OWNERS = -2
 
 
-def lost(pool: str, folder: str, elected: float) -> list[int]:
-    """Return the IDs of locked images whose source is in `folder` and that were registered before `elected`."""
+def lost(pool: str, directory: str, elected: float) -> list[int]:
+    """Return the IDs of locked images whose source is in `directory` and that were registered before `elected`."""
     return [
         int(image.findtext("ID", ""))
         for image in ElementTree.fromstring(pool).iter("IMAGE")
         if image.findtext("STATE") == LOCKED
-        and image.findtext("PATH", "").startswith(f"{folder}/")
+        and image.findtext("PATH", "").startswith(f"{directory}/")
         and int(image.findtext("REGTIME", "")) < int(elected)
     ]
 

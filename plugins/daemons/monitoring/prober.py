@@ -57,13 +57,13 @@ def probe_zone(config: Config) -> ProbeValues:
         poll_zone, [one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port
     )
     poll = poll_all()
-    verdict = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
-    if not verdict.healthy or any(server.lag for server in verdict.servers):
-        if poll.timed_out and not verdict.serving:
+    health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
+    if not health.healthy or any(server.lag for server in health.servers):
+        if poll.timed_out and not health.serving:
             poll = poll_all()
         poll = poll_again(poll, session, ZONE_TIMEOUT_S)
-        verdict = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
-    return verdict.as_dict()
+        health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
+    return health.as_dict()
 
 
 def probe_capacity(config: Config) -> ProbeValues:

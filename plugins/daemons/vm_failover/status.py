@@ -55,8 +55,8 @@ def observe(config: Config, agents: Agents) -> Observation:
     """Query and ping all nodes at once."""
     with ThreadPoolExecutor(2 * len(config.addresses) + 1) as pool:
         pings = pool.submit(find_reachable, config.addresses)
-        answers = zip(config.addresses, pool.map(agents.query, config.addresses))
-        reports: Mapping[str, Report] = {name: report for name, report in answers if report}
+        responses = zip(config.addresses, pool.map(agents.query, config.addresses))
+        reports: Mapping[str, Report] = {name: report for name, report in responses if report}
         knocks = {
             name: [pool.submit(probe_port, address, port) for port in (config.agent_port, SSH_PORT)]
             for name, address in config.addresses.items()

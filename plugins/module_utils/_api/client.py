@@ -199,12 +199,12 @@ class Client:
                 limit = max(self.timeout, 0.001)
                 sock.settimeout(limit)
                 sock.sendall(b"%sContent-Length: %d\r\n\r\n%s" % (head, len(body), body))
-                answer = read_response(lambda: receive_chunk(sock))
+                response = read_response(lambda: receive_chunk(sock))
             finally:
                 sock.close()
-            if answer.status != 200:
-                raise self._error(method, FailureKind.HTTP, f"HTTP status {answer.status} {answer.reason}")
-            reply = _reply(answer.body)
+            if response.status != 200:
+                raise self._error(method, FailureKind.HTTP, f"HTTP status {response.status} {response.reason}")
+            reply = _reply(response.body)
         except xmlrpc.client.Fault as error:
             raise self._error(method, FailureKind.FAULT, f"fault {error.faultCode}: {error.faultString}") from None
         except socket.timeout:
@@ -375,7 +375,7 @@ class Poll:
     @property
     def timed_out(self) -> bool:
         """Whether the request to any server timed out."""
-        return any(answer.failure and answer.failure.kind is FailureKind.TIMEOUT for answer in self.answers)
+        return any(response.failure and response.failure.kind is FailureKind.TIMEOUT for response in self.answers)
 
 
 def poll_server(endpoint: str, session: str, timeout: float, zone_id: int = 0) -> ServerResponse:
@@ -477,17 +477,17 @@ class _Poller:
         self.put(named)
 
     def found(self) -> Poll:
-        answers = []
-        machines = {}
+        responses = []
+        host_facts = {}
         for query in self.queries.values():
-            answer, agent = query.answer, query.agent
-            if answer.raft is None and answer.failure is None:
+            response, agent = query.answer, query.agent
+            if response.raft is None and response.failure is None:
                 failure = _timeout_failure(self.timeout)
-                answer = replace(answer, failure=failure, seconds=time.monotonic() - self.start)
-            answers.append(answer)
+                response = replace(response, failure=failure, seconds=time.monotonic() - self.start)
+            responses.append(response)
             if agent is not None:
-                machines[answer.endpoint] = agent.machine
-        return Poll(tuple(answers), machines, (), self.start)
+                host_facts[response.endpoint] = agent.machine
+        return Poll(tuple(responses), host_facts, (), self.start)
 
 
 def poll_agent(host: str, port: int, timeout: float) -> AgentStatus | None:
@@ -542,23 +542,23 @@ def poll_again(first: Poll, session: str, timeout: float, zone_id: int = 0) -> P
     is treated as polled once.
     """
     deadline = first.started + timeout + SAMPLE_EXTRA
-    responded = {endpoint_key(answer.endpoint): answer for answer in first.answers if answer.raft is not None}
+    responded = {endpoint_key(response.endpoint): response for response in first.answers if response.raft is not None}
     if not responded:
         return first
-    ready = first.started + max(answer.seconds or 0.0 for answer in responded.values()) + SAMPLE_GAP
+    ready = first.started + max(response.seconds or 0.0 for response in responded.values()) + SAMPLE_GAP
     if max(ready, time.monotonic()) >= deadline:
         return first
     time.sleep(max(ready - time.monotonic(), 0.0))
-    names = [answer.endpoint for answer in responded.values()]
+    names = [response.endpoint for response in responded.values()]
     found = poll_zone(names, session, min(timeout, deadline - time.monotonic()), zone_id, follow=False)
     repeated = {
-        endpoint_key(answer.endpoint): answer
-        for answer in found.answers
-        if answer.failure is None or answer.failure.kind is not FailureKind.TIMEOUT
+        endpoint_key(response.endpoint): response
+        for response in found.answers
+        if response.failure is None or response.failure.kind is not FailureKind.TIMEOUT
     }
     return Poll(
-        tuple(repeated.get(endpoint_key(answer.endpoint), answer) for answer in first.answers),
+        tuple(repeated.get(endpoint_key(response.endpoint), response) for response in first.answers),
         first.machines,
-        tuple(answer for key, answer in responded.items() if key in repeated),
+        tuple(response for key, response in responded.items() if key in repeated),
         first.started,
     )

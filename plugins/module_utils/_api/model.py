@@ -500,15 +500,15 @@ def _status_from(fields: _Fields) -> AgentStatus:
 
 def status_dict(status: AgentStatus) -> dict[str, Any]:
     """Build a health agent's /status response as a JSON-serializable dict."""
-    answer = response_dict(status.answer)
+    response = response_dict(status.answer)
     return {
         "name": status.name,
-        "endpoint": answer["endpoint"],
+        "endpoint": response["endpoint"],
         "age": round(status.age, 3),
-        "raft": answer["raft"],
-        "zone": answer["zone"],
-        "version": answer["version"],
-        "failure": answer["failure"],
+        "raft": response["raft"],
+        "zone": response["zone"],
+        "version": response["version"],
+        "failure": response["failure"],
         "machine": host_facts_dict(status.machine),
     }
 

@@ -126,8 +126,8 @@ class CloudHealth:
 
 def best_zone(verdicts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
     """Select the best-informed of the front-ends' zone evaluations. An isolated front-end sees few servers."""
-    known = [verdict for verdict in verdicts if "sentence" in verdict]
-    return max(known, key=lambda verdict: (bool(verdict["serving"]), int(verdict["answering"])), default=None)
+    known = [health for health in verdicts if "sentence" in health]
+    return max(known, key=lambda health: (bool(health["serving"]), int(health["answering"])), default=None)
 
 
 def evaluate_cloud(
@@ -198,9 +198,9 @@ def _summary(view: View, state: Health, problems: Sequence[Problem]) -> str:
 def _evaluate_host(view: View, host: Host, problems: Sequence[Problem]) -> HostHealth:
     serious = [item for item in problems if item.machine == host.name and item.kind.severity is not ADVICE]
     parts = tuple(_part(view, host, part, serious) for part in host.parts)
-    does = dict.fromkeys(problem.kind.meaning for problem in serious) or dict.fromkeys(part.does for part in parts)
+    summary = dict.fromkeys(problem.kind.meaning for problem in serious) or dict.fromkeys(part.does for part in parts)
     state = _worst([part.state for part in parts])
-    return HostHealth(host.name, host.address, state, ", ".join(item for item in does if item), parts)
+    return HostHealth(host.name, host.address, state, ", ".join(item for item in summary if item), parts)
 
 
 def _part(view: View, host: Host, part: str, serious: Sequence[Problem]) -> Part:

@@ -92,9 +92,9 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
             results[name] = _describe_timeout(seconds)
             continue
         os.waitpid(pid, 0)
-        answer = json.loads(text) if text else {"failure": "the probe exited without a result"}
-        if answer is not None:
-            results[name] = answer
+        response = json.loads(text) if text else {"failure": "the probe exited without a result"}
+        if response is not None:
+            results[name] = response
     return results
 
 
@@ -140,14 +140,14 @@ def _run_probe(probe: Callable[[], ProbeValues | None], pipe: int) -> None:
     os.closerange(3, pipe)
     os.closerange(pipe + 1, 1024)
     try:
-        answer = probe()
-        if answer is not None:
-            answer = {**answer, "failure": None}
+        response = probe()
+        if response is not None:
+            response = {**response, "failure": None}
     except ProbeError as error:
-        answer = {**error.values, "failure": str(error)}
+        response = {**error.values, "failure": str(error)}
     except (OSError, ValueError, subprocess.SubprocessError) as error:
-        answer = {"failure": reason(error)}
-    os.write(pipe, json.dumps(answer).encode())
+        response = {"failure": reason(error)}
+    os.write(pipe, json.dumps(response).encode())
 
 
 def _read(pipe: int, deadline: float) -> str | None:
@@ -224,8 +224,8 @@ def http_request(
     """Send one HTTP request, close the connection, and return the status, headers and body."""
     try:
         connection.request(method, path, body, dict(headers or {}))
-        answer = connection.getresponse()
-        return answer.status, answer.headers, answer.read().decode("utf-8", "replace")
+        response = connection.getresponse()
+        return response.status, response.headers, response.read().decode("utf-8", "replace")
     except http.client.HTTPException as error:
         raise ProbeError(f"the response is not HTTP ({type(error).__name__})") from None
     finally:

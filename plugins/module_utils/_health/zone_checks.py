@@ -73,12 +73,12 @@ def elected(view: View) -> Iterator[Problem]:
             f"The zone has no leader: {view.answering} of {total} servers respond, and none is in the leader state."
         )
         # No zone member claims leadership, but a server that was removed from the zone may still do so.
-        for answer in view.by_endpoint.values():
-            if answer.raft is not None and answer.raft.state is ServerState.LEADER:
-                name = view.name_of(answer)
+        for response in view.by_endpoint.values():
+            if response.raft is not None and response.raft.state is ServerState.LEADER:
+                name = view.name_of(response)
                 message = (
-                    f"The zone has no leader, but {name} ({answer.endpoint}), which is not a member, "
-                    f"claims leadership in term {answer.raft.term}."
+                    f"The zone has no leader, but {name} ({response.endpoint}), which is not a member, "
+                    f"claims leadership in term {response.raft.term}."
                 )
                 yield view.problem("no_leader", None, message, 2, name=name)
                 return
@@ -107,16 +107,16 @@ def one_leader(view: View) -> Iterator[Problem]:
 def storing(view: View) -> Iterator[Problem]:
     """Check that the leader and a quorum of servers can store writes."""
     if view.solo is not None:
-        name, machine = view.only_name, view.machines.get(endpoint_key(view.solo.endpoint))
+        name, facts = view.only_name, view.machines.get(endpoint_key(view.solo.endpoint))
     elif view.leader is not None:
-        name, machine = view.leader.name, view.leader.machine
+        name, facts = view.leader.name, view.leader.machine
     else:
         return
-    if machine is not None and not machine.writable:
+    if facts is not None and not facts.writable:
         yield view.problem(
             "leader_unable",
             name,
-            f"{name} is the leader, but its database {_database(machine)}: no write can commit.",
+            f"{name} is the leader, but its database {_database(facts)}: no write can commit.",
             0 if len(view.distinct) > 1 else 1,
         )
     elif view.leader is not None:
@@ -197,8 +197,8 @@ def inventory(view: View) -> Iterator[Problem]:
     for key, item in wanted.items():
         if key in present:
             continue
-        answer = view.by_endpoint.get(key)
-        raft = None if answer is None else answer.raft
+        response = view.by_endpoint.get(key)
+        raft = None if response is None else response.raft
         message = f"{item.name} ({item.endpoint}) is in the inventory but not in the zone {view.zone.name}."
         step = 0
         if raft is not None and raft.state is not ServerState.SOLO:
@@ -260,15 +260,15 @@ def _state(view: View, member: Member, raft: RaftStatus) -> Iterator[Problem]:
         yield view.problem("candidate", name, f"{name} is a candidate in term {raft.term} and follows no leader.")
 
 
-def _unresponsive(view: View, name: str, answer: ServerResponse) -> Problem:
-    failure = answer.failure
+def _unresponsive(view: View, name: str, response: ServerResponse) -> Problem:
+    failure = response.failure
     if failure is not None and failure.kind is FailureKind.CREDENTIALS:
-        message = f"{name} ({answer.endpoint}) rejects the credentials that the other servers accept."
+        message = f"{name} ({response.endpoint}) rejects the credentials that the other servers accept."
         return view.problem("credentials_refused", name, message)
     why = "no Raft state was reported" if failure is None else failure.detail
-    message, step = f"{name} ({answer.endpoint}) does not respond: {why}.", 0
+    message, step = f"{name} ({response.endpoint}) does not respond: {why}.", 0
     if failure is not None and failure.kind.answered:
-        message, step = f"{name} ({answer.endpoint}) responds without its Raft state: {why}.", 2
+        message, step = f"{name} ({response.endpoint}) responds without its Raft state: {why}.", 2
     elif failure is not None and failure.kind is FailureKind.REFUSED:
         step = 1
     return view.problem("server_unreachable", name, message, step)
@@ -385,8 +385,8 @@ def versions(view: View) -> Iterator[Problem]:
 
 def check_hosts(view: View) -> Iterator[Problem]:
     """Check that each front-end has free disk space, a writable database and no skipped log records."""
-    if view.solo is not None and view.only is None and (machine := view.machines.get(endpoint_key(view.solo.endpoint))):
-        yield from find_host_problems(view.only_name, machine)
+    if view.solo is not None and view.only is None and (facts := view.machines.get(endpoint_key(view.solo.endpoint))):
+        yield from find_host_problems(view.only_name, facts)
     for member in view.distinct:
         if member.machine is not None:
             yield from find_host_problems(member.name, member.machine)
@@ -453,9 +453,9 @@ def describe_start_delay(name: str, held: StartDelay) -> Problem:
     return problem("held_back", name, message, 0 if held.awaited is Awaited.MAJORITY else 1)
 
 
-def _database(machine: HostFacts) -> str:
-    what = "does not respond" if machine.database is DatabaseState.DEAD else "does not accept writes"
-    return f"{what} ({machine.database_detail})" if machine.database_detail else what
+def _database(facts: HostFacts) -> str:
+    what = "does not respond" if facts.database is DatabaseState.DEAD else "does not accept writes"
+    return f"{what} ({facts.database_detail})" if facts.database_detail else what
 
 
 CHECKS = (

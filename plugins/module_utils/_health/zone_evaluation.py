@@ -162,12 +162,12 @@ def authority(answers: Sequence[ServerResponse]) -> ServerResponse | None:
     servers, which ranks below any other.
     """
     ranked = []
-    for answer in answers:
-        raft, document = answer.raft, answer.zone
+    for response in answers:
+        raft, document = response.raft, response.zone
         if raft is not None and document is not None:
             leads = raft.state is ServerState.LEADER
             term = raft.term if leads else raft.log_term
-            ranked.append(((bool(document.servers), leads, term, raft.log_index), answer))
+            ranked.append(((bool(document.servers), leads, term, raft.log_index), response))
     return max(ranked, key=lambda item: item[0])[1] if ranked else None
 
 
@@ -247,9 +247,9 @@ def _rows(view: View) -> tuple[ServerHealth, ...]:
 
 
 def _row(
-    name: str, number: int | None, endpoint: str, answer: ServerResponse, view: View | None = None
+    name: str, number: int | None, endpoint: str, response: ServerResponse, view: View | None = None
 ) -> ServerHealth:
-    raft = answer.raft
+    raft = response.raft
     leader = None if view is None or view.leader is None else view.leader.raft
     lag = None
     if raft is not None and leader is not None and raft.state is not ServerState.SOLO:
@@ -264,40 +264,40 @@ def _row(
         index=None if raft is None else raft.log_index,
         commit=None if raft is None else raft.commit,
         lag=lag,
-        version=answer.version,
-        failure=None if answer.failure is None else answer.failure.detail,
+        version=response.version,
+        failure=None if response.failure is None else response.failure.detail,
     )
 
 
 def _no_zone(
-    answers: Sequence[ServerResponse], expected: Sequence[ExpectedServer], machines: Mapping[Key, HostFacts]
+    responses: Sequence[ServerResponse], expected: Sequence[ExpectedServer], host_facts: Mapping[Key, HostFacts]
 ) -> ZoneHealth:
     """Build the result when no server returned a zone document, from the call failures and host facts alone."""
     names = {endpoint_key(item.endpoint): item.name for item in expected}
     problems = []
     rows = []
-    for answer in answers:
-        key = endpoint_key(answer.endpoint)
+    for response in responses:
+        key = endpoint_key(response.endpoint)
         name = names.get(key, key[1])
-        failure = answer.failure
-        rows.append(_row(name, None, answer.endpoint, answer))
-        if key in machines:
-            problems += find_host_problems(name, machines[key])
-        if answer.raft is not None:
+        failure = response.failure
+        rows.append(_row(name, None, response.endpoint, response))
+        if key in host_facts:
+            problems += find_host_problems(name, host_facts[key])
+        if response.raft is not None:
             continue
-        held = machines[key].held if key in machines else None
+        held = host_facts[key].held if key in host_facts else None
         if held is not None:
             problems.append(describe_start_delay(name, held))
         elif failure is not None and failure.kind is FailureKind.CREDENTIALS:
-            sentence = f"{name} ({answer.endpoint}) rejects this host's credentials."
-            problems.append(problem("credentials_refused", name, sentence, 1))
+            message = f"{name} ({response.endpoint}) rejects this host's credentials."
+            problems.append(problem("credentials_refused", name, message, 1))
         else:
             why = "no Raft state was reported" if failure is None else failure.detail
-            sentence = f"{name} ({answer.endpoint}) does not respond: {why}."
-            problems.append(problem("server_unreachable", name, sentence, 3))
+            message = f"{name} ({response.endpoint}) does not respond: {why}."
+            problems.append(problem("server_unreachable", name, message, 3))
     asked = (
-        f"No server returned the zone's configuration ({len(answers)} queried)."
-        if answers
+        f"No server returned the zone's configuration ({len(responses)} queried)."
+        if responses
         else "No server was queried: neither an endpoint nor an expected server was given."
     )
     ordered = sort_problems([*problems, problem("no_zone", None, asked)])
@@ -313,7 +313,7 @@ def _no_zone(
         term=None,
         index=None,
         quorum=len(expected) // 2 + 1,
-        answering=sum(1 for answer in answers if answer.raft is not None),
+        answering=sum(1 for response in responses if response.raft is not None),
         following=0,
         servers=tuple(rows),
         problems=ordered,

@@ -124,12 +124,12 @@ class View:
     ) -> None:
         self.source = source
         self.zone = zone
-        self.by_endpoint = {endpoint_key(answer.endpoint): answer for answer in answers}
+        self.by_endpoint = {endpoint_key(response.endpoint): response for response in answers}
         self.expected = expected
         self.max_lag = max_lag
         self.machines = machines
         self.record = record
-        before = {endpoint_key(answer.endpoint): answer.raft for answer in earlier}
+        before = {endpoint_key(response.endpoint): response.raft for response in earlier}
         # Zone servers cannot be renamed, so take their current names from the inventory.
         names = {endpoint_key(item.endpoint): item.name for item in expected}
         self.members = [
@@ -185,5 +185,5 @@ class View:
         """Return the response of a single-server zone's server if it runs in solo mode, otherwise None."""
         if len(self.distinct) > 1:
             return None
-        answer = self.source if self.only is None else self.only.answer
-        return answer if answer.raft is not None and answer.raft.state is ServerState.SOLO else None
+        response = self.source if self.only is None else self.only.answer
+        return response if response.raft is not None and response.raft.state is ServerState.SOLO else None

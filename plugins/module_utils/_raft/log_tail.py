@@ -92,10 +92,10 @@ def decide(own: LogFacts, peers: Sequence[Peer], waited: float) -> Decision:
         last = _last_common_index(own, witness.log)
         if last < own.newest:
             gone = f"{_records(last + 1, own.newest)} of term {own.last_term}"
-            sentence = (
+            message = (
                 f"Removing uncommitted {gone}: not in the log of {witness.name} from term {witness.authoritative_term}."
             )
-            return Decision(Step.REMOVE, sentence, last)
+            return Decision(Step.REMOVE, message, last)
     return _start(own, peers, heard, waited)
 
 

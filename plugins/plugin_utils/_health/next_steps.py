@@ -35,12 +35,12 @@ class Start:
 
     def tool(self, name: str) -> str:
         """Return the name or path that runs an Ansible tool from the user's shell."""
-        folder = dirname(self.program)
-        if not folder or basename(self.program) != "ansible-playbook":
+        directory = dirname(self.program)
+        if not directory or basename(self.program) != "ansible-playbook":
             return name
-        if folder == join(self.environment, "bin") or (folder in self.path and not self._inside(folder)):
+        if directory == join(self.environment, "bin") or (directory in self.path and not self._inside(directory)):
             return name
-        return self.path_here(join(folder, name))
+        return self.path_here(join(directory, name))
 
     def playbook(self, name: str, *arguments: str) -> str:
         """Return the command that runs a playbook of this collection."""
@@ -101,30 +101,30 @@ def next_lines(
     return lines + [line for title, commands in steps for line in ["", title, *(f"  {one}" for one in commands)]]
 
 
-def _facts(verdict: Mapping[str, Any], start: Start, secrets: Secrets) -> list[str]:
-    package = str(verdict["package"] or "version unknown")
+def _facts(health: Mapping[str, Any], start: Start, secrets: Secrets) -> list[str]:
+    package = str(health["package"] or "version unknown")
     double = ", the STAND-IN: a test double, not OpenNebula" if "standin" in package else ""
     lines = [f"OpenNebula   {package}{double}"]
-    if verdict["host"] and secrets.certificate:
+    if health["host"] and secrets.certificate:
         lines.append(f"Certificate  user-supplied, {start.path_here(secrets.certificate)}")
-    elif verdict["host"] and secrets.authority:
+    elif health["host"] and secrets.authority:
         authority = start.path_here(secrets.authority)
         lines.append(f"Certificate  signed by the cloud's CA: import {authority} into browsers")
     return lines
 
 
-def _login(verdict: Mapping[str, Any], start: Start, secrets: Secrets) -> Iterable[tuple[str, list[str]]]:
-    where = f"Log in at {verdict['web']} as oneadmin" if verdict["web"] else "The user is oneadmin"
+def _login(health: Mapping[str, Any], start: Start, secrets: Secrets) -> Iterable[tuple[str, list[str]]]:
+    where = f"Log in at {health['web']} as oneadmin" if health["web"] else "The user is oneadmin"
     if secrets.vault:
         yield f"{where}. To show the password:", [f"{start.view(secrets.vault)} | grep oneadmin_password:"]
     else:
         yield f"{where}. To show the password, run on a front-end:", [f"sudo cat {CREDENTIALS}"]
 
 
-def _advised(verdict: Mapping[str, Any], start: Start) -> Iterable[tuple[str, list[str]]]:
+def _advised(health: Mapping[str, Any], start: Start) -> Iterable[tuple[str, list[str]]]:
     """Suggest recover.yml if it can repair any problem, otherwise the playbooks named in the next steps."""
-    problems = verdict["problems"]
-    if not verdict["healthy"] and any(problem["code"] not in MANUAL for problem in problems):
+    problems = health["problems"]
+    if not health["healthy"] and any(problem["code"] not in MANUAL for problem in problems):
         repair = start.playbook("recover")
         yield "Preview the repairs, then apply them:", [f"{repair} --check", repair]
         return

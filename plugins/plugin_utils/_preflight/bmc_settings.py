@@ -19,18 +19,18 @@ def check_bmcs(boards: Mapping[str, object]) -> list[Finding]:
     """Return the errors in the values of vm_failover_bmc, given by node."""
     findings = []
     owners: dict[frozenset[tuple[str, str]], str] = {}
-    for node, board in boards.items():
-        if not board:
+    for node, bmc in boards.items():
+        if not bmc:
             continue
-        if isinstance(board, Unrenderable):
+        if isinstance(bmc, Unrenderable):
             fix = "define the variables that it uses, or write !unsafe before a password that contains {{ or {%"
             findings.append(Finding(VARIABLE, "", node, "Ansible cannot render it", fix))
             continue
-        if not isinstance(board, Mapping):
+        if not isinstance(bmc, Mapping):
             findings.append(Finding(VARIABLE, "", node, "it is not a mapping", f"write it as {_EXAMPLE}"))
             continue
-        findings += _check_options(node, board)
-        target = frozenset((name, str(value)) for name, value in board.items() if name not in _CREDENTIALS)
+        findings += _check_options(node, bmc)
+        target = frozenset((name, str(value)) for name, value in bmc.items() if name not in _CREDENTIALS)
         owner = owners.setdefault(target, node)
         if owner != node:
             problem = f"it names the same BMC as that of {owner}, so fencing would power off the wrong host"
@@ -38,13 +38,13 @@ def check_bmcs(boards: Mapping[str, object]) -> list[Finding]:
     return findings
 
 
-def _check_options(node: str, board: Mapping[object, object]) -> Iterator[Finding]:
-    agent = board.get("agent")
+def _check_options(node: str, bmc: Mapping[object, object]) -> Iterator[Finding]:
+    agent = bmc.get("agent")
     if not isinstance(agent, str) or not re.fullmatch(r"\S+", agent):
         problem = "it is not the name of a program" if agent else "it is not set"
         fix = "name a fence agent without arguments, such as fence_ipmilan or fence_redfish"
         yield Finding(f"{VARIABLE}.agent", "", node, problem, fix)
-    for position, (name, value) in enumerate(board.items(), 1):
+    for position, (name, value) in enumerate(bmc.items(), 1):
         if not re.fullmatch(r"[A-Za-z][\w-]*", str(name)):
             fix = f"use the agent's long option names without leading dashes, as in {_EXAMPLE}"
             yield Finding(VARIABLE, "", node, f"its key number {position} is not an option name", fix)

@@ -259,11 +259,11 @@ def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings
     summary = _describe_mix(found, settings, "frontends")
     if not summary:
         return []
-    sentence = (
+    message = (
         f"The front-ends run different systems ({summary}), with different releases of MariaDB and of the libraries "
         "that OpenNebula uses. Reinstall them one at a time until all run the same system."
     )
-    return [sentence]
+    return [message]
 
 
 def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
@@ -279,11 +279,11 @@ def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings
     if not moved:
         return []
     summary = ", ".join(f"{name} at {old} (now {endpoints[name]})" for name, old in moved.items())
-    sentence = (
+    message = (
         f"The zone has outdated front-end addresses: {summary}. Run nebula.ha.site with this inventory to update "
         "them on all front-ends without data loss."
     )
-    return [sentence]
+    return [message]
 
 
 def _check_capacity(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> List[Finding]:

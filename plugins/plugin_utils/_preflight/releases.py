@@ -207,7 +207,7 @@ def select_release(
     if release is not None and current is not None and release.series != current.series:
         return Choice(None, [_describe_series_change(wanted, current)])
     failed = [name for name, offer in offers.items() if offer.failed]
-    answers = {name: offers[name].releases(wanted.allow_standin) for name in offers if name not in failed}
+    responses = {name: offers[name].releases(wanted.allow_standin) for name in offers if name not in failed}
     advice = []
     # For a running cloud, a failed check for newer patches is only a warning.
     if release is not None and release.is_series and current is not None and failed:
@@ -217,7 +217,7 @@ def select_release(
         )
         chosen = choose(release, machines, {})
     else:
-        chosen = choose(release, machines, answers)
+        chosen = choose(release, machines, responses)
     left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
     findings = []
     for name, offer in offers.items():
@@ -228,7 +228,7 @@ def select_release(
             findings.append(replace(_describe_hold(held, chosen, current), host=name))
         if name in failed:
             findings.append(replace(_describe_query_failure(offer, wanted), host=name))
-        elif chosen is None or chosen not in answers[name]:
+        elif chosen is None or chosen not in responses[name]:
             findings.append(replace(_describe_missing_release(offer, wanted, chosen, current), host=name))
     return Choice(
         chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}

@@ -61,7 +61,7 @@ def normalize_role_variable(name: str, value: Any) -> Any:
 
 
 def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, Any], list[Finding]]:
-    faults = []
+    findings = []
     numbers = {}
     for name in sorted(options().keys() & set(variables)):
         try:
@@ -80,11 +80,11 @@ def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, 
             if "choices" in option:
                 fix = f"write one of {', '.join(map(str, option['choices']))}"
             displayed = "" if any(word in name for word in SECRET) else format_value(name, value)
-            faults.append(Finding(name, displayed, host, "it is not a valid value", fix))
+            findings.append(Finding(name, displayed, host, "it is not a valid value", fix))
         elif numeric:
             numbers[name] = result.validated_parameters[name]
         else:
-            faults += check_name_list(host, name, value) + check_string(host, name, value)
-    faults += check_ranges(host, numbers, {name: option.get("default") for name, option in options().items()})
-    invalid = {fault.variable for fault in faults}
-    return {name: number for name, number in numbers.items() if name not in invalid}, faults
+            findings += check_name_list(host, name, value) + check_string(host, name, value)
+    findings += check_ranges(host, numbers, {name: option.get("default") for name, option in options().items()})
+    invalid = {finding.variable for finding in findings}
+    return {name: number for name, number in numbers.items() if name not in invalid}, findings

@@ -79,11 +79,11 @@ def summary(view: View) -> dict[str, Any] | None:
         return None
     age = None if status["saved"] is None else max(int(view.now - status["saved"]), 0)
     without = [dict(vm) for vm in status["without"]]
-    sentence = "The control plane has no backup" if age is None else f"The last backup is {format_age(age)} old"
+    message = "The control plane has no backup" if age is None else f"The last backup is {format_age(age)} old"
     if status["total"]:
-        sentence += f"; {status['total'] - len(without)} of {counted(status['total'], 'VM')} backed up"
+        message += f"; {status['total'] - len(without)} of {counted(status['total'], 'VM')} backed up"
     return {
-        "sentence": f"{sentence}.",
+        "sentence": f"{message}.",
         "saved": status["saved"],
         "age": age,
         "total": status["total"],

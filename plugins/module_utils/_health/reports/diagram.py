@@ -85,12 +85,12 @@ class _Box:
 
 
 class _Drawing:
-    def __init__(self, verdict: Mapping[str, Any]) -> None:
-        self.verdict = verdict
-        self.no_data = not verdict["answered"]
+    def __init__(self, health: Mapping[str, Any]) -> None:
+        self.verdict = health
+        self.no_data = not health["answered"]
         self.shapes: list[str] = []
         self.cards: dict[str, list[tuple[Mapping[str, Any], Mapping[str, Any]]]] = {part: [] for part in TIERS}
-        for host in verdict["machines"]:
+        for host in health["machines"]:
             for part in host["parts"]:
                 self.cards[part["part"]].append((host, part))
         self.places: dict[tuple[str, str], _Box] = {}
@@ -296,9 +296,9 @@ class _Drawing:
 
     def _card(self, place: _Box, host: Mapping[str, Any], part: Mapping[str, Any]) -> None:
         state = "unknown" if self.no_data else str(part["state"])
-        does = "" if self.no_data else str(part["does"])
+        summary = "" if self.no_data else str(part["does"])
         x, y = place.x, place.y
-        tooltip = ": ".join(item for item in (f"{host['name']} ({host['address']})", does) if item)
+        tooltip = ": ".join(item for item in (f"{host['name']} ({host['address']})", summary) if item)
         self.shapes.append(f"<g><title>{escape(tooltip)}</title>")
         self.shapes.append(
             f'<g class="edge"><rect class="card" x="{x:g}" y="{y:g}" width="{place.width:g}" height="{place.height:g}" '
@@ -312,7 +312,7 @@ class _Drawing:
             x + 32, y + 25, _cut(name, int((capacity - (70 if part["marked"] else 16)) / 8.2)), "ink", 14.5, weight=700
         )
         self._text(x + 16, y + 43, _cut(str(host["address"]), int(capacity / 6)), "soft", 11.5)
-        self._text(x + 16, y + 60, _cut(does, int(capacity / 5.5)), "ink", 11.5)
+        self._text(x + 16, y + 60, _cut(summary, int(capacity / 5.5)), "ink", 11.5)
         if part["marked"] and not self.no_data:
             self._badge(place, BADGES[str(part["part"])])
         self.shapes.append("</g>")

@@ -87,8 +87,8 @@ def cloud_page(verdict: Mapping[str, Any], sections: Sequence[str] = (), footer:
     )
 
 
-def _package(verdict: Mapping[str, Any]) -> str:
-    version = verdict["package"]
+def _package(health: Mapping[str, Any]) -> str:
+    version = health["package"]
     if not version:
         return ""
     double = ", the STAND-IN: a test double, not OpenNebula" if "standin" in version else ""
@@ -100,18 +100,18 @@ def _escape_wrapping(text: object) -> str:
     return re.sub(r"(://[^\s/]+)(?=:\d)", r"\1<wbr>", escape(str(text or "")))
 
 
-def _endpoints(verdict: Mapping[str, Any]) -> str:
+def _endpoints(health: Mapping[str, Any]) -> str:
     def link(address: str) -> str:
         return f'<a href="{escape(address)}">{_escape_wrapping(address)}</a>'
 
     endpoints = {
-        "Web": link(str(verdict["web"])) if verdict["web"] else "",
-        "API": _escape_wrapping(verdict["api"]),
-        "API for reads": _escape_wrapping(verdict["reads"]),
-        "OneFlow": _escape_wrapping(verdict["flow"]),
-        "OneGate": _escape_wrapping(verdict["gate"]),
-        "Leader": escape(str(verdict["leader"] or "none")),
-        "Active load balancer": escape(str(verdict["holder"] or "unknown")) if verdict["address"] else "",
+        "Web": link(str(health["web"])) if health["web"] else "",
+        "API": _escape_wrapping(health["api"]),
+        "API for reads": _escape_wrapping(health["reads"]),
+        "OneFlow": _escape_wrapping(health["flow"]),
+        "OneGate": _escape_wrapping(health["gate"]),
+        "Leader": escape(str(health["leader"] or "none")),
+        "Active load balancer": escape(str(health["holder"] or "unknown")) if health["address"] else "",
     }
     return (
         "<dl>"
