@@ -8,14 +8,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import LOGS_MB
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLE = ROOT / "roles/logs"
 LOGROTATE = ROOT / ".cache/logrotate/usr/sbin/logrotate"
-DEFAULTS = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
-SIZE, KEPT = DEFAULTS["logs_size_mb"], DEFAULTS["logs_rotate_count"]
+SIZE, KEPT = (load_options(ROLE)[name]["default"] for name in ("logs_size_mb", "logs_rotate_count"))
 KIB = 1024
 METHODS = ["one.vm.info", "one.vmpool.info", "one.host.info", "one.user.info", "one.image.info", "one.vm.action"]
 
