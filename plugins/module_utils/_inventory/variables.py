@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import difflib
 import ipaddress
+import math
 import re
 import unicodedata
 import zoneinfo
@@ -119,7 +120,7 @@ def title(value: Any) -> str:
 
 def release(value: Any) -> Any:
     """Read a version. A float is kept, so that preflight can report the trailing zero that it may have lost."""
-    return value if isinstance(value, float) else text(value)
+    return value if isinstance(value, float) and math.isfinite(value) else text(value)
 
 
 def word(value: Any) -> str:
