@@ -18,7 +18,7 @@ VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
 def evaluate(name: str, machine: str, **changed: Any) -> Any:
     """Evaluate one of the role's variables on a host."""
-    names = ("mode", "keyword", "leads_here", "others", "runs", "guards")
+    names = ("mode", "keyword", "is_frontend", "others", "runs", "guards")
     variables: dict[str, Any] = {
         **{f"__vm_failover_{one}": trust_as_template(VARS[f"__vm_failover_{one}"]) for one in names},
         "vm_failover_mode": "act",
