@@ -17,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[3]
 Call = tuple[str, str, "dict[str, Any]"]
 # Building a module's payload costs more than the task itself, so all plays of a test run share the payloads.
 PAYLOADS = tempfile.TemporaryDirectory(prefix="nebula-payloads-")
-GIVEN = {
+DEFAULT_VARIABLES = {
     "ansible_connection": "pretend",
     "ansible_python_interpreter": "/usr/bin/python3",
     "one_oneadmin_password": "a" * 32,
@@ -25,10 +25,10 @@ GIVEN = {
 }
 
 
-def role(name: str) -> str:
+def role_play(name: str) -> str:
     """Return a play that runs only this role."""
     return f"""
-- name: Run the role on machines that are not there
+- name: Run the role on simulated hosts
   hosts: frontends
   gather_facts: false
   roles:
@@ -36,44 +36,44 @@ def role(name: str) -> str:
 """
 
 
-def played(
-    folder: Path,
+def run_play(
+    directory: Path,
     play: str,
     hosts: Mapping[str, Any],
-    answers: Mapping[str, Any],
+    results: Mapping[str, Any],
     *options: str,
     status: int = 0,
     **variables: Any,
 ) -> list[Call]:
-    """Return all module calls in order. `answers` has the results by host and module; `all` has the defaults."""
-    inventory = {"frontends": {"hosts": hosts, "vars": {**GIVEN, **variables}}}
+    """Return all module calls in order. `results` has the results by host and module; `all` has the defaults."""
+    inventory = {"frontends": {"hosts": hosts, "vars": {**DEFAULT_VARIABLES, **variables}}}
     for name, text in (
         ("hosts.yml", json.dumps(inventory)),
-        ("answers", json.dumps(answers)),
+        ("results", json.dumps(results)),
         ("calls", ""),
         ("play.yml", play),
     ):
-        (folder / name).write_text(text)
+        (directory / name).write_text(text)
     done = subprocess.run(
         [
             str(Path(sys.executable).with_name("ansible-playbook")),
-            f"--inventory={folder / 'hosts.yml'}",
-            str(folder / "play.yml"),
+            f"--inventory={directory / 'hosts.yml'}",
+            str(directory / "play.yml"),
             *options,
         ],
         cwd=ROOT,
         env={
             **os.environ,
             "ANSIBLE_CONNECTION_PLUGINS": str(Path(__file__).with_name("connection")),
-            "PRETEND_ANSWERS": str(folder / "answers"),
-            "PRETEND_PAYLOADS": PAYLOADS.name,
-            "PRETEND_LOG": str(folder / "calls"),
+            "SIMULATED_RESULTS": str(directory / "results"),
+            "SIMULATED_PAYLOADS": PAYLOADS.name,
+            "SIMULATED_LOG": str(directory / "calls"),
         },
         capture_output=True,
         text=True,
         check=False,
     )
-    (folder / "output").write_text(done.stdout + done.stderr)
+    (directory / "output").write_text(done.stdout + done.stderr)
     assert done.returncode == status, done.stdout + done.stderr
-    calls = [line.split(" ", 2) for line in (folder / "calls").read_text().splitlines()]
-    return [(host, module, json.loads(given)) for host, module, given in calls]
+    calls = [line.split(" ", 2) for line in (directory / "calls").read_text().splitlines()]
+    return [(host, module, json.loads(arguments)) for host, module, arguments in calls]

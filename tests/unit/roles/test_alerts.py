@@ -3,7 +3,7 @@
 
 import json
 
-from .pretended import played
+from .pretended import run_play
 
 PLAY = """
 - hosts: frontends
@@ -22,7 +22,7 @@ def test_mail_chat_and_proxy_settings_reach_alertmanager(tmp_path):
         "one_alert_webhook": "https://hooks.slack.com/services/T0000/B0000/made-up",
         "one_http_proxy": "proxy.example.org:3128",
     }
-    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, {"all": {}}, **variables)
+    calls = run_play(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, {"all": {}}, **variables)
     given = {module: arguments for _host, module, arguments in calls}
     assert given["alert_test"]["integrations"] == ["email", "slack"]
     receiver = json.loads(given["ping"]["data"][1:])["receivers"][0]

@@ -29,19 +29,19 @@ HOSTS = {
 }
 
 
-def run(folder: Path, inventory: str, plays: list[Any], *options: str, **variables: Any) -> tuple[int, str]:
+def run(directory: Path, inventory: str, plays: list[Any], *options: str, **variables: Any) -> tuple[int, str]:
     """Run only the tasks tagged `always`, without facts or preflight."""
-    (folder / "play.yml").write_text(json.dumps([{"gather_facts": False, **play} for play in plays]))
+    (directory / "play.yml").write_text(json.dumps([{"gather_facts": False, **play} for play in plays]))
     done = subprocess.run(
         [
             str(Path(sys.executable).with_name("ansible-playbook")),
             f"--inventory={ROOT / 'inventories' / inventory}",
             "--extra-vars=ansible_connection=local",
-            f"--extra-vars=@{write_json(folder / 'vars.json', VAULT | variables)}",
+            f"--extra-vars=@{write_json(directory / 'vars.json', VAULT | variables)}",
             "--tags=always",
             "--check",
             *options,
-            str(folder / "play.yml"),
+            str(directory / "play.yml"),
         ],
         cwd=ROOT,
         env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "default"},
@@ -69,7 +69,9 @@ def write_json(path: Path, value: Any) -> Path:
         ("study", {}),
     ],
 )
-def test_every_public_role_passes_with_its_defaults(tmp_path: Path, inventory: str, typed: dict[str, Any]) -> None:
+def test_every_public_role_passes_argument_validation_with_its_defaults(
+    tmp_path: Path, inventory: str, typed: dict[str, Any]
+) -> None:
     plays = []
     for role in PUBLIC:
         # A copy without tasks runs only the validation.
@@ -82,7 +84,7 @@ def test_every_public_role_passes_with_its_defaults(tmp_path: Path, inventory: s
     assert output.count("Validating arguments against arg spec 'main'") == len(PUBLIC)
 
 
-def test_a_wrong_value_fails_without_printing_secrets(tmp_path: Path) -> None:
+def test_invalid_role_variable_fails_without_printing_secrets(tmp_path: Path) -> None:
     play = {"hosts": "frontends[0]", "roles": ["nebula.ha.database"]}
     status, output = run(tmp_path, "example", [play], "-vvv", database_max_connections="many")
     assert status != 0

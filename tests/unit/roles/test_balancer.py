@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.roles.pretended import played
+from tests.unit.roles.pretended import run_play
 
 PLAY = """
-- name: Run the role on machines that are not there
+- name: Run the role on simulated hosts
   hosts: frontends
   gather_facts: false
   pre_tasks:
-    - name: Say what preflight found
+    - name: Set the facts of preflight
       ansible.builtin.set_fact:
         packages: "{{ installed }}"
         cacheable: true
@@ -31,13 +31,13 @@ def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -
         "old": {"one_address": "10.0.0.1", "installed": ["haproxy", "keepalived"]},
         "new": {"one_address": "10.0.0.2", "installed": []},
     }
-    links = {"balancer_info": [CURRENT], "command": [{"stdout": "", "rc": 0}]}
-    made = {"old": {"started": [], "reload": ["keepalived"]}, "new": {"started": ["haproxy"], "reload": []}}
-    answers = {name: {"service": [{"changed": True, "restart": [], **told}]} for name, told in made.items()}
+    defaults = {"balancer_info": [CURRENT], "command": [{"stdout": "", "rc": 0}]}
+    services = {"old": {"started": [], "reload": ["keepalived"]}, "new": {"started": ["haproxy"], "reload": []}}
+    results = {name: {"service": [{"changed": True, "restart": [], **result}]} for name, result in services.items()}
     cloud = {"one_version": "6.10", "one_virtual_ip": "10.0.0.9", "balancer_hosts": ["old", "new"]}
-    calls = played(tmp_path, PLAY, hosts, {"all": links, **answers}, "--tags=service", **cloud)
-    told = {host: given["units"]["keepalived"] for host, module, given in calls if module == "service"}
-    assert (told["old"]["started"], told["new"]["started"]) == (True, False)
+    calls = run_play(tmp_path, PLAY, hosts, {"all": defaults, **results}, "--tags=service", **cloud)
+    units = {host: given["units"]["keepalived"] for host, module, given in calls if module == "service"}
+    assert (units["old"]["started"], units["new"]["started"]) == (True, False)
     keepalived = [(host, module) for host, module, given in calls if given.get("name") == "keepalived"]
     assert keepalived == [("old", "unit_started"), ("new", "unit_started")]
 
@@ -53,9 +53,9 @@ def test_certificate_tasks_run_only_where_they_are_needed(tmp_path: Path, check:
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(states, 1)}
     for name in ("supplied", "fresh"):
         hosts[name] |= {"balancer_certificate": __file__, "balancer_certificate_key": __file__}
-    answers = {"all": {}, **{name: {"balancer_info": [state]} for name, state in states.items()}}
+    results = {"all": {}, **{name: {"balancer_info": [state]} for name, state in states.items()}}
     cloud = {"one_version": "7.4", "one_ca_certificate": "CA", "installed": ["haproxy"], "balancer_packages": []}
-    calls = played(tmp_path, PLAY, hosts, answers, *(["--check"] if check else []), **cloud)
+    calls = run_play(tmp_path, PLAY, hosts, results, *(["--check"] if check else []), **cloud)
     assert {name: [module for host, module, _ in calls if host == name] for name in states} == {
         "current": ["balancer_info", "service"],
         "exposed": ["balancer_info", "file", "service"],
@@ -69,8 +69,8 @@ def test_certificate_tasks_run_only_where_they_are_needed(tmp_path: Path, check:
 
 
 def test_tag_configure_renews_the_certificate(tmp_path: Path) -> None:
-    answers = {"all": {"balancer_info": [CURRENT | {"current": False, "key_usable": False}]}}
+    results = {"all": {"balancer_info": [CURRENT | {"current": False, "key_usable": False}]}}
     hosts = {"lb1": {"one_address": "10.0.0.1", "installed": []}}
-    calls = played(tmp_path, PLAY, hosts, answers, "--tags=configure", "--check", one_version="7.4")
+    calls = run_play(tmp_path, PLAY, hosts, results, "--tags=configure", "--check", one_version="7.4")
     keys = [given["path"] for _, module, given in calls if module == "openssl_privatekey"]
     assert keys == ["/etc/haproxy/one.pem.key.new"]

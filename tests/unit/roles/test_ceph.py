@@ -5,7 +5,7 @@ import json
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_key, render_keyring
 
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"
 HOSTS = {f"one{number}": {"one_address": f"192.0.2.{number}"} for number in (1, 2, 3)}
@@ -15,11 +15,11 @@ def run(directory, monitors, *options):
     """Run both roles with one1 and one2 in ceph_hosts. Return each host's calls of modules."""
     groups = directory / "groups.yml"
     groups.write_text(json.dumps({"ceph_hosts": {"hosts": {"one1": {}, "one2": {}}}}))
-    answers = {name: {"ceph_host_info": [{"monitor": "192.0.2.1" * (name in monitors)}]} for name in HOSTS}
-    answers["all"] = {"service": [{"missing": []}], "ceph_osds": [{"actions": [], "lost": []}]}
-    play = role("ceph_cluster") + "    - nebula.ha.ceph\n"
+    results = {name: {"ceph_host_info": [{"monitor": "192.0.2.1" * (name in monitors)}]} for name in HOSTS}
+    results["all"] = {"service": [{"missing": []}], "ceph_osds": [{"actions": [], "lost": []}]}
+    play = role_play("ceph_cluster") + "    - nebula.ha.ceph\n"
     variables = {"one_ceph_secret": SECRET, "one_subnet": "192.0.2.0/24", "ceph_cluster_hide_bcrypt": False}
-    calls = played(directory, play, HOSTS, answers, f"--inventory={groups}", *options, **variables)
+    calls = run_play(directory, play, HOSTS, results, f"--inventory={groups}", *options, **variables)
     return [[(module, given) for host, module, given in calls if host == name] for name in HOSTS]
 
 
@@ -57,7 +57,7 @@ def test_existing_monitor_starts_before_a_new_one_joins(tmp_path):
     assert derive_key(SECRET, "client.one") not in (tmp_path / "output").read_text()
 
 
-def test_only_the_first_host_founds_a_new_cluster(tmp_path):
+def test_only_the_first_host_bootstraps_a_new_cluster(tmp_path):
     hosts = run(tmp_path, [], "--tags=service")
     members = [[list(given["members"]) for module, given in calls if module == "ceph_monitor"] for calls in hosts]
     assert members == [[["one1"]], [["one1", "one2"]], []]

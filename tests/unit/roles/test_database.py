@@ -11,10 +11,10 @@ import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
-from tests.unit.roles.pretended import ROOT, played
+from tests.unit.roles.pretended import ROOT, run_play
 
 PLAY = """
-- name: Run both roles on machines that are not there
+- name: Run both roles on simulated hosts
   hosts: frontends
   gather_facts: false
   any_errors_fatal: true
@@ -38,23 +38,23 @@ STATE = {
 def test_only_the_database_with_outdated_settings_restarts(tmp_path: Path, connections: str) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     members[1]["database_stale"] = connections != "200"
-    runs = {"services": {"opennebula.service": {"state": "running"}}}
-    answers: dict[str, Any] = {
+    services = {"services": {"opennebula.service": {"state": "running"}}}
+    results: dict[str, Any] = {
         "all": {
             "service": [{"missing": []}],
             "mariadb_query": [{"query_result": [[STATE]]}],
-            "service_facts": [{"ansible_facts": runs}],
+            "service_facts": [{"ansible_facts": services}],
             "zone_health": [{"leader": {"name": "fe1"}}],
         },
         **{member["name"]: {"zone_member": [{"member": member}]} for member in members},
     }
-    answers["fe2"]["mariadb_query"] = [{"query_result": [[{**STATE, "max_connections": connections}]]}]
+    results["fe2"]["mariadb_query"] = [{"query_result": [[{**STATE, "max_connections": connections}]]}]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     # MariaDB accepts the isolation level in lower case, but reports it in upper case.
     given = {"frontend_zone_name": "", "database_isolation": "read-committed"}
-    calls = played(tmp_path, PLAY, hosts, answers, **given)
-    asked = {host: given["database_stale"] for host, module, given in calls if module == "zone_member"}
-    assert asked == {"fe1": False, "fe2": connections != "200", "fe3": False}
+    calls = run_play(tmp_path, PLAY, hosts, results, **given)
+    stale = {host: given["database_stale"] for host, module, given in calls if module == "zone_member"}
+    assert stale == {"fe1": False, "fe2": connections != "200", "fe3": False}
     restarts = [host for host, _module, given in calls if given.get("name") == "mariadb" and "state" in given]
     assert restarts == ([] if connections == "200" else ["fe2"])
 

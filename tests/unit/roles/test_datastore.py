@@ -6,21 +6,23 @@ import re
 
 import pytest
 
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 
-def run(folder, hosts, answers):
+def run_until_failure(directory, hosts, results):
     """Run the role until it fails. Return its output and each host's calls of the module mount."""
-    known = {"all": {"service": [{"missing": []}]}, **answers}
+    known = {"all": {"service": [{"missing": []}]}, **results}
     with pytest.raises(AssertionError) as failed:
-        played(folder, role("datastore"), hosts, known, datastore_packages=[], one_datastore_source="nas:/one")
-    calls = re.findall(r"^(\S+) mount (.*)", (folder / "calls").read_text(), re.MULTILINE)
+        run_play(
+            directory, role_play("datastore"), hosts, known, datastore_packages=[], one_datastore_source="nas:/one"
+        )
+    calls = re.findall(r"^(\S+) mount (.*)", (directory / "calls").read_text(), re.MULTILINE)
     return str(failed.value), {name: [json.loads(given) for host, given in calls if host == name] for name in hosts}
 
 
 def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
     # The source in the inventory, its type, and the source according to the kernel
-    shares = {
+    cases = {
         "slash": ("nas:/export/one/", "nfs", "nas:/export/one"),
         "slashes": ("nas:/export/one/", "nfs", "nas:/export/one/"),
         "root": ("nas:/", "nfs", "nas:/"),
@@ -29,13 +31,13 @@ def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
         "cephfs": ("mon1:/one", "ceph", "10.0.0.1:6789:/one"),
         "other": ("nas:/one", "nfs", "old:/one"),
     }
-    hosts = {name: {"datastore_source": source, "datastore_fstype": kind} for name, (source, kind, _) in shares.items()}
+    hosts = {name: {"datastore_source": source, "datastore_fstype": kind} for name, (source, kind, _) in cases.items()}
     hosts["slash"]["datastore_options"] = "rw,bg,intr"
-    answers = {
+    results = {
         name: {"mount_point": [{"source": mounted, "ready": name == "other"}]}
-        for name, (_, _, mounted) in shares.items()
+        for name, (_, _, mounted) in cases.items()
     }
-    output, mounts = run(tmp_path, hosts, answers)
+    output, mounts = run_until_failure(tmp_path, hosts, results)
     assert re.search(r"other has old:/one mounted .* inventory specifies nas:/one", output)
     assert re.findall(r"failed on (.*)", output)[-1] == "other"
     assert mounts.pop("other") == []
@@ -48,11 +50,11 @@ def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
 def test_only_rejected_storage_that_this_run_mounted_is_unmounted(tmp_path, rejected):
     failure = [{"failed": True, "msg": "the cause", "rejected": rejected}]
     sources = {"fe1": "", "fe2": "", "fe3": "nas:/one"}
-    answers = {
+    results = {
         name: {"mount_point": [{"source": source, "ready": False}], "shared_storage": failure}
         for name, source in sources.items()
     }
-    output, mounts = run(tmp_path, {name: {} for name in sources}, answers)
+    output, mounts = run_until_failure(tmp_path, {name: {} for name in sources}, results)
     for name in sources:
         assert f"{name} cannot use the shared storage nas:/one (nfs): the cause" in output
     new = ["mounted", "unmounted", "absent_from_fstab"] if rejected else ["mounted"]
@@ -62,10 +64,10 @@ def test_only_rejected_storage_that_this_run_mounted_is_unmounted(tmp_path, reje
 @pytest.mark.parametrize("tags", ["all", "configure"])
 def test_only_hosts_whose_storage_is_not_ready_mount_and_verify_it(tmp_path, tags):
     hosts = {"fe1": {}, "fe2": {}}
-    answers = {name: {"mount_point": [{"source": "nas:/one", "ready": name == "fe1"}]} for name in hosts}
-    answers["all"] = {"service": [{"missing": []}]}
+    results = {name: {"mount_point": [{"source": "nas:/one", "ready": name == "fe1"}]} for name in hosts}
+    results["all"] = {"service": [{"missing": []}]}
     variables = {"datastore_packages": [], "one_datastore_source": "nas:/one"}
-    calls = played(tmp_path, role("datastore"), hosts, answers, f"--tags={tags}", **variables)
+    calls = run_play(tmp_path, role_play("datastore"), hosts, results, f"--tags={tags}", **variables)
     ready, other = ({module: given for host, module, given in calls if host == name} for name in hosts)
     assert list(ready) == ["mount_point", "service"]
     assert list(other) == ["mount_point", "command", "mount", "shared_storage", "service"]
@@ -77,17 +79,17 @@ def test_only_hosts_whose_storage_is_not_ready_mount_and_verify_it(tmp_path, tag
 
 @pytest.mark.parametrize("ready", [True, False])
 def test_cephfs_client_and_migration_option_are_always_checked(tmp_path, ready):
-    answers = {
+    results = {
         "mount_point": [{"source": "ceph-fuse" * ready, "ready": ready}],
         "service": [{"missing": []}],
         "command": [{"rc": 2, "stdout": "/kvmrc"}, {"rc": 0}],
     }
     variables = ("--extra-vars", json.dumps({"__one_cephfs": True, "datastore_packages": []}))
-    calls = played(
+    calls = run_play(
         tmp_path,
-        role("datastore"),
+        role_play("datastore"),
         {"fe1": {}},
-        {"all": answers},
+        {"all": results},
         *variables,
         "--tags=service",
         one_datastore_source="CephFS",

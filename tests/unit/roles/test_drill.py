@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The drill's health check before its first fault."""
 
-from .pretended import played
+from .pretended import run_play
 
 PLAY = """
 - hosts: frontends
@@ -15,7 +15,7 @@ PLAY = """
 """
 
 
-def test_an_unhealthy_cloud_is_checked_three_times_and_gets_no_fault(tmp_path):
-    answers = {"all": {"zone_health": [{"msg": "oned does not answer", "failed": True}]}}
-    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, answers, drill_confirm=True)
+def test_drill_injects_no_fault_after_three_failed_health_checks(tmp_path):
+    results = {"all": {"zone_health": [{"msg": "oned does not respond", "failed": True}]}}
+    calls = run_play(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, results, drill_confirm=True)
     assert [module for _, module, _ in calls] == ["machine_info", "zone_health"] * 3

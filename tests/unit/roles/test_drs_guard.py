@@ -8,7 +8,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.rebalancing 
 
 from lab.standin.oned.template import element
 from roles.frontend.files.drs_guard import find_endpoint, restrict_request, select_actions
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 UNKNOWN, POWEROFF = (3, 16), (8, 0)
 FENCED = "<TEMPLATE><NEBULA_HA_FENCED>off 3</NEBULA_HA_FENCED></TEMPLATE>"
@@ -44,7 +44,7 @@ def texts(request, path):
     return [item.text for item in request.findall(path)]
 
 
-def test_request_leaves_only_running_vms_free_to_move():
+def test_drs_request_pins_all_vms_except_running_ones_without_group_or_pci():
     special = ("<VMGROUP><ROLE>a</ROLE></VMGROUP>", "<PCI><CLASS>0300</CLASS></PCI>")
     vms = [vm(0), vm(1, state=UNKNOWN), vm(2, state=POWEROFF), vm(3, extra=special[0]), vm(4, extra=special[1])]
     needs = "".join(f"<VM><ID>{n}</ID><HOSTS><ID>0</ID><ID>1</ID></HOSTS></VM>" for n in range(6))
@@ -61,7 +61,7 @@ def test_request_leaves_only_running_vms_free_to_move():
     assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
 
 
-def test_request_keeps_a_vm_on_its_datastore_and_driver_and_has_no_networks():
+def test_drs_request_keeps_a_vm_on_its_datastore_and_driver_and_omits_networks():
     kvm, lxc = "<VM_MAD>kvm</VM_MAD>", "<VM_MAD>lxc</VM_MAD>"
     hosts = host(0, vms=[0], extra=kvm) + host(1, extra=lxc) + host(2, extra=kvm)
     request = build_request(hosts, vm(0), "<DATASTORES><ID>0</ID></DATASTORES>")
@@ -71,7 +71,7 @@ def test_request_keeps_a_vm_on_its_datastore_and_driver_and_has_no_networks():
     assert list(request.find("VNET_POOL")) == []
 
 
-def test_request_has_memory_usage_for_hosts_without_monitoring_data():
+def test_drs_request_defaults_used_memory_for_unmonitored_hosts():
     measured = "<MONITORING><CAPACITY><USED_MEMORY>5</USED_MEMORY></CAPACITY></MONITORING>"
     request = build_request(host(0, vms=[0], extra=measured) + host(1, extra="<MONITORING/>") + host(2), vm(0))
     assert restrict_request(request)
@@ -79,7 +79,7 @@ def test_request_has_memory_usage_for_hosts_without_monitoring_data():
     assert len(request.findall(".//MONITORING")) == 3
 
 
-def test_request_leaves_out_a_fenced_host_and_its_vms():
+def test_drs_request_omits_a_fenced_host_and_its_vms():
     request = build_request(host(0, vms=[0]) + host(1, vms=[1], extra=FENCED) + host(2), vm(0) + vm(1, host=1))
     assert restrict_request(request)
     assert texts(request, "HOST_POOL/HOST/ID") == ["0", "2"]
@@ -138,10 +138,10 @@ def test_endpoint_is_read_from_oned_conf(settings, endpoint):
     assert find_endpoint(f"{settings}\n{others}") == f"http://{endpoint}/RPC2"
 
 
-def test_guard_is_installed_before_oned_conf_names_it(tmp_path):
+def test_drs_guard_is_installed_before_oned_conf_refers_to_it(tmp_path):
     hosts = {"on": {"one_address": "192.0.2.1", "one_rebalance": "pack"}, "off": {"one_address": "192.0.2.2"}}
-    answers = {"all": {"stat": [{"stat": {"exists": False}}]}}
-    calls = played(tmp_path, role("frontend"), hosts, answers, "--tags=configure", one_version="7.4")
+    results = {"all": {"stat": [{"stat": {"exists": False}}]}}
+    calls = run_play(tmp_path, role_play("frontend"), hosts, results, "--tags=configure", one_version="7.4")
     switched = {name: given["files"][0]["rebalancing"] for name, module, given in calls if module == "oned_conf"}
     assert switched == {"on": True, "off": False}
     assert {name for name, _module, given in calls if "/nebula_drs" in str(given)} == {"on"}

@@ -11,18 +11,18 @@ from typing import Any
 
 import pytest
 
-from tests.unit.roles.pretended import Call, played, role
+from tests.unit.roles.pretended import Call, role_play, run_play
 
 FILES = {".one/sunstone_auth": {"content": "c2VydmVyYWRtaW46eA==", "mode": "0600"}}
-ANSWERS = {
+RESULTS = {
     "all": {
         "service": [{"changed": True, "started": [], "restart": [], "reload": []}],
-        "wait_for": [{"failed": True, "msg": "no answer"}, {"state": "started"}],
+        "wait_for": [{"failed": True, "msg": "no response"}, {"state": "started"}],
         "zone_credentials": [{"files": FILES}],
     }
 }
 UNIT = "/etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf"
-UPLOADS = "/var/tmp/sunstone/web1"  # noqa: S108  # where the role uploads looks for them
+UPLOADS = "/var/tmp/sunstone/web1"  # noqa: S108  # the role `uploads` expects this path
 
 
 @pytest.fixture(scope="module")
@@ -31,20 +31,20 @@ def calls(tmp_path_factory: pytest.TempPathFactory) -> list[Call]:
     hosts = {"fe2": {"one_address": "192.0.2.2"}, "web1": {"one_address": "192.0.2.11"}}
     servers = [{"name": f"fe{number}", "endpoint": f"http://192.0.2.{number}:2633/RPC2"} for number in (1, 2)]
     given: dict[str, Any] = {"one_version": "7.4", "fireedge_servers": servers}
-    return played(tmp_path_factory.mktemp("play"), role("fireedge"), hosts, ANSWERS, **given)
+    return run_play(tmp_path_factory.mktemp("play"), role_play("fireedge"), hosts, RESULTS, **given)
 
 
-def told(calls: list[Call], host: str, module: str) -> list[dict[str, Any]]:
+def select_calls(calls: list[Call], host: str, module: str) -> list[dict[str, Any]]:
     return [given for name, called, given in calls if (name, called) == (host, module)]
 
 
 def test_web_host_gets_credentials_from_a_reachable_front_end(calls: list[Call]) -> None:
-    assert told(calls, "fe2", "zone_credentials") == [{"names": [".one/sunstone_auth"]}]
-    assert told(calls, "web1", "zone_credentials") == [{"files": FILES}]
+    assert select_calls(calls, "fe2", "zone_credentials") == [{"names": [".one/sunstone_auth"]}]
+    assert select_calls(calls, "web1", "zone_credentials") == [{"files": FILES}]
 
 
 def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls: list[Call]) -> None:
-    (service,) = told(calls, "web1", "service")
+    (service,) = select_calls(calls, "web1", "service")
     assert service["packages"] == ["opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"]
     assert service["settings"] == {
         "/etc/one/fireedge-server.conf": {
@@ -61,23 +61,23 @@ def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls
 
 
 def test_oned_is_stopped_on_web_only_hosts(calls: list[Call]) -> None:
-    """Its package is installed on all web hosts."""
-    stopped = {host: told(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}
+    """The package with oned is installed on all web hosts."""
+    stopped = {host: select_calls(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}
     assert stopped == {"fe2": [], "web1": ["opennebula", "opennebula-hem", "opennebula-showback.timer"]}
 
 
 def test_same_credentials_derive_the_same_key(calls: list[Call], tmp_path: Path) -> None:
-    (service,) = told(calls, "web1", "service")
+    (service,) = select_calls(calls, "web1", "service")
     unit = service["files"][UNIT].replace("\\\n", "")
     (command,) = re.findall(r"^ExecStartPre=/bin/sh -c '(.*)'$", unit, re.MULTILINE)
-    made = []
+    keys = []
     for name, auth in (("one", "serveradmin:x"), ("two", "serveradmin:x"), ("other", "serveradmin:y")):
-        folder = tmp_path / name
-        folder.mkdir()
-        (folder / "sunstone_auth").write_text(auth)
-        (folder / "fireedge_key").write_text("of an earlier FireEdge")
-        subprocess.run(["sh", "-c", command.replace("/var/lib/one/.one", str(folder))], check=True)
-        made.append((folder / "fireedge_key").read_text())
-        assert stat.S_IMODE((folder / "fireedge_key").stat().st_mode) == 0o600
-    assert made[0] == made[1] != made[2]
-    assert re.fullmatch("[0-9a-f]{32}", made[0])
+        directory = tmp_path / name
+        directory.mkdir()
+        (directory / "sunstone_auth").write_text(auth)
+        (directory / "fireedge_key").write_text("of an earlier FireEdge")
+        subprocess.run(["sh", "-c", command.replace("/var/lib/one/.one", str(directory))], check=True)
+        keys.append((directory / "fireedge_key").read_text())
+        assert stat.S_IMODE((directory / "fireedge_key").stat().st_mode) == 0o600
+    assert keys[0] == keys[1] != keys[2]
+    assert re.fullmatch("[0-9a-f]{32}", keys[0])

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft import steps
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, fresh, healthy, moved, servers, stopped
-from tests.unit.roles.pretended import Call, played, role
+from tests.unit.roles.pretended import Call, role_play, run_play
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
@@ -22,22 +22,22 @@ KINDS = {kind.__name__.lower(): kind for kind in vars(steps).values() if isinsta
 COMMON = {"do", "hosts", "name", "seed", "seed_address"}
 
 
-def texts(path: Path) -> str:
+def read_with_includes(path: Path) -> str:
     """Return the text of a task file, the files that it includes, and their templates."""
     text = path.read_text(encoding="utf-8")
     tasks = re.findall(r"(?:import|include)_tasks: ([\w./]+)", text)
     templates = re.findall(r"lookup\('[\w.]+.template', '([\w.-]+)'\)", text)
     others = [path.parent / name for name in tasks] + [ROLE / "templates" / name for name in templates]
-    return "\n".join([text, *map(texts, others)])
+    return "\n".join([text, *map(read_with_includes, others)])
 
 
-def test_every_step_has_a_file() -> None:
+def test_every_planner_step_has_a_task_file() -> None:
     assert set(FILES) == set(KINDS)
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
 def test_step_file_uses_exactly_its_steps_fields(name: str) -> None:
-    read = set(re.findall(r"\bstep\.(\w+)", texts(FILES[name])))
+    read = set(re.findall(r"\bstep\.(\w+)", read_with_includes(FILES[name])))
     known = {field.name for field in fields(KINDS[name])}
     assert read - COMMON == known - COMMON
     assert read <= known | {"do"}
@@ -46,37 +46,37 @@ def test_step_file_uses_exactly_its_steps_fields(name: str) -> None:
 @pytest.mark.parametrize("name", sorted(FILES))
 def test_step_file_uses_no_private_variable_from_elsewhere(name: str) -> None:
     """A step may use only role variables and its own results: which hosts restart depends on the leader at the time."""
-    text = texts(FILES[name])
+    text = read_with_includes(FILES[name])
     found = set(re.findall(r"\b__frontend_\w+", text))
     own = set(re.findall(r"register: (\w+)", text)) | set(re.findall(r"^ *(__frontend_\w+):", text, re.MULTILINE))
     assert found - own == set()
 
 
 PLAY = """
-- name: Run the role on machines that are not there
+- name: Run the role on simulated hosts
   hosts: frontends
   gather_facts: false
   any_errors_fatal: true
   pre_tasks:
-    - name: Say what preflight found
+    - name: Set the facts of preflight
       ansible.builtin.set_fact:
         packages_outdated: [opennebula]
         cacheable: true
   roles:
     - role: nebula.ha.frontend
 """
-ANSWERS: dict[str, Any] = {
+RESULTS: dict[str, Any] = {
     "zone_health": [{"leader": {"name": "fe1"}}],
     "zone_credentials": [{"files": {}}],
     "stat": [{"stat": {"exists": False}}],
 }
 
 
-def pretended(folder: Path, members: list[dict[str, Any]], **variables: Any) -> list[Call]:
+def run_steps(directory: Path, members: list[dict[str, Any]], **variables: Any) -> list[Call]:
     """Return the calls after planning, each as host, module and arguments."""
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     found = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
-    calls = played(folder, PLAY, hosts, {"all": ANSWERS, **found}, **variables)
+    calls = run_play(directory, PLAY, hosts, {"all": RESULTS, **found}, **variables)
     planned = max(number for number, call in enumerate(calls) if call[1] == "zone_member") + 1
     return calls[planned:]
 
@@ -89,10 +89,10 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
     found[0]["stale"] = found[1]["stale"] = True
     found[2]["database"]["skipped"] = 1
     found[2]["outdated"] = True
-    calls = pretended(tmp_path, found, frontend_remove_servers=["fe4"], frontend_zone_name="")
+    calls = run_steps(tmp_path, found, frontend_remove_servers=["fe4"], frontend_zone_name="")
     steps = (call for call in calls if call[1] not in ("zone_health", "stat"))
-    told = [(host, module, given.get("state", "")) for host, module, given in steps]
-    assert told == [
+    actual = [(host, module, given.get("state", "")) for host, module, given in steps]
+    assert actual == [
         ("fe1", "zone_server", "absent"),
         ("fe3", "systemd_service", "stopped"),
         # The upgrade takes minutes, so it comes before the zone relies on this server.
@@ -123,32 +123,32 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
 
 
 def test_recover_skips_hosts_without_the_zones_database(tmp_path: Path) -> None:
-    """Recovery would fail on them, and the following run of site.yml could not add them."""
+    """Recovery would fail on such hosts, and the following run of site.yml could not add them."""
     log = {"sentence": "fe1 has the log up to record 40.", "term": 2, "index": 40, "lost": servers(3)[1:]}
     members = [stopped(0), fresh(1), fresh(2)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
-    answers: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
-    answers["all"] = {**ANSWERS, "zone_survivor": [log]}
+    results: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
+    results["all"] = {**RESULTS, "zone_survivor": [log]}
     play = PLAY.replace("nebula.ha.frontend", "nebula.ha.recover")
-    calls = played(tmp_path, play, hosts, answers, "--check")
+    calls = run_play(tmp_path, play, hosts, results, "--check")
     assert [host for host, module, _ in calls if module == "zone_survivor"] == ["fe1"]
 
 
-def test_databases_get_new_addresses_last(tmp_path: Path) -> None:
+def test_address_change_updates_the_database_endpoints_last(tmp_path: Path) -> None:
     """The old addresses show the next run that this one was killed, and that agents may listen on the wrong address.
 
     A manually installed zone, or a new host, has neither an agent nor its user yet.
     """
     hosts: dict[str, Any] = {}
-    answers: dict[str, Any] = {"all": {**ANSWERS, "unit_info": [{"state": "active"}]}}
+    results: dict[str, Any] = {"all": {**RESULTS, "unit_info": [{"state": "active"}]}}
     for rank in range(3):
         old = moved(stopped(rank))
         new = copy.deepcopy(old)
         new["database"]["servers"] = [moved(server) for server in servers(3)]
         hosts[old["name"]] = {"one_address": f"198.51.100.{rank + 1}"}
-        answers[old["name"]] = {"zone_member": [{"member": old}, {"member": new}]}
-    answers["fe3"]["unit_info"] = [{"state": "absent"}]
-    calls = played(tmp_path, PLAY, hosts, answers, frontend_zone_name="")
+        results[old["name"]] = {"zone_member": [{"member": old}, {"member": new}]}
+    results["fe3"]["unit_info"] = [{"state": "absent"}]
+    calls = run_play(tmp_path, PLAY, hosts, results, frontend_zone_name="")
     planned = [number for number, call in enumerate(calls) if call[1] == "zone_member"]
     step = calls[planned[2] + 1 : planned[3]]
     assert [module for _, module, _ in step[-3:]] == ["zone_endpoints"] * 3
@@ -158,13 +158,13 @@ def test_databases_get_new_addresses_last(tmp_path: Path) -> None:
     }
 
 
-def test_no_server_leaves_while_another_cannot_be_read(tmp_path: Path) -> None:
+def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path: Path) -> None:
     """Remove.yml continues without a failed host, so the plan would treat fe2 as removed."""
     members = [healthy(rank, 4) for rank in range(4)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
-    answers: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
-    answers["all"] = ANSWERS
-    answers["fe2"] = {"zone_member": [{"failed": True, "msg": "MariaDB does not run here."}]}
+    results: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
+    results["all"] = RESULTS
+    results["fe2"] = {"zone_member": [{"failed": True, "msg": "MariaDB does not run here."}]}
     play = """
 - name: Remove a front-end
   hosts: frontends
@@ -176,15 +176,15 @@ def test_no_server_leaves_while_another_cannot_be_read(tmp_path: Path) -> None:
         tasks_from: leave.yml
 """
     with pytest.raises(AssertionError, match="fe2 failed earlier in this run"):
-        played(tmp_path, play, hosts, answers, frontend_remove_servers=["fe4"])
+        run_play(tmp_path, play, hosts, results, frontend_remove_servers=["fe4"])
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 
 def test_run_without_changes_needs_three_module_calls(tmp_path: Path) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
-    answers = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
-    calls = played(tmp_path, role("frontend"), hosts, answers, frontend_zone_name="", frontend_packages=[])
+    results = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
+    calls = run_play(tmp_path, role_play("frontend"), hosts, results, frontend_zone_name="", frontend_packages=[])
     own = [(module, given) for host, module, given in calls if host == "fe1"]
     assert [module for module, _ in own] == ["service", "oned_conf", "zone_member"]
     assert own[0][1]["secret_files"]["/var/lib/one/.one/one_auth"]["content"] == f"oneadmin:{'a' * 32}\n"

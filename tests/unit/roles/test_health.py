@@ -10,7 +10,7 @@ import pytest
 import yaml
 from ansible.plugins.filter.core import FilterModule
 
-from .pretended import played
+from .pretended import run_play
 
 REPORT = Path(__file__).resolve().parents[3] / "roles/health/tasks/report.yml"
 PLAY = """
@@ -24,21 +24,23 @@ PLAY = """
 """
 
 
-@pytest.mark.parametrize(("looks", "asked"), [(1, 1), ("3", 3)])
-def test_unhealthy_cloud_is_checked_the_configured_number_of_times(tmp_path: Path, looks: object, asked: int) -> None:
-    answers = {"all": {"zone_health": [{"msg": "oned does not answer", "failed": True}]}}
-    calls = played(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, answers, health_attempts=looks)
-    assert [module for _, module, _ in calls] == ["machine_info", "zone_health"] * asked
+@pytest.mark.parametrize(("attempts", "expected"), [(1, 1), ("3", 3)])
+def test_unhealthy_cloud_is_checked_the_configured_number_of_times(
+    tmp_path: Path, attempts: object, expected: int
+) -> None:
+    results = {"all": {"zone_health": [{"msg": "oned does not respond", "failed": True}]}}
+    calls = run_play(tmp_path, PLAY, {"fe1": {"one_address": "10.0.0.1"}}, results, health_attempts=attempts)
+    assert [module for _, module, _ in calls] == ["machine_info", "zone_health"] * expected
 
 
 @pytest.mark.parametrize(
-    ("named", "written"), [("~/cloud.html", "/home/me/cloud.html"), ("cloud.html", f"{Path.cwd()}/cloud.html")]
+    ("path", "expanded"), [("~/cloud.html", "/home/me/cloud.html"), ("cloud.html", f"{Path.cwd()}/cloud.html")]
 )
-def test_report_path_is_expanded(monkeypatch: pytest.MonkeyPatch, named: str, written: str) -> None:
+def test_report_path_is_expanded(monkeypatch: pytest.MonkeyPatch, path: str, expanded: str) -> None:
     """Not every shell expands ~ after -e health_report=, and nothing expands it in a variables file."""
     monkeypatch.setenv("HOME", "/home/me")
     environment = jinja2.Environment(autoescape=True)
     environment.filters.update(FilterModule().filters())
     (task,) = yaml.safe_load(REPORT.read_text())
-    where = environment.from_string(task["ansible.builtin.copy"]["dest"])
-    assert where.render(health_report=named) == written
+    destination = environment.from_string(task["ansible.builtin.copy"]["dest"])
+    assert destination.render(health_report=path) == expanded

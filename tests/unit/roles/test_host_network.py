@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The order of the hosts' turns, with a copy of the role whose modules and commands only write to a log."""
+"""The order of a rolling network change, with a copy of the role whose modules and commands only write to a log."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ class ActionModule(ActionBase):
 MODULES = ("nebula.ha.host_network:", "nebula.ha.service:", "nebula.ha.zone_health:", "ansible.builtin.command:")
 
 
-def play(folder: Path, role_variables: dict[str, Any] | None = None, **variables: Any) -> tuple[int, list[str]]:
+def play(directory: Path, role_variables: dict[str, Any] | None = None, **variables: Any) -> tuple[int, list[str]]:
     """Run the role on the nodes a, b and c, of which b needs no change. Return the exit status and the steps."""
-    role, log = folder / "roles/host_network", folder / "log"
+    role, log = directory / "roles/host_network", directory / "log"
     log.touch()
     shutil.copytree(ROOT / "roles/host_network", role)
-    (folder / "action_plugins").mkdir()
-    (folder / "action_plugins/double.py").write_text(DOUBLE)
+    (directory / "action_plugins").mkdir()
+    (directory / "action_plugins/double.py").write_text(DOUBLE)
     for path in (role / "tasks/interfaces.yml", role / "tasks/changes.yml", *role.glob("tasks/*turn.yml")):
         text = path.read_text().replace("command: systemctl", "command:\n    cmd: systemctl")
         for module in MODULES:
@@ -51,15 +51,15 @@ def play(folder: Path, role_variables: dict[str, Any] | None = None, **variables
         "ansible.builtin.import_role": {"name": str(role), "rolespec_validate": False},
         "vars": role_variables or {},
     }
-    (folder / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
+    (directory / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
     hosts = {name: {"one_address": f"192.0.2.{number}"} for number, name in enumerate("abc", 11)}
     given = {"log": str(log), "running": True, "fails": "", "settled": True, "one_bridge": "br0", **variables}
     given |= {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
-    (folder / "hosts.json").write_text(
+    (directory / "hosts.json").write_text(
         json.dumps({"nodes": {"hosts": hosts, "vars": given}, "frontends": {"hosts": hosts}})
     )
     done = subprocess.run(
-        [Path(sys.executable).with_name("ansible-playbook"), "-i", folder / "hosts.json", folder / "play.yml"],
+        [Path(sys.executable).with_name("ansible-playbook"), "-i", directory / "hosts.json", directory / "play.yml"],
         cwd=ROOT,
         env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "default"},
         stdin=subprocess.DEVNULL,
@@ -85,15 +85,15 @@ def test_ha_stays_paused_while_the_host_is_unreachable(tmp_path: Path) -> None:
     assert play(tmp_path, fails="a change", settled=False) == (2, ["a gate", "a pause", "a change"])
 
 
-def test_an_unhealthy_zone_stops_the_run(tmp_path: Path) -> None:
+def test_unhealthy_zone_stops_the_run_before_any_network_change(tmp_path: Path) -> None:
     assert play(tmp_path, fails="a gate") == (2, ["a gate"])
 
 
-def test_a_cloud_without_a_declaration_is_not_touched(tmp_path: Path) -> None:
+def test_hosts_without_declared_interfaces_are_not_changed(tmp_path: Path) -> None:
     assert play(tmp_path, one_bridge="") == (0, [])
 
 
-def test_opennebula_keeps_empty_bridges(tmp_path: Path) -> None:
+def test_network_drivers_are_configured_to_keep_empty_bridges(tmp_path: Path) -> None:
     keep, delete, other = ":keep_empty_bridge: true\n", ":keep_empty_bridge: false\n", ":vlan_mtu: 1500\n"
     cases = {
         "default": (other + delete, other + keep),

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The role passes the inventory's proxy, with the cloud's own addresses as exceptions."""
 
-from .pretended import played, role
+from .pretended import role_play, run_play
 
 
 def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
@@ -13,7 +13,7 @@ def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
         "one_virtual_ip": "192.0.2.10",
         "one_service_name": "cloud.test",
     }
-    _host, _module, given = played(tmp_path, role("http_proxy"), hosts, {"all": {}}, **variables)[0]
+    _host, _module, given = run_play(tmp_path, role_play("http_proxy"), hosts, {"all": {}}, **variables)[0]
     assert (given["proxy"], given["user"]) == ("http://proxy.test:3128", "oneadmin")
     names = ["cloud.test", "corp.test", "fe1", "fe2", "localhost"]
     assert given["no_proxy"] == [*names, "127.0.0.0/8", "192.0.2.0/24", "198.51.100.12", "::1"]
@@ -21,11 +21,11 @@ def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
 
 def test_module_runs_only_with_a_proxy_or_earlier_settings(tmp_path):
     hosts = {"clean": {}, "former": {}, "new": {"one_http_proxy": "proxy.test:3128"}, "unknown": {}}
-    answers = {
+    results = {
         "all": {"setup": [{"ansible_facts": {"proxy_configured": False}}]},
         "former": {"setup": [{"ansible_facts": {"proxy_configured": True}}]},
         "unknown": {"setup": [{"ansible_facts": {}}]},
     }
-    play = role("http_proxy").replace("gather_facts: false", "gather_facts: true")
-    calls = played(tmp_path, play, hosts, answers, one_virtual_ip="192.0.2.10")
+    play = role_play("http_proxy").replace("gather_facts: false", "gather_facts: true")
+    calls = run_play(tmp_path, play, hosts, results, one_virtual_ip="192.0.2.10")
     assert {host for host, module, _given in calls if module == "http_proxy"} == {"former", "new", "unknown"}

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from tests.unit.roles.pretended import ROOT, played
+from tests.unit.roles.pretended import ROOT, run_play
 
 PLAY = """
 - hosts: frontends
@@ -23,11 +23,11 @@ SYSTEMS = {"bookworm": ("Debian", "12"), "trixie": ("Debian", "13"), "noble": ("
 
 @pytest.fixture(scope="module")
 def calls(tmp_path_factory):
-    answers = {
+    results = {
         host: {"setup": [{"ansible_facts": {"distribution": name, "distribution_version": version}}]}
         for host, (name, version) in SYSTEMS.items()
     }
-    return played(tmp_path_factory.mktemp("node"), PLAY, HOSTS, {**answers, "all": {}}, "--tags=configure")
+    return run_play(tmp_path_factory.mktemp("node"), PLAY, HOSTS, {**results, "all": {}}, "--tags=configure")
 
 
 def options(calls, host):
@@ -56,7 +56,7 @@ def test_swtpm_runs_as_oneadmin_and_may_issue_certificates(calls):
     assert options(calls, "bookworm")["user_directories"] == ["/var/lib/swtpm-localca"]
 
 
-def test_firmware_is_linked_on_systems_that_lack_it(calls):
+def test_legacy_ovmf_paths_are_symlinked_on_systems_that_lack_them(calls):
     emulator = {"/usr/bin/qemu-kvm-one": "qemu-system-x86_64"}
     assert options(calls, "bookworm")["fallback_links"] == emulator
     assert options(calls, "trixie")["fallback_links"] == {
@@ -69,8 +69,8 @@ def test_firmware_is_linked_on_systems_that_lack_it(calls):
 
 @pytest.mark.parametrize(("skipped", "kept"), [("configure", "manage_units"), ("service", "configure")])
 def test_skipping_a_tag_keeps_the_other_step(tmp_path, skipped, kept):
-    answers = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
-    calls = played(tmp_path, PLAY, {"node1": {}}, answers, f"--skip-tags=install,{skipped}")
+    results = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
+    calls = run_play(tmp_path, PLAY, {"node1": {}}, results, f"--skip-tags=install,{skipped}")
     assert [module for _host, module, _given in calls] == ["setup", "libvirt_host"]
     assert [step for step in ("configure", "manage_units") if options(calls, "node1")[step]] == [kept]
 
@@ -82,7 +82,7 @@ def test_skipping_a_tag_keeps_the_other_step(tmp_path, skipped, kept):
         ("trixie", "abstractions/libvirt-qemu.d/nebula-ha", []),
     ],
 )
-def test_the_apparmor_parser_reads_the_rules(calls, host, file, extra):
+def test_apparmor_rules_parse_and_cover_the_storage_paths(calls, host, file, extra):
     rules = options(calls, host)["apparmor"][f"/etc/apparmor.d/{file}"]
     parsed = subprocess.check_output(
         [ROOT / ".cache/apparmor/sbin/apparmor_parser", "--skip-kernel-load", "--skip-cache", "--debug"],
@@ -109,7 +109,7 @@ def register(tmp_path, errors, cpu_errors, *options, status=0):
     hosts = {"fe1": {}, **{name: {} for name in NODES}, "node7": {"kvm_node_name": "kvm7", "kvm_node_cluster": "gpu"}}
     hosts["node4"]["kvm_node_cpu_model"] = False
     cpu = {"models": ["Westmere"], "vendor": "", "error": ""}
-    answers = {
+    results = {
         "all": {
             "cpu_model_info": [{"virt_type": "kvm", "cpu": cpu}],
             "cpu_model": [{"errors": cpu_errors, "messages": ["Some advice"]}],
@@ -117,12 +117,12 @@ def register(tmp_path, errors, cpu_errors, *options, status=0):
         },
         "node3": {"cpu_model_info": [{"virt_type": "qemu", "cpu": cpu}]},
     }
-    calls = played(tmp_path, REGISTER, hosts, answers, *options, status=status, kvm_node_frontend="fe1")
+    calls = run_play(tmp_path, REGISTER, hosts, results, *options, status=status, kvm_node_frontend="fe1")
     remaining = {host for host, module, _given in calls if module == "ping"}
     return [given.get("nodes") or given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
 
 
-def test_twenty_nodes_register_in_one_call_and_fail_separately(tmp_path):
+def test_nodes_register_in_one_call_with_errors_per_node(tmp_path):
     errors = {"kvm7": "kvm7 cannot be monitored"}, {"node19": "node19 lacks the model"}
     (cpus, entries), remaining = register(tmp_path, *errors, status=2)
     assert [entry["name"] for entry in entries] == [name.replace("node7", "kvm7") for name in NODES[:19]]

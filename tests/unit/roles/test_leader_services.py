@@ -32,16 +32,16 @@ SHOWBACK = STOPPED[-1]
 # A systemctl that reads units from a file, one "name load active" per line, and logs each command.
 SYSTEMCTL = """#!/bin/sh
 set -eu
-folder=$(dirname "$0")
+directory=$(dirname "$0")
 if [ "$1" = show ]; then
     while read -r name load active; do
         printf 'Id=%s\\nLoadState=%s\\nActiveState=%s\\n\\n' "$name" "$load" "$active"
-    done < "$folder/units"
+    done < "$directory/units"
     exit 0
 fi
-echo "$*" >> "$folder/told"
-if grep -qxF -- "$3" "$folder/refuses"; then echo "Failed to $2 $3: no" >&2; exit 1; fi
-if [ -e "$folder/then" ]; then . "$folder/then"; rm "$folder/then"; fi
+echo "$*" >> "$directory/commands"
+if grep -qxF -- "$3" "$directory/refuses"; then echo "Failed to $2 $3: no" >&2; exit 1; fi
+if [ -e "$directory/then" ]; then . "$directory/then"; rm "$directory/then"; fi
 """
 
 
@@ -92,7 +92,7 @@ def test_missing_or_masked_unit_is_never_started_but_is_stopped() -> None:
 
 
 def test_showback_service_is_left_to_its_timer() -> None:
-    assert [order.unit for order in plan("7", units(), None)].count(SHOWBACK) == 0
+    assert [command.unit for command in plan("7", units(), None)].count(SHOWBACK) == 0
 
 
 def test_empty_marker_file_means_leader() -> None:
@@ -107,95 +107,97 @@ def test_unit_states_are_parsed_from_systemctl() -> None:
     assert parse_units(text) == {"a.service": Unit("loaded", "active"), "b.timer": Unit("not-found", "inactive")}
 
 
-class Machine:
+class FakeHost:
     """A directory that simulates a host: its units, the leader marker, the stored term and the systemctl log."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.leads, self.memory = folder / "leads", folder / "hooks-term"
-        (folder / "systemctl").write_text(SYSTEMCTL)
-        (folder / "systemctl").chmod(0o755)
-        for name in ("refuses", "told"):
-            (folder / name).touch()
-        self.has(units())
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.marker, self.term_file = directory / "leads", directory / "hooks-term"
+        (directory / "systemctl").write_text(SYSTEMCTL)
+        (directory / "systemctl").chmod(0o755)
+        for name in ("refuses", "commands"):
+            (directory / name).touch()
+        self.set_units(units())
 
-    def has(self, found: Mapping[str, Unit]) -> None:
+    def set_units(self, found: Mapping[str, Unit]) -> None:
         lines = [f"{name} {unit.load} {unit.active}\n" for name, unit in found.items()]
-        (self.folder / "units").write_text("".join(lines))
+        (self.directory / "units").write_text("".join(lines))
 
     def run(self) -> subprocess.CompletedProcess[str]:
-        (self.folder / "told").write_text("")
-        environment = {**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}"}
-        command = [sys.executable, "-IBS", str(PROGRAM), str(self.leads), str(self.memory)]
+        (self.directory / "commands").write_text("")
+        environment = {**os.environ, "PATH": f"{self.directory}:{os.environ['PATH']}"}
+        command = [sys.executable, "-IBS", str(PROGRAM), str(self.marker), str(self.term_file)]
         return subprocess.run(command, env=environment, capture_output=True, text=True, check=False, timeout=300)
 
-    def told(self) -> list[str]:
-        return (self.folder / "told").read_text().splitlines()
+    def commands(self) -> list[str]:
+        return (self.directory / "commands").read_text().splitlines()
 
 
-def orders(verb: str, *names: str) -> list[str]:
+def format_commands(verb: str, *names: str) -> list[str]:
     return [f"--no-block {verb} {name}" for name in names]
 
 
 @pytest.fixture
-def machine(tmp_path: Path) -> Machine:
-    return Machine(tmp_path)
+def host(tmp_path: Path) -> FakeHost:
+    return FakeHost(tmp_path)
 
 
-def test_services_follow_election_reelection_and_demotion(machine: Machine) -> None:
-    machine.leads.write_text("7\n")
-    assert machine.run().returncode == 0
-    assert machine.told() == orders("start", *STARTED)
-    assert machine.memory.read_text() == "7\n"
-    machine.has(units(*STARTED))
-    assert machine.run().stderr == ""
-    assert machine.told() == []
-    machine.leads.write_text("9\n")
-    assert "<5>restart opennebula-hem.service: this server is the leader in term 9" in machine.run().stderr
-    assert machine.told() == orders("restart", *EACH_TERM)
-    assert machine.memory.read_text() == "9\n"
-    machine.leads.unlink()
-    assert "<5>stop opennebula-flow.service: this server is not the leader" in machine.run().stderr
-    assert machine.told() == orders("stop", *STARTED)
+def test_services_follow_election_reelection_and_demotion(host: FakeHost) -> None:
+    host.marker.write_text("7\n")
+    assert host.run().returncode == 0
+    assert host.commands() == format_commands("start", *STARTED)
+    assert host.term_file.read_text() == "7\n"
+    host.set_units(units(*STARTED))
+    assert host.run().stderr == ""
+    assert host.commands() == []
+    host.marker.write_text("9\n")
+    assert "<5>restart opennebula-hem.service: this server is the leader in term 9" in host.run().stderr
+    assert host.commands() == format_commands("restart", *EACH_TERM)
+    assert host.term_file.read_text() == "9\n"
+    host.marker.unlink()
+    assert "<5>stop opennebula-flow.service: this server is not the leader" in host.run().stderr
+    assert host.commands() == format_commands("stop", *STARTED)
 
 
-def test_failure_of_one_unit_does_not_block_the_others(machine: Machine) -> None:
-    (machine.folder / "refuses").write_text(f"{FLOW}\n{HOOKS}\n")
-    machine.leads.write_text("7\n")
-    done = machine.run()
+def test_failure_of_one_unit_does_not_block_the_others(host: FakeHost) -> None:
+    (host.directory / "refuses").write_text(f"{FLOW}\n{HOOKS}\n")
+    host.marker.write_text("7\n")
+    done = host.run()
     assert done.returncode == 1
     assert [line for line in done.stderr.splitlines() if not line.startswith("<5>")] == [
         f"<3>systemctl --no-block start {name}: Failed to start {name}: no" for name in (FLOW, HOOKS)
     ]
-    assert machine.told() == orders("start", *STARTED)
-    assert not machine.memory.exists(), "a failed start must not be recorded"
+    assert host.commands() == format_commands("start", *STARTED)
+    assert not host.term_file.exists(), "a failed start must not be recorded"
 
 
-@pytest.mark.parametrize("led", [True, False])
-def test_leadership_change_during_a_run_is_handled(machine: Machine, led: bool) -> None:
+@pytest.mark.parametrize("was_leader", [True, False])
+def test_leadership_change_during_a_run_is_handled(host: FakeHost, was_leader: bool) -> None:
     """The marker file appears or disappears while the first commands run."""
-    if led:
-        machine.leads.write_text("7\n")
-    machine.has(units(*((SHOWBACK,) if led else STOPPED)))
-    change = f"rm {machine.leads}" if led else f"echo 7 > {machine.leads}; sed -i s/active$/inactive/ $folder/units"
-    (machine.folder / "then").write_text(change)
-    assert machine.run().returncode == 0
-    first = orders("start", *STARTED) if led else orders("stop", *STOPPED)
-    second = orders("stop", SHOWBACK) if led else orders("start", *STARTED)
-    assert machine.told() == first + second
+    if was_leader:
+        host.marker.write_text("7\n")
+    host.set_units(units(*((SHOWBACK,) if was_leader else STOPPED)))
+    change = (
+        f"rm {host.marker}" if was_leader else f"echo 7 > {host.marker}; sed -i s/active$/inactive/ $directory/units"
+    )
+    (host.directory / "then").write_text(change)
+    assert host.run().returncode == 0
+    first = format_commands("start", *STARTED) if was_leader else format_commands("stop", *STOPPED)
+    second = format_commands("stop", SHOWBACK) if was_leader else format_commands("start", *STARTED)
+    assert host.commands() == first + second
 
 
-def test_unreadable_marker_fails_without_stopping_services(machine: Machine) -> None:
-    machine.has(units(*STARTED))
-    machine.leads.mkdir()
-    done = machine.run()
-    assert (done.returncode, machine.told()) == (1, [])
+def test_unreadable_marker_fails_without_stopping_services(host: FakeHost) -> None:
+    host.set_units(units(*STARTED))
+    host.marker.mkdir()
+    done = host.run()
+    assert (done.returncode, host.commands()) == (1, [])
     assert "Is a directory" in done.stderr
 
 
-def test_systemctl_failure_is_an_error(machine: Machine) -> None:
-    (machine.folder / "systemctl").write_text("#!/bin/sh\necho 'Failed to connect to bus' >&2; exit 1\n")
-    done = machine.run()
+def test_systemctl_failure_is_an_error(host: FakeHost) -> None:
+    (host.directory / "systemctl").write_text("#!/bin/sh\necho 'Failed to connect to bus' >&2; exit 1\n")
+    done = host.run()
     assert done.returncode == 1
     assert done.stderr.startswith("<3>systemctl show ")
     assert done.stderr.endswith("Failed to connect to bus\n")

@@ -19,13 +19,13 @@ KIB = 1024
 METHODS = ["one.vm.info", "one.vmpool.info", "one.host.info", "one.user.info", "one.image.info", "one.vm.action"]
 
 
-class Machine:
+class LogDirectory:
     """A log directory, and a simulated clock for the names of rotated files."""
 
-    def __init__(self, folder: Path) -> None:
-        self.logs = folder / "one"
+    def __init__(self, directory: Path) -> None:
+        self.logs = directory / "one"
         self.logs.mkdir()
-        self._status, self._conf = folder / "status", folder / "logrotate.conf"
+        self._status, self._conf = directory / "status", directory / "logrotate.conf"
         text = (ROLE / "templates/logrotate.conf.j2").read_text()
         given = {
             "{{ logs_size_mb }}M": f"{SIZE}k",
@@ -56,49 +56,49 @@ class Machine:
 
 
 @pytest.fixture
-def machine(tmp_path: Path) -> Machine:
-    return Machine(tmp_path)
+def log_directory(tmp_path: Path) -> LogDirectory:
+    return LogDirectory(tmp_path)
 
 
-def calls(size: int) -> str:
+def generate_log(size: int) -> str:
     """Return oned log lines of users' API calls."""
     rng = random.Random(1)
     text = ""
     while len(text) < size:
         moment = f"{rng.randrange(24):02}:{rng.randrange(60):02}:{rng.randrange(60):02}"
         head = f"Mon Dec 21 {moment} 2026 [Z0][ReM][D]: Req:{rng.randrange(10_000)} UID:{rng.randrange(20)}"
-        method, thing = rng.choice(METHODS), rng.randrange(500)
-        text += f"{head} IP:192.0.2.{rng.randrange(250)} {method} invoked , {thing}, false\n"
-        text += f'{head} {method} result SUCCESS, "<VM><ID>{thing}</ID><UID..."\n'
+        method, object_id = rng.choice(METHODS), rng.randrange(500)
+        text += f"{head} IP:192.0.2.{rng.randrange(250)} {method} invoked , {object_id}, false\n"
+        text += f'{head} {method} result SUCCESS, "<VM><ID>{object_id}</ID><UID..."\n'
     return text
 
 
-def test_logs_stay_within_the_space_that_preflight_requires(machine: Machine) -> None:
+def test_logs_stay_within_the_space_that_preflight_requires(log_directory: LogDirectory) -> None:
     """The log is full at every rotation, until the oldest files are deleted. Oned and Sunstone have one log each."""
-    text, most = calls(SIZE * KIB), 0
-    for _look in range(KEPT + 2):
-        (machine.logs / "oned.log").write_text(text)
-        most = max(most, machine.size())
-        machine.rotate()
-    assert len(list(machine.logs.glob("oned.log-*"))) == KEPT
-    assert most < min(LOGS_MB.values()) * KIB, most
+    text, peak = generate_log(SIZE * KIB), 0
+    for _rotation in range(KEPT + 2):
+        (log_directory.logs / "oned.log").write_text(text)
+        peak = max(peak, log_directory.size())
+        log_directory.rotate()
+    assert len(list(log_directory.logs.glob("oned.log-*"))) == KEPT
+    assert peak < min(LOGS_MB.values()) * KIB, peak
 
 
-def test_files_from_the_packaged_rules_are_compressed_and_pruned(machine: Machine) -> None:
+def test_files_from_the_packaged_rules_are_compressed_and_pruned(log_directory: LogDirectory) -> None:
     for week in range(52):
-        (machine.logs / f"oned.log-20260101-{1_700_000_000 + week * 604_800}").write_text("a line\n" * 5000)
-    (machine.logs / "oned.log").write_text("a line\n" * 5000)
-    machine.rotate()
-    old = sorted(path.name for path in machine.logs.glob("oned.log-*"))
+        (log_directory.logs / f"oned.log-20260101-{1_700_000_000 + week * 604_800}").write_text("a line\n" * 5000)
+    (log_directory.logs / "oned.log").write_text("a line\n" * 5000)
+    log_directory.rotate()
+    old = sorted(path.name for path in log_directory.logs.glob("oned.log-*"))
     assert len(old) == KEPT
     assert [name for name in old if not name.endswith(".gz")] == [old[-1]]
 
 
-def test_vm_logs_survive_rotation(machine: Machine) -> None:
-    (machine.logs / "7.log").write_text("short\n")
-    for _look in range(3):
-        (machine.logs / "17.log").write_text("a line\n" * 5000)
-        machine.rotate()
-    assert (machine.logs / "7.log").read_text() == "short\n"
-    assert (machine.logs / "17.log").exists()
-    assert len(list(machine.logs.glob("17.log-*"))) == 1
+def test_vm_logs_survive_rotation(log_directory: LogDirectory) -> None:
+    (log_directory.logs / "7.log").write_text("short\n")
+    for _rotation in range(3):
+        (log_directory.logs / "17.log").write_text("a line\n" * 5000)
+        log_directory.rotate()
+    assert (log_directory.logs / "7.log").read_text() == "short\n"
+    assert (log_directory.logs / "17.log").exists()
+    assert len(list(log_directory.logs.glob("17.log-*"))) == 1

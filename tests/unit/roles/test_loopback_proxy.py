@@ -5,34 +5,36 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
-PLAY = role("loopback_proxy")
-MADE = {"service": [{"changed": True, "started": [], "restart": [], "reload": []}]}
+PLAY = role_play("loopback_proxy")
+SERVICE_RESULT = {"service": [{"changed": True, "started": [], "restart": [], "reload": []}]}
 
 
 def test_proxy_is_not_awaited_where_oned_may_hold_its_port(tmp_path: Path) -> None:
     """Oned releases the port when it restarts later in the run. Each start of oned makes a running proxy bind it."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("web", "balancer", "plain"), 1)}
     parts = {"loopback_proxy_web_servers": ["web"], "loopback_proxy_balancers": ["balancer"]}
-    calls = played(tmp_path, PLAY, hosts, {"all": MADE}, **parts)
+    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, **parts)
     found = {host: given for host, module, given in calls if module == "service"}
     assert {host: given["units"]["nebula-loopback"]["wait"] for host, given in found.items()} == {
         "web": True,
         "balancer": False,
     }
-    beside = "/etc/systemd/system/opennebula.service.d/nebula-loopback.conf"
-    assert beside not in found["web"]["files"]
+    drop_in = "/etc/systemd/system/opennebula.service.d/nebula-loopback.conf"
+    assert drop_in not in found["web"]["files"]
     assert (
         "\nExecStartPre=-+/usr/bin/systemctl --no-block try-reload-or-restart nebula-loopback\n"
-        in (found["balancer"]["files"][beside])
+        in (found["balancer"]["files"][drop_in])
     )
 
 
 def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path) -> None:
     """Otherwise oned, which listens on all addresses again, could not start. An unrelated HAProxy is left alone."""
-    hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("former", "ended", "never"), 1)}
-    answers = {name: {"unit_info": [{"state": state}]} for name, state in (("former", "active"), ("ended", "inactive"))}
-    calls = played(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **MADE}, **answers})
+    hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("former", "stopped", "never"), 1)}
+    results = {
+        name: {"unit_info": [{"state": state}]} for name, state in (("former", "active"), ("stopped", "inactive"))
+    }
+    calls = run_play(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **SERVICE_RESULT}, **results})
     stopped = [(host, given["stopped"]) for host, module, given in calls if module == "service"]
     assert stopped == [("former", ["keepalived", "haproxy", "nebula-loopback"])]

@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.unit.roles.pretended import played
+from tests.unit.roles.pretended import run_play
 
 PLAY = """
 - hosts: frontends
@@ -43,7 +43,9 @@ one_leaving=["old"]
 def run_in_cloud(tmp_path, play, variables):
     inventory = tmp_path / "more.ini"
     inventory.write_text(INVENTORY)
-    return played(tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": {}}, "--check", "-i", str(inventory), "-e", variables)
+    return run_play(
+        tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": {}}, "--check", "-i", str(inventory), "-e", variables
+    )
 
 
 @pytest.mark.parametrize(
@@ -62,9 +64,9 @@ def test_keepalived_is_stopped_only_where_there_is_a_virtual_ip(tmp_path, addres
     assert [given["name"] for _host, _module, given in calls if given.get("state") == "stopped"] == stopped
 
 
-def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
+def test_only_hosts_with_a_pending_restart_are_taken_out_of_service(tmp_path):
     missing = {"stat": {"exists": False}}
-    answers = {
+    results = {
         "all": {
             "apt": [{"changed": False}],
             "package_repair": [{"changed": False}],
@@ -77,7 +79,7 @@ def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
         "library": {"command": [{"stdout": "NEEDRESTART-VER: 3.6\nNEEDRESTART-SVC: mariadb.service"}]},
     }
     pending = ["earlier", "kernel", "library", "repaired"]
-    calls = played(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, answers, "--check")
+    calls = run_play(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, results, "--check")
     assert [host for host, _module, given in calls if given.get("state") == "stopped"] == pending
     assert {given.get("cache_valid_time", 0) for _host, _module, given in calls if given.get("update_cache")} == {0}
     # apt cannot simulate an upgrade before the repair, which check mode only predicts.
@@ -93,11 +95,11 @@ def test_only_hosts_with_a_pending_restart_leave_service(tmp_path):
         ("maintain_done=true", [("returned", None)]),
     ],
 )
-def test_vms_are_recorded_on_request_and_any_run_returns_them(tmp_path, variables, expected):
+def test_evacuated_vms_are_recorded_on_request_and_moved_back_by_any_run(tmp_path, variables, expected):
     inventory = tmp_path / "more.ini"
     inventory.write_text(INVENTORY)
-    answers = {"all": {"evacuation": [{"changed": True, "moved": {"web (5)": "node1"}, "stays": {}}]}}
+    results = {"all": {"evacuation": [{"changed": True, "moved": {"web (5)": "node1"}, "stays": {}}]}}
     options = ("--check", "-i", str(inventory), "-e", f"maintain_update=false {variables}")
-    calls = played(tmp_path, PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}, answers, *options)
+    calls = run_play(tmp_path, PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}, results, *options)
     evacuations = [given for _host, module, given in calls if module.endswith("evacuation")]
     assert [(given.get("state", "evacuated"), given.get("remember")) for given in evacuations] == expected

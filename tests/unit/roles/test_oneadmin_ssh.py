@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The keys that the role oneadmin_ssh distributes."""
 
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 
 def test_check_mode_predicts_the_key_of_a_new_host(tmp_path):
     key = {"ssh_host_key_rsa_public": "AAAh", "ssh_host_key_rsa_public_keytype": "ssh-rsa"}
-    answers = {
+    results = {
         "all": {
             "setup": [{"ansible_facts": key}],
             "stat": [{"stat": {"exists": False}}],
@@ -17,9 +17,9 @@ def test_check_mode_predicts_the_key_of_a_new_host(tmp_path):
             "ssh_client": [{"public_key": "ssh-rsa AAAo"}],
         },
     }
-    play = role("oneadmin_ssh").replace("gather_facts: false", "gather_facts: true")
+    play = role_play("oneadmin_ssh").replace("gather_facts: false", "gather_facts: true")
     hosts = {"old": {"one_address": "192.0.2.1"}, "new": {"one_address": "192.0.2.2"}}
-    calls = played(tmp_path, play, hosts, answers, "--check", oneadmin_ssh_packages=["common"], one_leaving=["gone"])
+    calls = run_play(tmp_path, play, hosts, results, "--check", oneadmin_ssh_packages=["common"], one_leaving=["gone"])
     old, new = ({module: given for host, module, given in calls if host == name} for name in hosts)
     assert (list(old), list(new)) == (["setup", "ssh_client", "text_blocks"], ["setup", "stat", "ssh_client"])
     assert old["ssh_client"]["known_hosts"] == {

@@ -3,7 +3,7 @@
 
 import pytest
 
-from .pretended import played
+from .pretended import run_play
 
 PLAY = """
 - hosts: frontends
@@ -24,15 +24,15 @@ HOSTS = {
 
 @pytest.fixture(scope="module")
 def calls(tmp_path_factory):
-    return played(tmp_path_factory.mktemp("play"), PLAY, HOSTS, {"all": {}})
+    return run_play(tmp_path_factory.mktemp("play"), PLAY, HOSTS, {"all": {}})
 
 
-def test_host_without_the_services_continues_with_the_next_task(calls):
+def test_disabled_roles_call_no_module_on_a_host_that_never_had_them(calls):
     assert [module for host, module, _ in calls if host == "never"] == ["ping"]
 
 
 @pytest.mark.parametrize("name", ["earlier", "unknown"])
-def test_services_that_may_be_installed_are_stopped(calls, name):
+def test_disabled_roles_stop_services_that_may_still_be_installed(calls, name):
     stopped = {unit for host, _, given in calls if host == name for unit in given.get("stopped", ())}
     services = ("backup", "prometheus", "alertmanager", "node-exporter", "probes", "exporter")
     assert stopped == {f"nebula-{service}.service" for service in services}

@@ -8,20 +8,20 @@ from typing import Any
 
 import pytest
 
-from tests.unit.roles.pretended import played
-from tests.unit.roles.vault import sealed
+from tests.unit.roles.pretended import run_play
+from tests.unit.roles.vault import create_vault
 
-HELD = "one_oneadmin_password: kX3vR8mQ2pLw9sTn\none_db_password: nTs9wLp2Qm8Rv3Xk\n"
+VAULT_TEXT = "one_oneadmin_password: kX3vR8mQ2pLw9sTn\none_db_password: nTs9wLp2Qm8Rv3Xk\n"
 
 
 @pytest.mark.parametrize(("host", "module"), [("all", "zone_health"), ("web1", "ping")])
 def test_unreachable_host_leaves_the_vault_unchanged(tmp_path: Path, host: str, module: str) -> None:
     """Site.yml refuses to run while the vault has the old passwords too, so that host could not be replaced."""
-    vault, option = sealed(tmp_path, HELD)
+    vault, option = create_vault(tmp_path, VAULT_TEXT)
     before = vault.read_text()
     (tmp_path / "web.ini").write_text("[web_hosts]\nweb1 ansible_connection=pretend\n")
     options = (option, f"--inventory={tmp_path / 'web.ini'}")
-    answers: dict[str, Any] = {"all": {}, host: {module: [{"failed": True, "msg": "it does not answer"}]}}
-    with pytest.raises(AssertionError, match="it does not answer"):
-        played(tmp_path, "- import_playbook: nebula.ha.passwords\n", {"fe1": {}, "fe2": {}}, answers, *options)
+    results: dict[str, Any] = {"all": {}, host: {module: [{"failed": True, "msg": "it does not respond"}]}}
+    with pytest.raises(AssertionError, match="it does not respond"):
+        run_play(tmp_path, "- import_playbook: nebula.ha.passwords\n", {"fe1": {}, "fe2": {}}, results, *options)
     assert vault.read_text() == before

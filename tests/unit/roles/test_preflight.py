@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each host gets the inspections that apply to it, and its own facts."""
 
-from .pretended import played
+from .pretended import run_play
 
 PLAY = """
 - hosts: frontends
@@ -29,12 +29,12 @@ def facts(version):
 def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
     bond = {"bond0": {"bond": ["eth0", "eth1"]}}
     hosts = {"fe1": {"one_address": "192.0.2.1", "one_interfaces": bond}, "fe2": {"one_address": "192.0.2.2"}}
-    answers = {
+    results = {
         "fe1": facts("7.4.1-1"),
         "fe2": facts("7.4.0-1"),
         "all": {"repository_offer": [{"offer": {"address": "https://192.0.2.9", "versions": ["7.4.1-1"]}}]},
     }
-    calls = played(tmp_path, PLAY, hosts, answers, "--tags=configure", one_version="7.4.1")
+    calls = run_play(tmp_path, PLAY, hosts, results, "--tags=configure", one_version="7.4.1")
     assert {name: [module for host, module, _ in calls if host == name] for name in hosts} == {
         "fe1": ["preflight_facts", "host_network", "ping"],
         "fe2": ["preflight_facts", "repository_offer", "ping"],
@@ -55,6 +55,6 @@ def test_only_a_host_with_unresponsive_storage_checks_it_again(tmp_path):
         preflight_stage: storage
         __preflight_facts: {facts: {share: {mounted: true, writable: "{{ writable }}"}}}
 """
-    answers = {"all": {"preflight_facts": [{"facts": {"share": {"mounted": True, "writable": True}}}]}}
-    calls = played(tmp_path, play, {"fe1": {"writable": True}, "fe2": {"writable": None}}, answers)
+    results = {"all": {"preflight_facts": [{"facts": {"share": {"mounted": True, "writable": True}}}]}}
+    calls = run_play(tmp_path, play, {"fe1": {"writable": True}, "fe2": {"writable": None}}, results)
     assert [(host, module) for host, module, _ in calls] == [("fe2", "preflight_facts")]

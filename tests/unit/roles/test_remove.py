@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.roles.pretended import played
+from tests.unit.roles.pretended import run_play
 
-ASK = """
+CONFIRM = """
 - name: Run the role on the controller
   hosts: localhost
   connection: local
@@ -18,7 +18,7 @@ ASK = """
     - role: nebula.ha.remove
 """
 ZONE = """
-- name: Run the role on machines that are not there
+- name: Run the role on simulated hosts
   hosts: frontends
   gather_facts: false
   roles:
@@ -30,21 +30,21 @@ HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in range(
 
 
 @pytest.mark.parametrize(
-    ("given", "told"),
+    ("given", "message"),
     [
         ("remove_host=fe4,fe5 remove_confirm=no", "fe4, fe5 not removed, because 'yes' was not entered"),
         ("remove_host=cache1 remove_confirm=yes remove_last=no", "nobody could log in"),
     ],
 )
-def test_string_no_is_not_a_confirmation(tmp_path: Path, given: str, told: str) -> None:
+def test_string_no_is_not_a_confirmation(tmp_path: Path, given: str, message: str) -> None:
     caches = tmp_path / "caches.ini"
     caches.write_text("[caches]\ncache1\n")
-    with pytest.raises(AssertionError, match=told):
-        played(tmp_path, ASK, HOSTS, {"all": {}}, f"--inventory={caches}", f"--extra-vars={given}")
+    with pytest.raises(AssertionError, match=message):
+        run_play(tmp_path, CONFIRM, HOSTS, {"all": {}}, f"--inventory={caches}", f"--extra-vars={given}")
 
 
 def test_limit_that_skips_the_confirmation_changes_nothing(tmp_path: Path) -> None:
     """The implicit localhost matches no pattern except its own name."""
     with pytest.raises(AssertionError, match="add localhost to the limit"):
-        played(tmp_path, ASK + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
+        run_play(tmp_path, CONFIRM + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
     assert (tmp_path / "calls").read_text() == ""

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from ansible_collections.nebula.ha.plugins.modules.preflight_facts import ONECFG_MARKER
 
-from tests.unit.roles.pretended import Call, played
+from tests.unit.roles.pretended import Call, run_play
 
 PLAY = """
-- name: Run the role on a machine that is not there
+- name: Run the role on a simulated host
   hosts: frontends
   gather_facts: false
   pre_tasks:
@@ -29,9 +29,9 @@ POLICY = {"stdout": "  Candidate: 6.10.0.1-1", "stderr": "", "rc": 0}
 
 def test_source_from_upstreams_guide_is_replaced_on_a_new_host(tmp_path: Path) -> None:
     found = [{"files": [{"path": OLD}]}]
-    answers = {"all": {"find": found, "command": [POLICY], "repository_source": [{"written": []}]}}
+    results = {"all": {"find": found, "command": [POLICY], "repository_source": [{"written": []}]}}
     hosts = {"fe1": {"installed": {}}, "fe2": {"installed": {"opennebula": []}}}
-    calls = played(tmp_path, PLAY, hosts, answers)
+    calls = run_play(tmp_path, PLAY, hosts, results)
     # The file is kept, because it may list other repositories.
     assert [(host, module) for host, module, given in calls if given.get("path") == OLD] == [("fe1", "lineinfile")]
 
@@ -70,11 +70,11 @@ def list_onecfg_steps(calls: list[Call], host: str) -> list[str]:
 def test_update_runs_onecfg_and_reports_its_failure(tmp_path: Path) -> None:
     hosts = {name: {"outdated": ["opennebula"]} for name in ("fe1", "fe2")}
     hosts["node"] = {"outdated": ["opennebula-node-kvm"]}
-    answers = {
+    results = {
         "all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]},
         "fe2": {"command": [{"failed": True, "rc": 255, "stdout": "", "stderr": "FATAL : it looks outdated!"}]},
     }
-    calls = played(tmp_path, UPDATE, hosts, answers, entry="upgrade.yml")
+    calls = run_play(tmp_path, UPDATE, hosts, results, entry="upgrade.yml")
     for name in ("fe1", "fe2"):
         assert list_onecfg_steps(calls, name) == ["mark", "packages", "onecfg", "unmark"]
     assert list_onecfg_steps(calls, "node") == ["packages"]
@@ -84,12 +84,12 @@ def test_update_runs_onecfg_and_reports_its_failure(tmp_path: Path) -> None:
 
 
 def test_host_in_several_groups_runs_onecfg_once(tmp_path: Path) -> None:
-    answers = {"all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]}}
-    calls = played(tmp_path, UPDATE * 2, {"fe1": {"outdated": ["opennebula"]}}, answers, entry="upgrade.yml")
+    results = {"all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]}}
+    calls = run_play(tmp_path, UPDATE * 2, {"fe1": {"outdated": ["opennebula"]}}, results, entry="upgrade.yml")
     assert list_onecfg_steps(calls, "fe1") == ["mark", "packages", "onecfg", "unmark", "packages"]
 
 
 def test_next_run_finishes_onecfg_after_an_interrupted_update(tmp_path: Path) -> None:
-    answers = {"all": {"command": [POLICY], "repository_source": [{"written": []}]}}
-    calls = played(tmp_path, UPDATE, {"fe1": {"due": True}, "fe2": {}}, answers, entry="main.yml")
+    results = {"all": {"command": [POLICY], "repository_source": [{"written": []}]}}
+    calls = run_play(tmp_path, UPDATE, {"fe1": {"due": True}, "fe2": {}}, results, entry="main.yml")
     assert [list_onecfg_steps(calls, name) for name in ("fe1", "fe2")] == [["onecfg", "unmark"], []]

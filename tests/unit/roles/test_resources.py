@@ -6,7 +6,7 @@ import json
 import pytest
 import yaml
 
-from .pretended import ROOT, played, role
+from .pretended import ROOT, role_play, run_play
 
 SITE = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/site.yml").read_text())}
 RESOURCES, HEALTH = "Create the declared resources", "Report the cloud's health"
@@ -19,11 +19,11 @@ VARIABLES = {"one_images": {"debian": {"PATH": "https://example.org/d"}}, "ansib
 
 def run_site(tmp_path, result, status, *options):
     play = json.dumps([SITE[RESOURCES], LATER, SITE[HEALTH]])
-    calls = played(tmp_path, play, HOSTS, {"all": {"resources": [result]}}, *options, status=status, **VARIABLES)
+    calls = run_play(tmp_path, play, HOSTS, {"all": {"resources": [result]}}, *options, status=status, **VARIABLES)
     return [module for _host, module, _arguments in calls], (tmp_path / "output").read_text()
 
 
-def test_virtual_ip_comes_before_image_downloads():
+def test_site_installs_the_balancers_before_it_downloads_images():
     assert list(SITE).index("Install the load balancers") < list(SITE).index(RESOURCES)
 
 
@@ -42,5 +42,5 @@ def test_only_failures_of_single_resources_are_deferred(tmp_path, result, status
 
 
 def test_role_run_alone_fails_at_once_on_a_failed_resource(tmp_path):
-    calls = played(tmp_path, role("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
+    calls = run_play(tmp_path, role_play("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
     assert [module for _host, module, _arguments in calls] == ["resources"]

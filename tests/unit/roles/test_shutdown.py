@@ -24,9 +24,9 @@ GROUPS = {
 }
 
 
-def play(folder: Path, name: str, *options: str, status: int = 0, **variables: Any) -> tuple[int, str, list[str]]:
+def play(directory: Path, name: str, *options: str, status: int = 0, **variables: Any) -> tuple[int, str, list[str]]:
     """Return a run's exit status, output and commands. Hosts named down* are unreachable."""
-    log, command, role = folder / "log", folder / "command", folder / "roles" / name
+    log, command, role = directory / "log", directory / "command", directory / "roles" / name
     log.touch()
     command.write_text(f'#!/bin/sh\necho "$*" >> {log}\n[ "$1" = off ] || exit {status}\n')
     command.chmod(0o755)
@@ -39,17 +39,19 @@ def play(folder: Path, name: str, *options: str, status: int = 0, **variables: A
         (role / "tasks/stage.yml").write_text(json.dumps([stage]))
     assert not any("systemd-run" in path.read_text() for path in role.glob("tasks/*"))
     text = (ROOT / f"playbooks/{name}.yml").read_text().replace(f"name: nebula.ha.{name}", f"name: {role}")
-    (folder / "play.yml").write_text(text)
+    (directory / "play.yml").write_text(text)
     up = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "one_address": "192.0.2.1"}
-    down = {"ansible_ssh_executable": str(folder / "ssh")}
-    (folder / "ssh").write_text("#!/bin/sh\nexit 255\n")
-    (folder / "ssh").chmod(0o755)
-    hosts = {group: {"hosts": {one: down if "down" in one else up for one in names}} for group, names in GROUPS.items()}
-    (folder / "hosts.json").write_text(json.dumps(hosts))
+    down = {"ansible_ssh_executable": str(directory / "ssh")}
+    (directory / "ssh").write_text("#!/bin/sh\nexit 255\n")
+    (directory / "ssh").chmod(0o755)
+    hosts = {
+        group: {"hosts": {host: down if "down" in host else up for host in names}} for group, names in GROUPS.items()
+    }
+    (directory / "hosts.json").write_text(json.dumps(hosts))
     given = {f"__{name}_command": str(command), "ansible_become": False, "ansible_ssh_retries": 0, **variables}
     program = str(Path(sys.executable).with_name("ansible-playbook"))
     done = subprocess.run(
-        [program, "-i", str(folder / "hosts.json"), "-e", json.dumps(given), *options, str(folder / "play.yml")],
+        [program, "-i", str(directory / "hosts.json"), "-e", json.dumps(given), *options, str(directory / "play.yml")],
         cwd=ROOT,
         env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "default"},
         stdin=subprocess.DEVNULL,
@@ -83,7 +85,7 @@ def test_unconfirmed_or_invalid_requests_run_no_command(
     assert (status, commands, message in output) == (2, [], True), output
 
 
-def test_no_host_is_powered_off_if_the_command_refuses(tmp_path: Path) -> None:
+def test_no_host_is_powered_off_if_the_shutdown_command_fails(tmp_path: Path) -> None:
     status, output, commands = play(tmp_path, "shutdown", status=2, shutdown_confirm=True)
     assert (status, commands) == (2, ["shutdown --timeout=180"]), output
 

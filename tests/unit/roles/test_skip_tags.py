@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from tests.unit.roles.pretended import Call, played
+from tests.unit.roles.pretended import Call, run_play
 
 PLAY = """
 - name: Run roles that have all three steps
@@ -28,7 +28,7 @@ INSTALLING = ("service_policy", "apt")
 DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1"}
 GRANTS = {"has_database": 1, "has_user": 1, "has_rights": 1, "has_anonymous": 0}
 # MariaDB runs with outdated settings, and FireEdge needs a restart.
-ANSWERS = {
+RESULTS = {
     "service": {"missing": [], "written": [], "diff": [], "started": [], "restart": ["unit"], "reload": []},
     "mariadb_query": {"query_result": [[DATABASE | GRANTS]]},
     "service_facts": {"ansible_facts": {"services": {}}},
@@ -37,33 +37,35 @@ ANSWERS = {
 
 
 def run(directory: Path, option: str) -> list[Call]:
-    answers = {module: [answer] for module, answer in ANSWERS.items()}
-    return played(directory, PLAY, {"fe1": {"one_address": "192.0.2.1"}}, {"all": answers}, option, one_version="7.4")
+    results = {module: [result] for module, result in RESULTS.items()}
+    return run_play(directory, PLAY, {"fe1": {"one_address": "192.0.2.1"}}, {"all": results}, option, one_version="7.4")
 
 
-def arguments(calls: list[Call], module: str) -> list[dict[str, Any]]:
+def select_calls(calls: list[Call], module: str) -> list[dict[str, Any]]:
     return [given for _host, name, given in calls if name == module]
 
 
 def steps(calls: list[Call]) -> list[list[str]]:
     """Return the options that are not empty, for each call of the service module."""
-    return [[name for name in ("packages", "files", "units") if given[name]] for given in arguments(calls, "service")]
+    return [
+        [name for name in ("packages", "files", "units") if given[name]] for given in select_calls(calls, "service")
+    ]
 
 
 def test_skipping_install_configures_and_restarts(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=install")
     assert steps(calls) == [["files", "units"]] * 2
-    assert arguments(calls, "apt") == []
-    assert [given["load"] for given in arguments(calls, "nft_table")] == [True]
-    assert [given["name"] for given in arguments(calls, "unit_started")] == ["mariadb", "unit"]
+    assert select_calls(calls, "apt") == []
+    assert [given["load"] for given in select_calls(calls, "nft_table")] == [True]
+    assert [given["name"] for given in select_calls(calls, "unit_started")] == ["mariadb", "unit"]
 
 
 def test_skipping_configure_upgrades_and_restarts_for_files_on_disk(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=configure")
     assert steps(calls) == [["packages", "units"]] * 2
-    assert [given["name"] for given in arguments(calls, "apt")] == [["nftables"], ["opennebula-fireedge"]]
-    assert arguments(calls, "nft_table") == []
-    assert [given["name"] for given in arguments(calls, "unit_started")] == ["unit"]
+    assert [given["name"] for given in select_calls(calls, "apt")] == [["nftables"], ["opennebula-fireedge"]]
+    assert select_calls(calls, "nft_table") == []
+    assert [given["name"] for given in select_calls(calls, "unit_started")] == ["unit"]
 
 
 def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
@@ -71,8 +73,8 @@ def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
     assert steps(calls) == [["packages", "files"]] * 2
     installation = [given.get("name") or given["state"] for _host, name, given in calls if name in INSTALLING]
     assert installation == ["present", ["nftables"], "absent"]
-    assert [given["load"] for given in arguments(calls, "nft_table")] == [False]
-    assert arguments(calls, "unit_started") == []
+    assert [given["load"] for given in select_calls(calls, "nft_table")] == [False]
+    assert select_calls(calls, "unit_started") == []
 
 
 def test_an_unrelated_tag_selects_no_step(tmp_path: Path) -> None:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """recover and restore import site with a condition. Ansible still evaluates each task's loop and delegate_to."""
 
-from .pretended import played
+from .pretended import run_play
 
 PLAY = """
 - import_playbook: nebula.ha.site
@@ -13,4 +13,4 @@ GROUPS = ("nodes", "balancers", "web_hosts", "caches", "ceph_hosts")
 def test_skipped_site_succeeds_without_calling_a_module(tmp_path):
     inventory = tmp_path / "more.ini"
     inventory.write_text("".join(f"[{group}]\nfe1\n" for group in GROUPS))
-    assert played(tmp_path, PLAY, {"fe1": {}}, {"all": {}}, "--check", "-i", str(inventory)) == []
+    assert run_play(tmp_path, PLAY, {"fe1": {}}, {"all": {}}, "--check", "-i", str(inventory)) == []

@@ -8,7 +8,7 @@ from pathlib import Path
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 CHECKS = ROLES / "sunstone/files/nebula_checks.rb"
-LOGGED = """
+LOGGING_SCRIPT = """
 require 'rack'
 load ARGV[0]
 log = []
@@ -22,7 +22,7 @@ puts log
 """
 
 # Two uploads of 8 GiB in alternating chunks, on a disk with 12 GiB. No data is written; a chunk counts as 1 GiB.
-FILLED = """
+UPLOAD_SCRIPT = """
 %w[post before helpers].each { |name| define_method(name) { |*| } }
 load ARGV[0]
 NebulaUpload.attr_reader :data
@@ -42,7 +42,7 @@ puts free.min, written
 
 def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None:
     """One of the two uploads completes."""
-    command = ["ruby", "-e", FILLED, str(ROLES / "sunstone/files/nebula_uploads.rb")]
+    command = ["ruby", "-e", UPLOAD_SCRIPT, str(ROLES / "sunstone/files/nebula_uploads.rb")]
     done = subprocess.run(
         command, env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path)}, capture_output=True, text=True, check=False
     )
@@ -51,6 +51,6 @@ def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None
 
 def test_health_checks_are_not_logged_but_user_requests_are() -> None:
     assert "uri / ver HTTP/1.1 hdr Host sunstone" in (ROLES / "balancer/templates/web/sunstone.cfg.j2").read_text()
-    done = subprocess.run(["ruby", "-e", LOGGED, str(CHECKS)], capture_output=True, text=True, check=False)
+    done = subprocess.run(["ruby", "-e", LOGGING_SCRIPT, str(CHECKS)], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert [line.split()[0] for line in done.stdout.splitlines()] == ["192.0.2.7", "192.0.2.8"]

@@ -10,13 +10,13 @@ import subprocess
 import pytest
 import yaml
 
-from tests.unit.roles.pretended import ROOT, played, role
+from tests.unit.roles.pretended import ROOT, role_play, run_play
 
 UNATTENDED = ROOT / ".cache/unattended-upgrades"
 NEEDRESTART = ROOT / ".cache/needrestart"
 CLUSTERED = {"haproxy", "keepalived", "libvirt-daemon", "mariadb-server", "memcached", "nftables", "opennebula-flow"}
 OTHERS = {"libssl3", "openssh-server"}
-# Only the program's selection of packages runs: its main() would take this machine's locks.
+# Only the program's selection of packages runs: its main() would take this host's locks.
 SELECT = """
 import json, runpy, sys, types, apt_pkg
 program = runpy.run_path(sys.argv[1])
@@ -28,8 +28,8 @@ print(json.dumps([[package.name for package in chosen], apt_pkg.config.find_b("U
 
 @pytest.fixture(scope="module")
 def policy(tmp_path_factory):
-    ((_host, _module, given),) = played(
-        tmp_path_factory.mktemp("policy"), role("update_policy"), {"fe1": {}}, {"all": {}}, "--tags=install"
+    ((_host, _module, given),) = run_play(
+        tmp_path_factory.mktemp("policy"), role_play("update_policy"), {"fe1": {}}, {"all": {}}, "--tags=install"
     )
     return given["files"]
 
@@ -76,7 +76,7 @@ def test_unattended_upgrades_skips_clustered_packages_and_apt_does_not(tmp_path,
 
 
 def list_restarts(root, units):
-    """Run needrestart in list mode, in namespaces where one process with a deleted binary stands for all units."""
+    """Run needrestart in list mode, in namespaces where one process with a deleted binary represents all units."""
     stock = (NEEDRESTART / "etc/needrestart/needrestart.conf").read_text()
     write(
         root,
@@ -89,7 +89,7 @@ def list_restarts(root, units):
     )
     (root / "hooks/units").chmod(0o755)
     shutil.copy("/bin/sh", root / "daemon")
-    # The empty /run hides this machine's systemd, so needrestart asks the hook.
+    # The empty /run hides this host's systemd, so needrestart asks the hook.
     script = """mount -t tmpfs none /run; mount --bind init.d /etc/init.d; mkfifo /run/ready /run/never
         ./daemon -c 'rm daemon; echo >/run/ready; read line </run/never' & read line </run/ready
         perl -I "$0/usr/share/perl5" "$0/usr/sbin/needrestart" -c needrestart.conf -l -r l"""

@@ -11,12 +11,12 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 
-from tests.unit.roles.pretended import ROOT, played, role
+from tests.unit.roles.pretended import ROOT, role_play, run_play
 
 VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
 
-def evaluate(name: str, machine: str, **changed: Any) -> Any:
+def evaluate(name: str, host: str, **changed: Any) -> Any:
     """Evaluate one of the role's variables on a host."""
     names = ("mode", "keyword", "is_frontend", "others", "runs", "guards")
     variables: dict[str, Any] = {
@@ -25,7 +25,7 @@ def evaluate(name: str, machine: str, **changed: Any) -> Any:
         "vm_failover_nodes": ["node1"],
         "vm_failover_frontends": ["fe1"],
         "vm_failover_ceph": {"conf": "/c"},
-        "inventory_hostname": machine,
+        "inventory_hostname": host,
         **changed,
     }
     return Templar(DataLoader(), variables).template(variables[f"__vm_failover_{name}"])
@@ -51,8 +51,8 @@ def test_mode_accepts_booleans_and_any_case(typed: Any, runs: bool, reports: boo
     assert (evaluate("mode", "fe1", vm_failover_mode=typed) != "act") is reports
 
 
-def test_node_is_guarded_only_if_it_can_be_blocklisted() -> None:
-    """That needs both Ceph and the mode act."""
+def test_ceph_guard_runs_only_on_nodes_that_can_be_blocklisted() -> None:
+    """Blocklisting needs both Ceph and vm_failover_mode=act."""
     assert evaluate("guards", "node1") is True
     assert evaluate("guards", "fe1") is evaluate("guards", "node1", vm_failover_ceph={}) is False
     assert evaluate("guards", "node1", vm_failover_mode="report") is False
@@ -99,13 +99,13 @@ def test_front_end_is_not_its_own_witness() -> None:
 
 
 def test_one_call_installs_the_services_and_keeps_bmc_passwords_secret(tmp_path):
-    board = {"agent": "fence_ipmilan", "password": "made-up-word"}
-    hosts = {"fe1": {"vm_failover_bmc": board}, "fe2": {"vm_failover_mode": "ignore"}}
+    bmc = {"agent": "fence_ipmilan", "password": "made-up-word"}
+    hosts = {"fe1": {"vm_failover_bmc": bmc}, "fe2": {"vm_failover_mode": "ignore"}}
     variables = {"vm_failover_nodes": ["fe1"], "vm_failover_packages": [], "one_virtual_ip": "192.0.2.10"}
-    calls = played(tmp_path, role("vm_failover"), hosts, {"all": {}}, **variables)
+    calls = run_play(tmp_path, role_play("vm_failover"), hosts, {"all": {}}, **variables)
     active, ignoring = (given for _host, _module, given in sorted(calls, key=lambda call: call[0]))
     config = active["secret_files"]["/etc/nebula-ha/vm-failover.json"]
-    assert (json.loads(config["content"])["boards"], config["mode"]) == ({"fe1": board}, "0640")
+    assert (json.loads(config["content"])["boards"], config["mode"]) == ({"fe1": bmc}, "0640")
     assert config["content"].endswith("\n}\n")
     assert "made-up-word" not in str(active["files"])
     assert active["units"]["nebula-vm-agent.service"]["restart"] == [*active["secret_files"], *active["files"]]

@@ -18,7 +18,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.support.programs import installed
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 PROGRAM = installed("vm_logs", "forwarder")
 
@@ -106,11 +106,11 @@ def test_forwarder_keeps_running_and_sends_new_logs(folders: tuple[Path, Path]) 
 
 
 def test_front_ends_send_vm_logs_to_every_web_host(tmp_path: Path) -> None:
-    answers: dict[str, Any] = {"all": {"service": [{"restart": []}]}}
+    results: dict[str, Any] = {"all": {"service": [{"restart": []}]}}
 
     def service(*web_servers: str) -> Any:
         given = {"one_version": "7.4", "vm_logs_web_servers": web_servers}
-        [(_host, _module, service)] = played(tmp_path, role("vm_logs"), {"fe1": {}}, answers, **given)
+        [(_host, _module, service)] = run_play(tmp_path, role_play("vm_logs"), {"fe1": {}}, results, **given)
         return service
 
     given = service("fe1", "web1")

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES, TABLE
 
-from tests.unit.roles.pretended import ROOT, played
+from tests.unit.roles.pretended import ROOT, run_play
 
 PLAY = """
-- name: Configure front-ends that are not there
+- name: Configure simulated front-ends
   hosts: frontends
   gather_facts: false
   roles:
@@ -34,16 +34,16 @@ OFF: dict[str, Any] = {
 }
 
 # The role backup edits files of the real OpenNebula. daemons/backup/test_drivers.py has its workarounds.
-IN_PLAY = set(NAMES) - {one.name for one in TABLE if "backup" in one.roles}
-GIVEN = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
+IN_PLAY = set(NAMES) - {row.name for row in TABLE if "backup" in row.roles}
+VARIABLES = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
-class Told:
+class HostConfig:
     """One host's configuration: its files by name, its running and stopped units, and its nftables tables."""
 
     def __init__(self, calls: list[tuple[str, dict[str, Any]]]) -> None:
         self.files: dict[str, str] = {}
-        self.runs: set[str] = set()
+        self.running: set[str] = set()
         self.stopped: set[str] = set()
         self.tables = {given["name"] for module, given in calls if module == "nft_table"}
         self.drivers = [
@@ -61,14 +61,14 @@ class Told:
         for _module, given in calls:
             found = given.get("files")
             self.files |= found if isinstance(found, dict) else {}
-            self.runs |= set(given.get("units", ()))
+            self.running |= set(given.get("units", ()))
             self.stopped |= set(given.get("stopped", ())) - set(given.get("units", ()))
 
     def text(self, name: str) -> str:
         (text,) = (text for path, text in self.files.items() if path.endswith(name))
         return text
 
-    def there(self) -> set[str]:
+    def enabled_workarounds(self) -> set[str]:
         """Return the workarounds that are enabled on the host."""
         guard, oned = self.text("nebula-guard.conf"), self.text("opennebula.service.d/nebula-ha.conf")
         fence = json.loads(self.text("health-agent.json"))["fence_file"]
@@ -76,7 +76,7 @@ class Told:
         found = {
             "reset_guard": ("nebula_ha_reset_guard" in self.tables, "nebula-reset-guard" not in self.stopped),
             "return_guard": ("ExecStartPre=" in guard, "NotifyAccess=" in guard),
-            "fence": ("nebula-fence.path" in self.runs, "nebula-fence.path" not in self.stopped, fence != ""),
+            "fence": ("nebula-fence.path" in self.running, "nebula-fence.path" not in self.stopped, fence != ""),
             "oned_stop": ("KillMode=mixed" in oned, "TimeoutStopSec=5" in self.text("flow.service.d/nebula-ha.conf")),
             "lost_uploads": ("ConditionPathExists=!/\n" not in self.text("nebula-lost-uploads.service"),),
             "sunstone_routes": ("post '/upload'" in routes, "build_conf_locals" in routes),
@@ -84,12 +84,12 @@ class Told:
             "fireedge_sessions": ("/shared_logins.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "vm_logs": (
                 "/vm_logs.js" in self.text("fireedge.service.d/nebula-ha.conf"),
-                "nebula-vm-logs.service" in self.runs,
+                "nebula-vm-logs.service" in self.running,
                 "nebula-vm-logs.service" not in self.stopped,
             ),
             "qemu_parallel": (self.drivers == ["-t 15 -r 0 kvm -p"],),
             "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
-            "logs": ("nebula-logs.timer" in self.runs, "nebula-logs.timer" not in self.stopped),
+            "logs": ("nebula-logs.timer" in self.running, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY
         assert [name for name, signs in found.items() if len(set(signs)) > 1] == [], "only partly disabled"
@@ -97,32 +97,34 @@ class Told:
 
 
 @pytest.fixture(scope="module")
-def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Told]:
+def configs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, HostConfig]:
     hosts = {name: {"one_address": f"192.0.2.{name[2:]}", "one_workarounds_off": off} for name, off in OFF.items()}
-    answers = {"all": {"nft_table": [{"current": True, "ready": True, "written": []}]}}
-    calls = played(tmp_path_factory.mktemp("play"), PLAY, hosts, answers, "--tags=configure", **GIVEN)
-    return {name: Told([(module, given) for host, module, given in calls if host == name]) for name in OFF}
+    results = {"all": {"nft_table": [{"current": True, "ready": True, "written": []}]}}
+    calls = run_play(tmp_path_factory.mktemp("play"), PLAY, hosts, results, "--tags=configure", **VARIABLES)
+    return {name: HostConfig([(module, given) for host, module, given in calls if host == name]) for name in OFF}
 
 
-def test_workarounds_are_enabled_unless_disabled_by_name(told: dict[str, Told]) -> None:
-    assert told["fe1"].there() == IN_PLAY
-    assert told["fe2"].there() == set(OFF["fe3"])
-    assert told["fe3"].there() == {*("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")}
+def test_workarounds_are_enabled_unless_disabled_by_name(configs: dict[str, HostConfig]) -> None:
+    assert configs["fe1"].enabled_workarounds() == IN_PLAY
+    assert configs["fe2"].enabled_workarounds() == set(OFF["fe3"])
+    assert configs["fe3"].enabled_workarounds() == {
+        *("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")
+    }
 
 
 def test_roles_query_exactly_the_workarounds_in_the_table() -> None:
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
-    asked = {
+    queried = {
         (name, path.parents[1].name)
         for path in files
         for name in re.findall(r"'(\w+)' \| nebula\.ha\.works_around", path.read_text(encoding="utf-8"))
     }
     named = {(row.name, role) for row in TABLE if row.name for role in row.roles}
-    assert asked <= named
-    assert {name for name, _role in asked} == set(NAMES)
+    assert queried <= named
+    assert {name for name, _role in queried} == set(NAMES)
 
 
 def test_upstream_page_documents_every_workaround() -> None:
     page = (ROOT / "docs/upstream.md").read_text(encoding="utf-8")
-    told = re.findall(r"^(?:## )?(\d+)\. ", page, re.MULTILINE)
-    assert [int(number) for number in told] == [row.number for row in TABLE]
+    numbers = re.findall(r"^(?:## )?(\d+)\. ", page, re.MULTILINE)
+    assert [int(number) for number in numbers] == [row.number for row in TABLE]

@@ -10,11 +10,11 @@ from pathlib import Path
 VAULT = Path(sys.executable).with_name("ansible-vault")
 
 
-def sealed(folder: Path, text: str) -> tuple[Path, str]:
+def create_vault(directory: Path, text: str) -> tuple[Path, str]:
     """Create a vault with this text. Return its path and the option that decrypts it."""
-    password = folder / ".vault-password"
+    password = directory / ".vault-password"
     password.write_text("one\n")
-    vault = folder / "group_vars/all/vault.yml"
+    vault = directory / "group_vars/all/vault.yml"
     vault.parent.mkdir(parents=True)
     vault.write_text(text)
     option = f"--vault-password-file={password}"

@@ -3,7 +3,7 @@
 
 import json
 
-from tests.unit.roles.pretended import played
+from tests.unit.roles.pretended import run_play
 
 TEMPLATES = {
     "lines.j2": "{% for host in groups['frontends'] %}\n  {{ host }} {{ lazy }} {{ extra }}\n{% endfor %}\n\n",
@@ -26,7 +26,7 @@ def test_template_lookup_renders_like_the_builtin_lookup(tmp_path):
     tasks = [{"ping": {}, "register": "reply"}, {"ping": {"data": results | {"leaked": "{{ extra is defined }}"}}}]
     variables = {"lazy": "{{ inventory_hostname | upper }}", "unused": "{{ never_defined }}"}
     play = [{"hosts": "frontends", "gather_facts": False, "vars": variables, "tasks": tasks}]
-    calls = played(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {"ping": [{"text": "{{ 6 * 7 }}"}]}})
+    calls = run_play(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {"ping": [{"text": "{{ 6 * 7 }}"}]}})
     rendered = calls[-1][2]["data"]
     assert rendered["nebula.ha"] == rendered["ansible.builtin"]
     assert rendered["nebula.ha"][0].startswith("  fe1 FE1 1\n")
@@ -42,5 +42,5 @@ def test_nested_and_later_templates_get_their_own_variables(tmp_path):
     outer = "lookup('nebula.ha.template', 'outer.j2', template_vars={'extra': 'outer'})"
     tasks = [{"ping": {"data": f"{{{{ [{plain}, {outer}, {plain}] }}}}"}}]
     play = [{"hosts": "frontends", "gather_facts": False, "vars": {"lazy": {"value": "{{ extra }}"}}, "tasks": tasks}]
-    calls = played(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {}})
+    calls = run_play(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {}})
     assert calls[-1][2]["data"] == ["none", "inner outer", "none"]

@@ -1,4 +1,4 @@
-"""A balancer in front of three front-ends, all on the loopback."""
+"""A balancer in front of three front-ends, all on the loopback interface."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ import pytest
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
 from tests.unit.roles.balancer.frontends import Zone
-from tests.unit.roles.balancer.proxy import ROOT, Proxy, certify, rendered, wait_until
+from tests.unit.roles.balancer.proxy import ROOT, Proxy, render_template, wait_until, write_certificate
 
 ADDRESS = "127.0.0.77"
 INTERVAL_MS = 100
 
 
 @dataclass(frozen=True)
-class Said:
+class Response:
     """The response that a client received. Status 0 means no response."""
 
     status: int
@@ -32,14 +32,14 @@ class Said:
 class Balancer:
     """An HAProxy with the balancer role's configuration, and a client for its ports."""
 
-    def __init__(self, folder: Path, zone: Zone, **settings: object) -> None:
+    def __init__(self, directory: Path, zone: Zone, **settings: object) -> None:
         self.zone = zone
         self.ports = {name: free_port(ADDRESS) for name in ("web", "redirect", "api", "api_read", "flow", "gate")}
-        admin = folder / "admin.sock"
-        certificate = folder / "one.pem"
-        certify(certificate, ADDRESS)
+        admin = directory / "admin.sock"
+        certificate = directory / "one.pem"
+        write_certificate(certificate, ADDRESS)
         hosts = [server.name for server in zone]
-        given = {
+        variables = {
             "inventory_hostname": "lb1",
             "hostvars": {server.name: {"one_address": server.address} for server in zone},
             "balancer_user_address": ADDRESS,
@@ -65,10 +65,10 @@ class Balancer:
             "__balancer_socket_prefix": f"nebula-ha-{free_port()}",
             **settings,
         }
-        self.proxy = Proxy(folder, rendered("balancer", "haproxy.cfg.j2", given), admin)
+        self.proxy = Proxy(directory, render_template("balancer", "haproxy.cfg.j2", variables), admin)
         self.clients = ThreadPoolExecutor(60)
 
-    def ask(self, name: str, body: str = "", timeout: float = TIMEOUT_S) -> Said:
+    def request(self, name: str, body: str = "", timeout: float = TIMEOUT_S) -> Response:
         """Send one request, without retries."""
         if name == "gate":
             connection = http.client.HTTPConnection(ADDRESS, self.ports[name], timeout=timeout)
@@ -78,31 +78,31 @@ class Balancer:
             )
         try:
             connection.request("POST", "/RPC2", body)
-            answer = connection.getresponse()
-            return Said(answer.status, answer.read().decode(), answer.headers["X-Served-By"] or "")
+            response = connection.getresponse()
+            return Response(response.status, response.read().decode(), response.headers["X-Served-By"] or "")
         except (OSError, http.client.HTTPException):
-            return Said(0)
+            return Response(0)
         finally:
             connection.close()
 
-    def begin(self, name: str, body: str) -> Future[Said]:
+    def request_async(self, name: str, body: str) -> Future[Response]:
         """Send a request in the background."""
-        return self.clients.submit(self.ask, name, body)
+        return self.clients.submit(self.request, name, body)
 
-    def settled(self, *names: str) -> None:
+    def wait_for_leaders(self, *names: str) -> None:
         """Wait until HAProxy's checks show exactly these servers as leaders, not just its initial all-up state."""
         wait_until(f"{names} are up in api", lambda: self.proxy.up("api") == list(names))
 
 
 @contextmanager
-def balanced(folder: Path, oned_port: int = 0, **settings: object) -> Iterator[Balancer]:
+def running_balancer(directory: Path, oned_port: int = 0, **settings: object) -> Iterator[Balancer]:
     """Run a balancer and its three front-ends for the duration of the block."""
     ports = {name: free_port("127.0.7.1") for name in ("agent", "oned", "flow", "gate")}
     zone = Zone(ports | ({"oned": oned_port} if oned_port else {}))
     try:
-        balancer = Balancer(folder, zone, **settings)
+        balancer = Balancer(directory, zone, **settings)
         with balancer.proxy.running():
-            balancer.settled("fe1")
+            balancer.wait_for_leaders("fe1")
             yield balancer
     finally:
         zone.close()
@@ -114,5 +114,5 @@ Start = Callable[..., Balancer]
 @pytest.fixture
 def balancer(tmp_path: Path) -> Iterator[Balancer]:
     """Yield a balancer whose zone is led by fe1, with all servers serving reads."""
-    with balanced(tmp_path) as running:
+    with running_balancer(tmp_path) as running:
         yield running

@@ -12,42 +12,44 @@ import threading
 from pathlib import Path
 
 from tests.support.client.abort import abort
-from tests.unit.roles.balancer.conftest import ADDRESS, balanced
+from tests.unit.roles.balancer.conftest import ADDRESS, running_balancer
 
-LEADS, ELECTS = 0.4, 0.3
-AT_ONCE = 6
+LEADER_S, ELECTION_S = 0.4, 0.3
+CLIENTS = 6
 
 
-def main(folder: Path, port: int, aborts: int, seconds: float) -> None:
+def main(directory: Path, port: int, aborts: int, seconds: float) -> None:
     """Run elections and well-behaved clients until the aborting clients reach their count or time limit."""
-    with balanced(folder, oned_port=port) as balancer:
+    with running_balancer(directory, oned_port=port) as balancer:
         for server in balancer.zone:
             server.oned.pause = 0.05
-        over = threading.Event()
+        stop = threading.Event()
 
         def elect() -> None:
             turn = 0
-            while not over.wait(LEADS):
+            while not stop.wait(LEADER_S):
                 turn += 1
-                balancer.zone.lead()
-                over.wait(ELECTS)
-                balancer.zone.lead(f"fe{turn % 3 + 1}")
+                balancer.zone.set_leaders()
+                stop.wait(ELECTION_S)
+                balancer.zone.set_leaders(f"fe{turn % 3 + 1}")
 
         def call() -> None:
-            while not over.is_set():
-                balancer.ask("api", "stays")
+            while not stop.is_set():
+                balancer.request("api", "stays")
 
-        threads = [threading.Thread(target=elect), *(threading.Thread(target=call) for _ in range(AT_ONCE))]
+        threads = [threading.Thread(target=elect), *(threading.Thread(target=call) for _ in range(CLIENTS))]
         for thread in threads:
             thread.start()
         try:
-            told = abort(f"https://{ADDRESS}:{balancer.ports['api']}/RPC2", str(folder / "one.pem"), aborts, seconds)
+            counts = abort(
+                f"https://{ADDRESS}:{balancer.ports['api']}/RPC2", str(directory / "one.pem"), aborts, seconds
+            )
         finally:
-            over.set()
+            stop.set()
             for thread in threads:
                 thread.join()
-        zone = {server.name: [len(server.oned.received), server.oned.ended] for server in balancer.zone}
-        print(json.dumps({"aborted": sum(told.values()), "zone": zone}))
+        zone = {server.name: [len(server.oned.received), server.oned.crashed] for server in balancer.zone}
+        print(json.dumps({"aborted": sum(counts.values()), "zone": zone}))
 
 
 if __name__ == "__main__":

@@ -15,27 +15,27 @@ import time
 from collections.abc import Iterator
 from typing import Literal
 
-Manner = Literal["answer", "close", "reset", "hang", "late"]
+Behavior = Literal["respond", "close", "reset", "hang", "late"]
 
-ANSWER = b"<?xml version='1.0'?><methodResponse><params/></methodResponse>"
+RESPONSE = b"<?xml version='1.0'?><methodResponse><params/></methodResponse>"
 RESET = struct.pack("ii", 1, 0)
-LONG = 120.0  # seconds; longer than any test waits
+LONG_S = 120.0  # seconds; longer than any test waits
 
 
 class Listener:
-    """A fake service on a front-end's port that accepts up to ROOM concurrent connections."""
+    """A fake service on a front-end's port that accepts up to MAX_CONNECTIONS concurrent connections."""
 
-    ROOM = 200
+    MAX_CONNECTIONS = 200
 
     def __init__(self, address: str, port: int, name: str) -> None:
         self.address, self.port, self.name = address, port, name
-        self.manner: Manner = "answer"
+        self.behavior: Behavior = "respond"
         self.received: list[str] = []
-        self.halves = 0
-        self.ended = False
+        self.incomplete = 0
+        self.crashed = False
         self.pause = 0.0
-        self.go_on = threading.Event()
-        self._room = threading.Semaphore(self.ROOM)
+        self.release = threading.Event()
+        self._slots = threading.Semaphore(self.MAX_CONNECTIONS)
         self.socket = self._open()
 
     def _open(self) -> socket.socket:
@@ -43,7 +43,7 @@ class Listener:
         listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         listening.bind((self.address, self.port))
         listening.listen(128)
-        threading.Thread(target=self._take, args=(listening,), daemon=True).start()
+        threading.Thread(target=self._accept, args=(listening,), daemon=True).start()
         return listening
 
     def close(self) -> None:
@@ -51,11 +51,11 @@ class Listener:
         with contextlib.suppress(OSError):
             self.socket.shutdown(socket.SHUT_RDWR)
         self.socket.close()
-        self.go_on.set()
+        self.release.set()
 
-    def _take(self, listening: socket.socket) -> None:
+    def _accept(self, listening: socket.socket) -> None:
         while True:
-            self._room.acquire()
+            self._slots.acquire()
             try:
                 connection, _ = listening.accept()
             except OSError:
@@ -63,33 +63,35 @@ class Listener:
             try:
                 connection.getpeername()
             except OSError:
-                self.ended = True
+                self.crashed = True
                 listening.close()
                 return
             threading.Thread(target=self._serve, args=(connection,), daemon=True).start()
 
     def _serve(self, connection: socket.socket) -> None:
         with connection, contextlib.suppress(OSError):
-            connection.settimeout(LONG)
+            connection.settimeout(LONG_S)
             request = self._read(connection)
             if request is None:
-                self.halves += 1
+                self.incomplete += 1
             else:
                 # Read the behavior first: a test may change it as soon as it sees the request.
-                manner = self.manner
+                behavior = self.behavior
                 self.received.append(request)
-                self._say(connection, manner)
-        self._room.release()
+                self._respond(connection, behavior)
+        self._slots.release()
 
-    def _say(self, connection: socket.socket, manner: Manner) -> None:
-        if manner in ("hang", "late"):
-            self.go_on.wait(LONG)
-        if manner == "reset":
+    def _respond(self, connection: socket.socket, behavior: Behavior) -> None:
+        if behavior in ("hang", "late"):
+            self.release.wait(LONG_S)
+        if behavior == "reset":
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
-        elif manner in ("answer", "late"):
+        elif behavior in ("respond", "late"):
             time.sleep(self.pause)
-            head = f"HTTP/1.1 200 OK\r\nConnection: close\r\nX-By: {self.name}\r\nContent-Length: {len(ANSWER)}\r\n\r\n"
-            connection.sendall(head.encode() + ANSWER)
+            head = (
+                f"HTTP/1.1 200 OK\r\nConnection: close\r\nX-By: {self.name}\r\nContent-Length: {len(RESPONSE)}\r\n\r\n"
+            )
+            connection.sendall(head.encode() + RESPONSE)
 
     @staticmethod
     def _read(connection: socket.socket) -> str | None:
@@ -111,25 +113,25 @@ class Agent:
 
     def __init__(self, address: str, port: int) -> None:
         self.leads = threading.Event()
-        self.serves, self.silent, self.leaves = True, False, False
+        self.serves, self.unresponsive, self.draining = True, False, False
         # The number of requests for /leader.
-        self.asked = 0
+        self.leader_checks = 0
         self._end = threading.Event()
         agent = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                if agent.silent:
-                    agent._end.wait(LONG)
+                if agent.unresponsive:
+                    agent._end.wait(LONG_S)
                 path, _, query = self.path.partition("?")
                 if path == "/leader":
-                    agent.asked += 1
+                    agent.leader_checks += 1
                     if query and self.headers["X-Haproxy-Server-State"].startswith("DOWN"):
                         # Like the real agent, withhold the 503 from a balancer that can wait.
                         agent.leads.wait(int(query.removeprefix("wait_ms=")) / 1000)
                 good = {"/leader": agent.leads.is_set(), "/server": agent.serves}[path]
-                body = b"{}" if good else b'{"reason": "another leads"}'
-                self.send_response(404 if agent.leaves else 200 if good else 503)
+                body = b"{}" if good else b'{"reason": "not the leader"}'
+                self.send_response(404 if agent.draining else 200 if good else 503)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -173,7 +175,7 @@ class Zone:
         """Start the front-ends, with fe1 as the leader."""
         self.ports = ports
         self.servers = [FrontEnd(f"fe{n}", f"{base}{n}", ports) for n in (1, 2, 3)]
-        self.lead("fe1")
+        self.set_leaders("fe1")
 
     def __getitem__(self, name: str) -> FrontEnd:
         return next(server for server in self.servers if server.name == name)
@@ -181,7 +183,7 @@ class Zone:
     def __iter__(self) -> Iterator[FrontEnd]:
         return iter(self.servers)
 
-    def lead(self, *names: str) -> None:
+    def set_leaders(self, *names: str) -> None:
         """Make exactly these servers claim leadership."""
         for server in self.servers:
             if server.name in names:

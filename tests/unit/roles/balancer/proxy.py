@@ -32,23 +32,23 @@ HAPROXY = ROOT / ".cache/haproxy/usr/sbin/haproxy"
 DEPLOYED_ONLY = ("chroot ", "user ", "group ")
 
 
-def wait_until(what: str, seen: Callable[[], bool], seconds: float = 30.0) -> float:
+def wait_until(what: str, condition: Callable[[], bool], seconds: float = 30.0) -> float:
     """Wait for a condition and return the elapsed seconds. The timeout is shorter than that of a hung call."""
     start = time.monotonic()
-    while not seen():
+    while not condition():
         assert time.monotonic() - start < seconds, f"timed out after {seconds:g} s waiting until {what}"
         time.sleep(0.01)
     return time.monotonic() - start
 
 
-def rendered(role: str, template: str, given: Mapping[str, Any]) -> str:
+def render_template(role: str, template: str, variables: Mapping[str, Any]) -> str:
     """Render a role's template with its defaults and the given values. Any other variable is an error."""
-    folder = ROOT / "roles" / role
+    directory = ROOT / "roles" / role
     known: dict[str, Any] = {}
-    for path in (folder / "defaults/main.yml", folder / "vars/main.yml"):
+    for path in (directory / "defaults/main.yml", directory / "vars/main.yml"):
         known |= yaml.safe_load(path.read_text()) if path.exists() else {}
     environment = jinja2.Environment(  # noqa: S701  # renders a configuration, not HTML
-        loader=jinja2.FileSystemLoader(folder / "templates"),
+        loader=jinja2.FileSystemLoader(directory / "templates"),
         trim_blocks=True,
         keep_trailing_newline=True,
         undefined=jinja2.StrictUndefined,
@@ -56,25 +56,25 @@ def rendered(role: str, template: str, given: Mapping[str, Any]) -> str:
     environment.filters["nebula.ha.host_address"] = lambda host, hostvars: hostvars[host]["one_address"]
 
     # Imported templates also read variables.
-    parts = [path.read_text() for path in (folder / "templates").glob("*/*.j2")]
+    parts = [path.read_text() for path in (directory / "templates").glob("*/*.j2")]
 
-    def filled(source: str, *imported: str) -> str:
+    def render(source: str, *imported: str) -> str:
         read = (jinja2.meta.find_undeclared_variables(environment.parse(text)) for text in (source, *imported))
         names: set[str] = set().union(*read)
-        values = {name: given.get(name, known.get(name)) for name in names if name in given or name in known}
-        inner = {name: filled(value) for name, value in values.items() if isinstance(value, str) and "{{" in value}
+        values = {name: variables.get(name, known.get(name)) for name in names if name in variables or name in known}
+        inner = {name: render(value) for name, value in values.items() if isinstance(value, str) and "{{" in value}
         return environment.from_string(source).render(values | inner)
 
-    text = filled((folder / "templates" / template).read_text(), *parts)
+    text = render((directory / "templates" / template).read_text(), *parts)
     return "\n".join(line for line in text.splitlines() if not line.strip().startswith(DEPLOYED_ONLY)) + "\n"
 
 
-def certify(path: Path, address: str) -> None:
+def write_certificate(path: Path, address: str) -> None:
     """Write a self-signed certificate and its key to the paths that HAProxy expects."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "balancer")])
     now = datetime.datetime.now(datetime.UTC)
-    made = (
+    certificate = (
         x509.CertificateBuilder()
         .subject_name(name)
         .issuer_name(name)
@@ -85,7 +85,7 @@ def certify(path: Path, address: str) -> None:
         .add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(address))]), critical=False)
         .sign(key, hashes.SHA256())
     )
-    path.write_bytes(made.public_bytes(serialization.Encoding.PEM))
+    path.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
     path.with_name(f"{path.name}.key").write_bytes(
         key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     )
@@ -94,12 +94,12 @@ def certify(path: Path, address: str) -> None:
 class Proxy:
     """An HAProxy process and its runtime API."""
 
-    def __init__(self, folder: Path, text: str, admin: Path) -> None:
+    def __init__(self, directory: Path, text: str, admin: Path) -> None:
         """Write the configuration without starting HAProxy."""
-        self.config, self.admin = folder / "haproxy.cfg", admin
-        self.log = folder / "haproxy.log"
+        self.config, self.admin = directory / "haproxy.cfg", admin
+        self.log = directory / "haproxy.log"
         self.config.write_text(text)
-        self.certificate = folder / "one.pem"
+        self.certificate = directory / "one.pem"
         self._master: subprocess.Popen[bytes] | None = None
 
     @contextlib.contextmanager
@@ -113,12 +113,12 @@ class Proxy:
         ):
             try:
                 self._master = run
-                wait_until("HAProxy answers", self._answers, TIMEOUT_S)
+                wait_until("HAProxy responds", self._responds, TIMEOUT_S)
                 yield self
             finally:
                 run.terminate()
 
-    def _answers(self) -> bool:
+    def _responds(self) -> bool:
         try:
             return bool(self.servers())
         except (FileNotFoundError, ConnectionRefusedError):
@@ -128,26 +128,26 @@ class Proxy:
         """Reload HAProxy, and wait for the new worker process."""
         assert self._master is not None
         # A master process that has just started ignores the signal.
-        wait_until("HAProxy is older than a second", lambda: self.age() > 1)
-        old = self._told("Pid")
+        wait_until("HAProxy is older than a second", lambda: self.uptime() > 1)
+        old = self._read_info("Pid")
         self._master.send_signal(signal.SIGUSR2)
-        wait_until("the new process responds", lambda: self._told("Pid") != old)
+        wait_until("the new process responds", lambda: self._read_info("Pid") != old)
 
-    def sleep(self, seconds: float) -> None:
+    def freeze(self, seconds: float) -> None:
         """Freeze HAProxy for a while, so that its clock jumps as in a VM that is migrated or saved."""
-        process = int(self._told("Pid"))
+        process = int(self._read_info("Pid"))
         os.kill(process, signal.SIGSTOP)
         time.sleep(seconds)
         os.kill(process, signal.SIGCONT)
 
-    def age(self) -> int:
+    def uptime(self) -> int:
         """Return the uptime of the current worker process in seconds."""
-        return int(self._told("Uptime_sec"))
+        return int(self._read_info("Uptime_sec"))
 
-    def _told(self, name: str) -> str:
-        return dict(line.split(": ", 1) for line in self.say("show info").splitlines() if ": " in line)[name]
+    def _read_info(self, name: str) -> str:
+        return dict(line.split(": ", 1) for line in self.execute("show info").splitlines() if ": " in line)[name]
 
-    def say(self, command: str) -> str:
+    def execute(self, command: str) -> str:
         """Send a command to the runtime API."""
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
             connection.settimeout(TIMEOUT_S)
@@ -157,7 +157,7 @@ class Proxy:
 
     def servers(self) -> list[dict[str, str]]:
         """Return all backend servers, parsed as by the health check."""
-        return haproxy_servers(self.say("show stat"))
+        return haproxy_servers(self.execute("show stat"))
 
     def up(self, backend: str) -> list[str]:
         """Return the names of the backend's servers that are up."""

@@ -17,29 +17,29 @@ ADDRESS = "127.0.0.1"
 RESETS = 20
 
 
-class Busy(Listener):
+class BusyOned(Listener):
     """A fake oned at its connection limit, so new connections wait in the listen queue."""
 
-    ROOM = 0
+    MAX_CONNECTIONS = 0
 
-    def make_room(self, connections: int) -> None:
+    def allow_connections(self, connections: int) -> None:
         """Let the server accept this many connections."""
-        self._room.release(connections)
+        self._slots.release(connections)
 
 
 def main(port: int) -> str:
     """Reset some queued connections, let oned accept them, and then try a call."""
-    oned = Busy(ADDRESS, port, "busy")
+    oned = BusyOned(ADDRESS, port, "busy")
     for _ in range(RESETS):
         with socket.create_connection((ADDRESS, port), 5) as connection:
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
-    oned.make_room(RESETS + 1)
+    oned.allow_connections(RESETS + 1)
     caller = http.client.HTTPConnection(ADDRESS, port, timeout=10)
     try:
         caller.request("POST", "/RPC2", "call")
-        return "answers" if caller.getresponse().status == 200 else "refuses"
+        return "responds" if caller.getresponse().status == 200 else "refuses"
     except OSError:
-        return "ended" if oned.ended else "hangs"
+        return "crashed" if oned.crashed else "hangs"
 
 
 if __name__ == "__main__":

@@ -9,16 +9,16 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.roles.balancer.proxy import ROOT, rendered
+from tests.unit.roles.balancer.proxy import ROOT, render_template
 
 PORT = 26330  # in a private network namespace
-COUNTED = "echo 1 > /proc/sys/net/netfilter/nf_conntrack_acct"
+ENABLE_ACCOUNTING = "echo 1 > /proc/sys/net/netfilter/nf_conntrack_acct"
 
 
-def alone(prepared: str, *script: str) -> str:
-    """Run a script in a new network namespace after the command `prepared`, and return its last line of output."""
+def run_in_namespace(setup: str, *script: str) -> str:
+    """Run a script in a new network namespace after the command `setup`, and return its last line of output."""
     done = subprocess.run(
-        ["unshare", "--net", "sh", "-ec", f'ip link set lo up; {prepared}; exec "$@"', "sh"]
+        ["unshare", "--net", "sh", "-ec", f'ip link set lo up; {setup}; exec "$@"', "sh"]
         + [sys.executable, "-m", *script, str(PORT)],
         cwd=ROOT,
         capture_output=True,
@@ -31,24 +31,24 @@ def alone(prepared: str, *script: str) -> str:
 
 
 @pytest.fixture
-def guarded(tmp_path: Path) -> str:
+def load_guard(tmp_path: Path) -> str:
     """Return the command that loads the reset guard rule."""
     rules = tmp_path / "reset-guard.nft"
-    guard = rendered("reset_guard", "rules.nft.j2", {"reset_guard_port": PORT})
-    told = {"nft_table_name": "reset_guard", "nft_table_priority": "filter - 10", "nft_table_rules": guard}
-    rules.write_text(rendered("nft_table", "table.nft.j2", told))
-    return f"nft --file {rules}; {COUNTED}"
+    guard = render_template("reset_guard", "rules.nft.j2", {"reset_guard_port": PORT})
+    variables = {"nft_table_name": "reset_guard", "nft_table_priority": "filter - 10", "nft_table_rules": guard}
+    rules.write_text(render_template("nft_table", "table.nft.j2", variables))
+    return f"nft --file {rules}; {ENABLE_ACCOUNTING}"
 
 
-def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, guarded: str) -> None:
+def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, load_guard: str) -> None:
     """HAProxy resets a failed server's connections, some before oned accepts them. The rule drops those resets."""
-    said = json.loads(alone(guarded, "tests.unit.roles.balancer.failover", str(tmp_path)))
-    assert said["aborted"] > 1000
-    assert [name for name, (_, gone) in said["zone"].items() if gone] == []
-    assert all(calls for calls, _ in said["zone"].values()), said
+    result = json.loads(run_in_namespace(load_guard, "tests.unit.roles.balancer.failover", str(tmp_path)))
+    assert result["aborted"] > 1000
+    assert [name for name, (_, crashed) in result["zone"].items() if crashed] == []
+    assert all(calls for calls, _ in result["zone"].values()), result
 
 
-def test_reset_before_accept_crashes_oned_only_without_the_guard(guarded: str) -> None:
-    """A deterministic version of the race that the previous test hits only by chance."""
-    assert alone("true", "tests.unit.roles.balancer.resets") == "ended"
-    assert alone(guarded, "tests.unit.roles.balancer.resets") == "answers"
+def test_reset_before_accept_crashes_oned_only_without_the_guard(load_guard: str) -> None:
+    """A deterministic version of the race that mass aborts during failovers hit only by chance."""
+    assert run_in_namespace("true", "tests.unit.roles.balancer.resets") == "crashed"
+    assert run_in_namespace(load_guard, "tests.unit.roles.balancer.resets") == "responds"

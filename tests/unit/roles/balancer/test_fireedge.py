@@ -18,9 +18,9 @@ import pytest
 
 from tests.support.pace import quickest
 from tests.support.ports import free_port
-from tests.unit.roles.balancer.conftest import ADDRESS, Balancer, balanced
+from tests.unit.roles.balancer.conftest import ADDRESS, Balancer, running_balancer
 from tests.unit.roles.balancer.proxy import wait_until
-from tests.unit.roles.balancer.websocket import opened, repeat
+from tests.unit.roles.balancer.websocket import echo, open_websocket
 
 NAMES = ("fe1", "fe2", "fe3")
 COOKIE = "nebula-web"
@@ -34,35 +34,35 @@ class Handler(http.server.BaseHTTPRequestHandler):
     """A fake FireEdge, with only the behavior that a balancer sees."""
 
     protocol_version = "HTTP/1.1"
-    server: Machine
+    server: WebHost
 
     def do_GET(self) -> None:
         if self.headers.get("Upgrade") == "websocket":
-            repeat(self, self.server.name)
+            echo(self, self.server.name)
         elif self.path == "/":
-            self._say(302, "Found", Location=PAGE)
+            self._respond(302, "Found", Location=PAGE)
         elif self.path == PAGE:
-            self._say(200, "<title>Sunstone by OpenNebula and more</title>")
+            self._respond(200, "<title>Sunstone by OpenNebula and more</title>")
         else:
-            self.server.asked.append(self.path)
-            self._end()
+            self.server.requests.append(self.path)
+            self._finish()
 
     def do_POST(self) -> None:
-        self.server.asked.append(self.path)
+        self.server.requests.append(self.path)
         left = int(self.headers["Content-Length"])
-        while left and (piece := self.rfile.read1(left)):
-            left -= len(piece)
-            self.server.bytes += len(piece)
-        self._end()
+        while left and (chunk := self.rfile.read1(left)):
+            left -= len(chunk)
+            self.server.bytes += len(chunk)
+        self._finish()
 
-    def _end(self) -> None:
+    def _finish(self) -> None:
         time.sleep(self.server.pause)
-        if self.server.breaks:
+        if self.server.drops_connections:
             self.close_connection = True
         else:
-            self._say(200, self.headers.get("Cookie") or "")
+            self._respond(200, self.headers.get("Cookie") or "")
 
-    def _say(self, status: int, text: str, **headers: str) -> None:
+    def _respond(self, status: int, text: str, **headers: str) -> None:
         self.send_response_only(status)
         for name, value in {**headers, "Content-Length": str(len(text))}.items():
             self.send_header(name, value)
@@ -70,14 +70,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(text.encode())
 
 
-class Machine(http.server.ThreadingHTTPServer):
+class WebHost(http.server.ThreadingHTTPServer):
     """A fake web host that closes all of its connections when it dies."""
 
     daemon_threads = True
 
     def __init__(self, name: str, port: int) -> None:
-        self.name, self.pause, self.breaks = name, 0.0, False
-        self.asked: list[str] = []
+        self.name, self.pause, self.drops_connections = name, 0.0, False
+        self.requests: list[str] = []
         self.bytes = 0
         self._open: set[socket.socket] = set()
         super().__init__((f"127.0.7.{name[-1]}", port), Handler)
@@ -105,22 +105,22 @@ class Machine(http.server.ThreadingHTTPServer):
 class Web:
     """Three web hosts behind a balancer."""
 
-    def __init__(self, balancer: Balancer, machines: list[Machine]) -> None:
+    def __init__(self, balancer: Balancer, hosts: list[WebHost]) -> None:
         self.balancer = balancer
-        self.machines = {machine.name: machine for machine in machines}
+        self.hosts = {host.name: host for host in hosts}
 
-    def settled(self) -> None:
+    def reset(self) -> None:
         """Reset all web hosts to normal behavior, and wait until they are up."""
-        for name, machine in self.machines.items():
-            machine.pause, machine.breaks, machine.bytes = 0.0, False, 0
-            machine.asked.clear()
-            self.balancer.proxy.say(f"set server web/{name} state ready")
+        for name, host in self.hosts.items():
+            host.pause, host.drops_connections, host.bytes = 0.0, False, 0
+            host.requests.clear()
+            self.balancer.proxy.execute(f"set server web/{name} state ready")
         for backend in ("web", "uploads", "consoles"):
             wait_until(f"all serve {backend}", lambda: self.balancer.proxy.up(backend) == list(NAMES))  # noqa: B023
 
-    def asked(self, path: str) -> int:
+    def count_requests(self, path: str) -> int:
         """Count the requests for a path on all web hosts."""
-        return sum(machine.asked.count(path) for machine in self.machines.values())
+        return sum(host.requests.count(path) for host in self.hosts.values())
 
 
 class Browser:
@@ -138,71 +138,71 @@ class Browser:
         return "; ".join(f"{item.key}={item.value}" for item in self.cookies.values())
 
     def get(self, path: str = PAGE) -> tuple[int, str]:
-        return self.ask("GET", path)[:2]
+        return self.request("GET", path)[:2]
 
-    def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, str, str]:
+    def request(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, str, str]:
         """Send a request, and return the status, the responding host and the body."""
-        wire = self.connection.sock
-        if wire is not None and select.select([wire], [], [], 0)[0]:
+        stream = self.connection.sock
+        if stream is not None and select.select([stream], [], [], 0)[0]:
             # The balancer closed the connection: in these tests, the idle timeout equals the request timeout.
             self.connection.close()
         self.connection.request(method, path, body, {"Cookie": self.cookie(), **headers})
-        answer = self.connection.getresponse()
-        for value in answer.headers.get_all("Set-Cookie") or ():
+        response = self.connection.getresponse()
+        for value in response.headers.get_all("Set-Cookie") or ():
             self.cookies.load(value)
-        return answer.status, answer.headers["X-Served-By"], answer.read().decode()
+        return response.status, response.headers["X-Served-By"], response.read().decode()
 
     @property
-    def home(self) -> str:
+    def sticky_host(self) -> str:
         """The web host that the browser's cookie selects."""
         return self.cookies[COOKIE].value
 
 
 @pytest.fixture(scope="module")
-def everything(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Web]:
+def shared_web(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Web]:
     port = free_port("127.0.7.1")
     # Start the web hosts first: the balancer marks a server down if it refuses the first check.
-    machines = [Machine(name, port) for name in NAMES]
-    with balanced(
+    hosts = [WebHost(name, port) for name in NAMES]
+    with running_balancer(
         tmp_path_factory.mktemp("web"),
         __balancer_web="fireedge",
         balancer_web_server_port=port,
         balancer_timeout_s=1,
         balancer_long_timeout_s=30,
     ) as balancer:
-        found = Web(balancer, machines)
+        found = Web(balancer, hosts)
         yield found
-    for machine in found.machines.values():
-        machine.die()
+    for host in found.hosts.values():
+        host.die()
 
 
 @pytest.fixture
-def web(everything: Web) -> Web:
-    everything.settled()
-    return everything
+def web(shared_web: Web) -> Web:
+    shared_web.reset()
+    return shared_web
 
 
 def test_browsers_are_sticky_and_spread_over_all_hosts(web: Web) -> None:
-    homes = set()
+    sticky_hosts = set()
     for _ in range(9):
         browser = Browser(web)
-        home = browser.home
-        homes.add(home)
-        assert browser.get() == (200, home)
+        sticky_host = browser.sticky_host
+        sticky_hosts.add(sticky_host)
+        assert browser.get() == (200, sticky_host)
         for path in (CHANGE, UPLOAD):
             # The balancer does not forward its cookie to the web host.
-            assert browser.ask("POST", path, b"x") == (200, home, "")
+            assert browser.request("POST", path, b"x") == (200, sticky_host, "")
         with contextlib.closing(browser.connection):
-            assert opened(browser.connection, CONSOLES[0], browser.cookie()).recv(3).decode() == home
-    assert homes == set(NAMES)
+            assert open_websocket(browser.connection, CONSOLES[0], browser.cookie()).recv(3).decode() == sticky_host
+    assert sticky_hosts == set(NAMES)
 
 
 def test_root_redirect_passes_through_with_a_secure_sticky_cookie(web: Web) -> None:
     with contextlib.closing(Browser(web).connection) as connection:
         connection.request("GET", "/")
-        answer = connection.getresponse()
-        assert (answer.status, answer.headers["Location"]) == (302, PAGE)
-        name, *attributes = answer.headers["Set-Cookie"].split("; ")
+        response = connection.getresponse()
+        assert (response.status, response.headers["Location"]) == (302, PAGE)
+        name, *attributes = response.headers["Set-Cookie"].split("; ")
         assert name.startswith(f"{COOKIE}=fe")
         assert {item.lower() for item in attributes} == {"path=/", "httponly", "secure", "samesite=lax"}
 
@@ -211,77 +211,77 @@ def test_root_redirect_passes_through_with_a_secure_sticky_cookie(web: Web) -> N
 def test_browser_fails_over_immediately_when_its_host_dies(web: Web, method: str, path: str) -> None:
     browser = Browser(web)
 
-    def moved() -> float:
+    def measure_failover() -> float:
         """Kill the browser's host, and return the seconds until another responds. The browser must stay there."""
-        home = browser.home
-        web.machines[home].die()
+        sticky_host = browser.sticky_host
+        web.hosts[sticky_host].die()
         began = time.monotonic()
-        status, other, _said = browser.ask(method, path, b"x" if method == "POST" else None)
+        status, other, _text = browser.request(method, path, b"x" if method == "POST" else None)
         took = time.monotonic() - began
-        assert (status, other != home) == (200, True)
-        web.machines[home] = Machine(home, web.machines[home].server_port)
-        web.settled()
+        assert (status, other != sticky_host) == (200, True)
+        web.hosts[sticky_host] = WebHost(sticky_host, web.hosts[sticky_host].server_port)
+        web.reset()
         assert browser.get() == (200, other)
         return took
 
     # A retry on the same host would take a second, because HAProxy pauses before it.
-    assert quickest(moved, 0.5) < 0.5
+    assert quickest(measure_failover, 0.5) < 0.5
 
 
 def test_aborted_get_is_retried_on_another_host(web: Web) -> None:
     browser = Browser(web)
-    web.machines[browser.home].breaks = True
+    web.hosts[browser.sticky_host].drops_connections = True
     assert browser.get("/fireedge/api/vmpool/info")[0] == 200
-    assert web.asked("/fireedge/api/vmpool/info") == 2
+    assert web.count_requests("/fireedge/api/vmpool/info") == 2
 
 
 @pytest.mark.parametrize("path", [CHANGE, UPLOAD])
 def test_possibly_executed_post_is_not_retried(web: Web, path: str) -> None:
     """The balancer must respond, because a browser resends a request that gets no response on a reused connection."""
     browser = Browser(web)
-    for machine in web.machines.values():
-        machine.breaks = True
-    status, _server, said = browser.ask("POST", path, b"x")
-    assert (status, "before you retry" in json.loads(said)["message"]) == (503, True)
-    assert web.asked(path) == 1
+    for host in web.hosts.values():
+        host.drops_connections = True
+    status, _server, text = browser.request("POST", path, b"x")
+    assert (status, "before you retry" in json.loads(text)["message"]) == (503, True)
+    assert web.count_requests(path) == 1
 
 
 def test_upload_is_streamed_and_has_a_long_timeout(web: Web) -> None:
     browser = Browser(web)
-    machine = web.machines[browser.home]
-    machine.pause = 1.5
-    piece = bytes(1_000_000)
+    host = web.hosts[browser.sticky_host]
+    host.pause = 1.5
+    chunk = bytes(1_000_000)
 
-    def pieces() -> Iterator[bytes]:
-        yield piece
-        wait_until("the web host has the first chunk", lambda: machine.bytes == len(piece))
-        yield piece
+    def chunks() -> Iterator[bytes]:
+        yield chunk
+        wait_until("the web host has the first chunk", lambda: host.bytes == len(chunk))
+        yield chunk
 
-    size = {"Content-Length": str(2 * len(piece))}
-    assert browser.ask("POST", UPLOAD, pieces(), **size)[:2] == (200, machine.name)
-    assert (machine.bytes, web.asked(UPLOAD)) == (2 * len(piece), 1)
-    status, _server, said = browser.ask("POST", CHANGE, b"x")
-    assert (status, "timed out" in said) == (503, True)
+    size = {"Content-Length": str(2 * len(chunk))}
+    assert browser.request("POST", UPLOAD, chunks(), **size)[:2] == (200, host.name)
+    assert (host.bytes, web.count_requests(UPLOAD)) == (2 * len(chunk), 1)
+    status, _server, text = browser.request("POST", CHANGE, b"x")
+    assert (status, "timed out" in text) == (503, True)
 
 
 def test_idle_consoles_survive_request_timeout_and_reload(web: Web) -> None:
-    wires = []
+    streams = []
     for path in CONSOLES:
         browser = Browser(web)
-        wires.append(opened(browser.connection, path, browser.cookie()))
-        assert wires[-1].recv(3).decode() == browser.home
+        streams.append(open_websocket(browser.connection, path, browser.cookie()))
+        assert streams[-1].recv(3).decode() == browser.sticky_host
     web.balancer.proxy.reload()
     time.sleep(1.5)
-    for wire in wires:
-        wire.sendall(b"x")
-        assert wire.recv(1) == b"x"
-        wire.close()
+    for stream in streams:
+        stream.sendall(b"x")
+        assert stream.recv(1) == b"x"
+        stream.close()
 
 
 def test_browser_leaves_a_drained_host(web: Web) -> None:
     browser = Browser(web)
-    home = browser.home
-    web.balancer.proxy.say(f"set server web/{home} state drain")
+    sticky_host = browser.sticky_host
+    web.balancer.proxy.execute(f"set server web/{sticky_host} state drain")
     status, other = browser.get()
-    assert (status, other != home) == (200, True)
-    assert browser.ask("POST", CHANGE, b"x") == (200, other, "")
+    assert (status, other != sticky_host) == (200, True)
+    assert browser.request("POST", CHANGE, b"x") == (200, other, "")

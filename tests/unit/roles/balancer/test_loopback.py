@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.ports import free_port
 from tests.unit.roles.balancer.frontends import Zone
-from tests.unit.roles.balancer.proxy import Proxy, rendered, wait_until
+from tests.unit.roles.balancer.proxy import Proxy, render_template, wait_until
 
 NAMES = ["fe1", "fe2", "fe3"]
 
@@ -19,11 +19,11 @@ NAMES = ["fe1", "fe2", "fe3"]
 class Web:
     """A web host and its loopback proxy."""
 
-    def __init__(self, folder: Path, name: str, zone: Zone) -> None:
+    def __init__(self, directory: Path, name: str, zone: Zone) -> None:
         self.zone = zone
         self.ports = {"oned": free_port(), "flow": free_port(), "own": free_port()}
-        self.admin = folder / "admin.sock"
-        given = {
+        self.admin = directory / "admin.sock"
+        variables = {
             "inventory_hostname": name,
             "hostvars": {server.name: {"one_address": server.address} for server in zone},
             "loopback_proxy_address": zone["fe1"].address,
@@ -39,19 +39,20 @@ class Web:
             "loopback_proxy_memcached_port": free_port(),
             "__loopback_proxy_web": True,
             "__loopback_proxy_local_oned": False,
-            "__loopback_proxy_nearest": [one for one in NAMES if one == name] + [one for one in NAMES if one != name],
+            "__loopback_proxy_nearest": [other for other in NAMES if other == name]
+            + [other for other in NAMES if other != name],
         }
-        text = rendered("loopback_proxy", "loopback.cfg.j2", given)
-        self.proxy = Proxy(folder, text.replace("/run/nebula-loopback/admin.sock", str(self.admin)), self.admin)
+        text = render_template("loopback_proxy", "loopback.cfg.j2", variables)
+        self.proxy = Proxy(directory, text.replace("/run/nebula-loopback/admin.sock", str(self.admin)), self.admin)
 
-    def ask(self, name: str, body: str = "x") -> tuple[int, str]:
+    def request(self, name: str, body: str = "x") -> tuple[int, str]:
         """Send one request, and return the status (0 for no response) and the responding server."""
         connection = http.client.HTTPConnection("127.0.0.1", self.ports[name], timeout=10)
         try:
             connection.request("POST", "/RPC2", body)
-            answer = connection.getresponse()
-            answer.read()
-            return answer.status, answer.headers["X-By"] or ""
+            response = connection.getresponse()
+            response.read()
+            return response.status, response.headers["X-By"] or ""
         except http.client.HTTPException:
             return 0, ""
         finally:
@@ -59,11 +60,11 @@ class Web:
 
 
 @contextmanager
-def serving(folder: Path, name: str) -> Iterator[Web]:
+def running_proxy(directory: Path, name: str) -> Iterator[Web]:
     """Run the proxy of the named web host, which may or may not be a front-end."""
     zone = Zone({part: free_port("127.0.7.1") for part in ("agent", "oned", "flow", "gate")})
     try:
-        web = Web(folder, name, zone)
+        web = Web(directory, name, zone)
         with web.proxy.running():
             wait_until("the leader is known", lambda: web.proxy.up("flow") == ["fe1"])
             yield web
@@ -72,39 +73,39 @@ def serving(folder: Path, name: str) -> Iterator[Web]:
 
 
 def test_local_oned_is_preferred_with_fallback_to_another(tmp_path: Path) -> None:
-    with serving(tmp_path, "fe2") as web:
-        assert {web.ask("oned") for _ in range(6)} == {(200, "fe2")}
+    with running_proxy(tmp_path, "fe2") as web:
+        assert {web.request("oned") for _ in range(6)} == {(200, "fe2")}
         # Send no call during the switch: a connection reset before oned accepts it crashes oned (see reset_guard).
         web.zone["fe2"].agent.serves = False
         wait_until("the local oned is down", lambda: "fe2" not in web.proxy.up("oned"))
-        assert web.ask("oned") == (200, "fe1")
+        assert web.request("oned") == (200, "fe1")
         web.zone["fe2"].agent.serves = True
         wait_until("the local oned is up", lambda: "fe2" in web.proxy.up("oned"))
-        assert web.ask("oned") == (200, "fe2")
+        assert web.request("oned") == (200, "fe2")
 
 
 def test_dedicated_web_host_uses_the_first_available_frontend(tmp_path: Path) -> None:
-    with serving(tmp_path, "web1") as web:
-        assert web.ask("oned") == (200, "fe1")
+    with running_proxy(tmp_path, "web1") as web:
+        assert web.request("oned") == (200, "fe1")
         web.zone["fe1"].agent.close()
-        wait_until("another oned responds", lambda: web.ask("oned") == (200, "fe2"))
+        wait_until("another oned responds", lambda: web.request("oned") == (200, "fe2"))
 
 
 def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
-    with serving(tmp_path, "fe2") as web:
-        assert {web.ask("flow") for _ in range(4)} == {(200, "fe1")}
-        web.zone.lead("fe3")
-        wait_until("the new leader's answers", lambda: web.ask("flow") == (200, "fe3"))
-        web.zone.lead()
-        wait_until("no OneFlow responds", lambda: web.ask("flow")[0] == 503)
+    with running_proxy(tmp_path, "fe2") as web:
+        assert {web.request("flow") for _ in range(4)} == {(200, "fe1")}
+        web.zone.set_leaders("fe3")
+        wait_until("the new leader's OneFlow responds", lambda: web.request("flow") == (200, "fe3"))
+        web.zone.set_leaders()
+        wait_until("no OneFlow responds", lambda: web.request("flow")[0] == 503)
 
 
-@pytest.mark.parametrize("manner", ["close", "reset"])
-def test_a_call_is_not_sent_twice(tmp_path: Path, manner: str) -> None:
-    with serving(tmp_path, "fe2") as web:
+@pytest.mark.parametrize("behavior", ["close", "reset"])
+def test_a_call_is_not_sent_twice(tmp_path: Path, behavior: str) -> None:
+    with running_proxy(tmp_path, "fe2") as web:
         for server in web.zone:
-            server.oned.manner = "close" if manner == "close" else "reset"
-        assert web.ask("oned", "once")[0] == 502
+            server.oned.behavior = "close" if behavior == "close" else "reset"
+        assert web.request("oned", "once")[0] == 502
         assert web.zone.received() == [("fe2", "once")]
 
 
@@ -116,10 +117,10 @@ def test_proxy_started_before_the_agents_serves_once_they_appear(tmp_path: Path)
     web = Web(tmp_path, "fe1", zone)
     with web.proxy.running():
         wait_until("all servers are down", lambda: web.proxy.up("oned") == web.proxy.up("flow") == [])
-        assert web.ask("oned")[0] == web.ask("flow")[0] == 503
-        there = Zone(ports)
+        assert web.request("oned")[0] == web.request("flow")[0] == 503
+        new_zone = Zone(ports)
         try:
             wait_until("all are up", lambda: web.proxy.up("oned") == NAMES and web.proxy.up("flow") == ["fe1"])
-            assert web.ask("oned") == web.ask("flow") == (200, "fe1")
+            assert web.request("oned") == web.request("flow") == (200, "fe1")
         finally:
-            there.close()
+            new_zone.close()

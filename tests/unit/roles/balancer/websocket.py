@@ -11,7 +11,7 @@ import socket
 GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
 
-def repeat(handler: http.server.BaseHTTPRequestHandler, greeting: str) -> None:
+def echo(handler: http.server.BaseHTTPRequestHandler, greeting: str) -> None:
     """Accept a WebSocket upgrade, and echo all data until the client closes the connection."""
     key = hashlib.sha1(f"{handler.headers['Sec-WebSocket-Key']}{GUID}".encode()).digest()  # noqa: S324
     handler.send_response_only(101)
@@ -20,12 +20,12 @@ def repeat(handler: http.server.BaseHTTPRequestHandler, greeting: str) -> None:
     handler.send_header("Sec-WebSocket-Accept", base64.b64encode(key).decode())
     handler.end_headers()
     handler.wfile.write(greeting.encode())
-    while heard := handler.rfile.read(1):
-        handler.wfile.write(heard)
+    while data := handler.rfile.read(1):
+        handler.wfile.write(data)
     handler.close_connection = True
 
 
-def opened(connection: http.client.HTTPConnection, path: str, cookie: str) -> socket.socket:
+def open_websocket(connection: http.client.HTTPConnection, path: str, cookie: str) -> socket.socket:
     """Request a WebSocket upgrade as a browser does, and return the raw socket."""
     connection.putrequest("GET", path)
     for name, value in {
@@ -37,11 +37,11 @@ def opened(connection: http.client.HTTPConnection, path: str, cookie: str) -> so
     }.items():
         connection.putheader(name, value)
     connection.endheaders()
-    wire: socket.socket = connection.sock
+    stream: socket.socket = connection.sock
     head = b""
     while not head.endswith(b"\r\n\r\n"):
-        got = wire.recv(1)
+        got = stream.recv(1)
         assert got, f"the connection ended after {head!r}"
         head += got
     assert head.startswith(b"HTTP/1.1 101 "), head
-    return wire
+    return stream

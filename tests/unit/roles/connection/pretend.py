@@ -15,10 +15,10 @@ from ansible.plugins.connection import ConnectionBase
 
 DOCUMENTATION = """
 name: pretend
-short_description: Answer modules without a machine
+short_description: Return prepared module results without a host
 description:
-  - Answers are in the file that the environment variable C(PRETEND_ANSWERS) names, by host and module; of a list each
-    call gets the next one, and the last again. What was called goes to C(PRETEND_LOG), a line each.
+  - The file that the environment variable C(SIMULATED_RESULTS) names has a list of results per host and module. Each
+    call gets the next result, and the last one repeats. Calls are logged to C(SIMULATED_LOG), one per line.
 """
 
 
@@ -33,36 +33,36 @@ class Connection(ConnectionBase):  # type: ignore[misc]
         """Point Ansible's cache of module payloads, which lasts for one run, at the directory that all runs share."""
         super().__init__(*arguments, **options)
         with contextlib.suppress(FileExistsError):
-            Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(os.environ["PRETEND_PAYLOADS"])
+            Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(os.environ["SIMULATED_PAYLOADS"])
 
     def _connect(self) -> Connection:
         return self
 
     def close(self) -> None:
-        """Nothing was opened."""
+        """Do nothing: a simulated host has no connection to close."""
 
     def exec_command(self, cmd: str, in_data: bytes | None = None, sudoable: bool = True) -> tuple[int, bytes, bytes]:
         """Return a module's prepared result. Other commands succeed, with output only for a temporary directory."""
         text = (in_data or b"").decode()
         found = re.search(r"^module_fqn='[\w.]*\.(\w+)',\n.*?^params=(.*?),$", text, re.MULTILINE | re.DOTALL)
         if not found:
-            folder = re.search(r"""echo (ansible-tmp-[\d.-]+=)"` echo (\S+) `\"""", cmd)
-            return 0, "".join(folder.groups()).encode() if folder else b"", b""
-        return 0, json.dumps(self._answer(found[1], json.loads(ast.literal_eval(found[2])))).encode(), b""
+            directory = re.search(r"""echo (ansible-tmp-[\d.-]+=)"` echo (\S+) `\"""", cmd)
+            return 0, "".join(directory.groups()).encode() if directory else b"", b""
+        return 0, json.dumps(self._next_result(found[1], json.loads(ast.literal_eval(found[2])))).encode(), b""
 
-    def _answer(self, module: str, given: Any) -> Any:
+    def _next_result(self, module: str, parameters: Any) -> Any:
         host = self._play_context.remote_addr
-        log = Path(os.environ["PRETEND_LOG"])
-        known = json.loads(Path(os.environ["PRETEND_ANSWERS"]).read_text())
-        answers = known.get(host, {}).get(module, known["all"].get(module, [{"changed": True}]))
+        log = Path(os.environ["SIMULATED_LOG"])
+        known = json.loads(Path(os.environ["SIMULATED_RESULTS"]).read_text())
+        results = known.get(host, {}).get(module, known["all"].get(module, [{"changed": True}]))
         earlier = log.read_text().count(f"{host} {module} ")
-        arguments = {name: value for name, value in given["ANSIBLE_MODULE_ARGS"].items() if name[0] != "_"}
+        arguments = {name: value for name, value in parameters["ANSIBLE_MODULE_ARGS"].items() if name[0] != "_"}
         with log.open("a") as lines:
             lines.write(f"{host} {module} {json.dumps(arguments)}\n")
-        return answers[min(earlier, len(answers) - 1)]
+        return results[min(earlier, len(results) - 1)]
 
     def put_file(self, in_path: str, out_path: str) -> None:
-        """Nothing is sent."""
+        """Do nothing: a simulated host has no files."""
 
     def fetch_file(self, in_path: str, out_path: str) -> None:
-        """Nothing is fetched."""
+        """Do nothing: a simulated host has no files."""

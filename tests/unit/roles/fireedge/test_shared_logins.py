@@ -14,24 +14,24 @@ import pytest
 
 from lab.standin.sunstone.tests.services import Cache
 from tests.support.pace import TIMEOUT_S, wait_until
-from tests.unit.roles.fireedge.web import Web
+from tests.unit.roles.fireedge.web import WebHost
 
 # The time within which a login or a logout must take effect on all web hosts.
 PROPAGATION_MS = 500
 
 
-def synchronize(*webs: Web) -> int:
+def synchronize(*hosts: WebHost) -> int:
     """Wait for one complete synchronization of each host in turn. Return the sum of their longest pauses in ms."""
     total = 0
-    for web in webs:
-        # The first one to end may already have been in progress.
-        wanted = len(json.loads(web.ask("pauses"))) + 2
-        wait_until("a synchronization", lambda web=web, wanted=wanted: len(json.loads(web.ask("pauses"))) >= wanted)
-        total += max(json.loads(web.ask("pauses")))
+    for web in hosts:
+        # The first synchronization to end may already have been in progress.
+        wanted = len(json.loads(web.request("pauses"))) + 2
+        wait_until("a synchronization", lambda web=web, wanted=wanted: len(json.loads(web.request("pauses"))) >= wanted)
+        total += max(json.loads(web.request("pauses")))
     return total
 
 
-def held(cache: Cache) -> bytes:
+def read_cached_item(cache: Cache) -> bytes:
     """Return the single item that the web hosts keep in the cache."""
     listed: dict[str, int] = {}
 
@@ -59,53 +59,53 @@ def cache() -> Iterator[Cache]:
 
 
 @pytest.fixture
-def machine(tmp_path: Path, cache: Cache) -> Iterator[Callable[..., Web]]:
+def start_host(tmp_path: Path, cache: Cache) -> Iterator[Callable[..., WebHost]]:
     """Yield a function that starts a named web host."""
-    made: list[Web] = []
+    started: list[WebHost] = []
 
-    def make(name: str, **given: str) -> Web:
-        made.append(Web(tmp_path, name, cache.port, manual_timeouts=True, **given))
-        made[-1].start()
-        return made[-1]
+    def make(name: str, **given: str) -> WebHost:
+        started.append(WebHost(tmp_path, name, cache.port, manual_timeouts=True, **given))
+        started[-1].start()
+        return started[-1]
 
     yield make
-    for web in made:
+    for web in started:
         web.kill()
 
 
 @pytest.fixture
-def webs(machine: Callable[..., Web]) -> tuple[Web, Web]:
-    return machine("a"), machine("b")
+def hosts(start_host: Callable[..., WebHost]) -> tuple[WebHost, WebHost]:
+    return start_host("a"), start_host("b")
 
 
-def test_login_and_logout_apply_to_all_web_hosts(webs: tuple[Web, Web]) -> None:
-    a, b = webs
+def test_login_and_logout_apply_to_all_web_hosts(hosts: tuple[WebHost, WebHost]) -> None:
+    a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
     assert b.login("ada") == token, "b issued a different token for the same user"
     assert not b.knows("ada", "forged")
     other = b.login("bob")
     wait_until("a knows bob", lambda: a.knows("bob", other))
-    b.ask("logout", token=token)
+    b.request("logout", token=token)
     wait_until("ada is logged out", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
     assert a.knows("bob", other) and b.knows("bob", other)
 
 
-def test_logins_and_logouts_propagate_quickly(webs: tuple[Web, Web]) -> None:
+def test_logins_and_logouts_propagate_quickly(hosts: tuple[WebHost, WebHost]) -> None:
     """Every login gets the same token, because it is derived from the user and the expiry time."""
-    a, b = webs
+    a, b = hosts
     expires = int(time.time()) + 3600
     for _ in range(3):
-        token = a.ask("login", user="ada", expires=expires)
+        token = a.request("login", user="ada", expires=expires)
         assert synchronize(a, b) < PROPAGATION_MS
         assert b.knows("ada", token)
-        a.ask("logout", token=token)
+        a.request("logout", token=token)
         assert synchronize(a, b) < PROPAGATION_MS
         assert not b.knows("ada", token)
 
 
-def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, Web], cache: Cache) -> None:
-    a, b = webs
+def test_logins_survive_while_one_web_host_or_the_cache_is_up(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
+    a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
     a.kill()
@@ -121,77 +121,80 @@ def test_logins_survive_while_one_web_host_or_the_cache_is_up(webs: tuple[Web, W
     assert b.knows("ada", token) and b.knows("bob", other), "b knows the logins from its first response on"
 
 
-def test_hung_cache_does_not_delay_requests(webs: tuple[Web, Web], cache: Cache) -> None:
-    a, b = webs
+def test_hung_cache_does_not_delay_requests(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
+    a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
     cache.freeze()
     timed_out = "cannot share logins with other web hosts: timed out"
-    wait_until("a logs the timeout", lambda: a.ask("expire") and timed_out in a.log.read_text())
-    wait_until("a waits for the cache again", lambda: a.ask("pending") == "true")
+    wait_until("a logs the timeout", lambda: a.request("expire") and timed_out in a.log.read_text())
+    wait_until("a waits for the cache again", lambda: a.request("pending") == "true")
     other = a.login("bob")
     assert a.knows("ada", token) and a.knows("bob", other)
-    assert a.ask("pending") == "true"
+    assert a.request("pending") == "true"
     cache.thaw()
     wait_until("b knows bob", lambda: b.knows("bob", other))
     wait_until("a logs the recovery", lambda: a.log.read_text().endswith("logins are shared again\n"))
     assert len(a.log.read_text().splitlines()) == 2
 
 
-def test_host_frozen_during_a_logout_learns_of_it(webs: tuple[Web, Web], cache: Cache) -> None:
+def test_host_frozen_during_a_logout_applies_it_after_resuming(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
     """The other hosts remember the logout even after the token has left the cache."""
-    a, b = webs
+    a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
     a.process.send_signal(signal.SIGSTOP)
-    b.ask("logout", token=token)
+    b.request("logout", token=token)
     wait_until("b no longer knows ada", lambda: not b.knows("ada", token))
-    b.ask("later", seconds=100)
-    before = held(cache)
+    b.request("later", seconds=100)
+    before = read_cached_item(cache)
     b.login("bob")
-    wait_until("the cache has bob's login and not ada's", lambda: held(cache) != before)
+    wait_until("the cache has bob's login and not ada's", lambda: read_cached_item(cache) != before)
     a.process.send_signal(signal.SIGCONT)
     wait_until("a no longer knows ada", lambda: not a.knows("ada", token))
     assert not b.knows("ada", token)
 
 
-def test_login_expires_on_all_hosts(webs: tuple[Web, Web]) -> None:
-    a, b = webs
+def test_login_expires_on_all_hosts(hosts: tuple[WebHost, WebHost]) -> None:
+    a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
-    for web in webs:
-        web.ask("later", seconds=3601)
+    for web in hosts:
+        web.request("later", seconds=3601)
     wait_until("the login expires", lambda: not (a.knows("ada", token) or b.knows("ada", token)))
     assert a.login("ada", 7200) != token
 
 
-def test_cache_contents_are_not_plaintext(webs: tuple[Web, Web], cache: Cache) -> None:
-    token = webs[0].login("ada")
-    wait_until("b knows ada", lambda: webs[1].knows("ada", token))
-    assert len(held(cache)) > 40
-    assert b"ada" not in held(cache)
+def test_cache_contents_are_not_plaintext(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
+    token = hosts[0].login("ada")
+    wait_until("b knows ada", lambda: hosts[1].knows("ada", token))
+    assert len(read_cached_item(cache)) > 40
+    assert b"ada" not in read_cached_item(cache)
 
 
-def test_host_with_another_key_shares_no_logins(webs: tuple[Web, Web], machine: Callable[..., Web]) -> None:
-    other = machine("c", key="o" * 32)
-    token = webs[0].login("ada")
-    wait_until("b knows ada", lambda: webs[1].knows("ada", token))
+def test_host_with_another_key_shares_no_logins(
+    hosts: tuple[WebHost, WebHost], start_host: Callable[..., WebHost]
+) -> None:
+    other = start_host("c", key="o" * 32)
+    token = hosts[0].login("ada")
+    wait_until("b knows ada", lambda: hosts[1].knows("ada", token))
     assert not other.knows("ada", token)
 
 
-def test_own_zone_endpoint_points_to_the_local_proxy(webs: tuple[Web, Web]) -> None:
+def test_own_zone_endpoint_points_to_the_local_proxy(hosts: tuple[WebHost, WebHost]) -> None:
     own = '{"id":"0","name":"here","rpc":"http://127.0.0.1:12633/RPC2"}'
     assert (
-        webs[0].ask("zones") == f'["none",[{own},{{"id":"100","name":"elsewhere","rpc":"https://two.example/RPC2"}}]]'
+        hosts[0].request("zones")
+        == f'["none",[{own},{{"id":"100","name":"elsewhere","rpc":"https://two.example/RPC2"}}]]'
     )
 
 
-def test_child_processes_do_not_inherit_the_preloads(webs: tuple[Web, Web]) -> None:
-    assert webs[0].ask("options") == "none"
+def test_child_processes_do_not_inherit_the_preloads(hosts: tuple[WebHost, WebHost]) -> None:
+    assert hosts[0].request("options") == "none"
 
 
 @pytest.mark.parametrize(
-    ("given", "why"),
+    ("given", "reason"),
     [
         ({"release": "7.6.0-1"}, "FireEdge 7.6.0-1 is untested"),
         ({"release": ""}, "FireEdge (unknown version) is untested"),
@@ -199,23 +202,23 @@ def test_child_processes_do_not_inherit_the_preloads(webs: tuple[Web, Web]) -> N
     ],
 )
 def test_login_sharing_is_disabled_on_untested_release_or_empty_key(
-    machine: Callable[..., Web], cache: Cache, given: dict[str, str], why: str
+    start_host: Callable[..., WebHost], cache: Cache, given: dict[str, str], reason: str
 ) -> None:
-    web = machine("a", **given)
+    web = start_host("a", **given)
     token = web.login("ada")
     assert web.knows("ada", token)
-    assert "http://127.0.0.1:12633/RPC2" in web.ask("zones")
+    assert "http://127.0.0.1:12633/RPC2" in web.request("zones")
     (line,) = web.log.read_text().splitlines()
-    assert line.endswith(f"login sharing is disabled: {why}")
+    assert line.endswith(f"login sharing is disabled: {reason}")
     assert cache.keys() == {}
 
 
-def test_fireedge_exits_if_its_port_is_in_use(machine: Callable[..., Web]) -> None:
+def test_fireedge_exits_if_its_port_is_in_use(start_host: Callable[..., WebHost]) -> None:
     """Otherwise the process would keep running, and systemd would report it as active."""
-    web = machine("a")
+    web = start_host("a")
     with web.log.open("w"):
         other = web.process
-        web.begin()
+        web.spawn()
         assert web.process.wait(TIMEOUT_S) == 1
         web.process = other
     assert "EADDRINUSE" in web.log.read_text()

@@ -17,7 +17,7 @@ from lab.standin.tests.fireedge import PROGRAM, FireEdge
 from lab.standin.tests.zone import NUMBERS, SESSION, Database, Oned, wait_for
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
-from tests.unit.roles.pretended import played, role
+from tests.unit.roles.pretended import role_play, run_play
 
 __all__ = ["maria"]
 
@@ -54,7 +54,9 @@ def installed(oned: Oned, tmp_path_factory: pytest.TempPathFactory) -> dict[str,
         for number, (name, (_release, off)) in enumerate(CASES.items(), 1)
     }
     given = {"one_version": "7.4", "fireedge_xmlrpc": oned.endpoint, "fireedge_memcached_port": free_port()}
-    calls = played(tmp_path_factory.mktemp("play"), role("fireedge"), hosts, {"all": {}}, "--tags=configure", **given)
+    calls = run_play(
+        tmp_path_factory.mktemp("play"), role_play("fireedge"), hosts, {"all": {}}, "--tags=configure", **given
+    )
     return {host: arguments["files"] for host, module, arguments in calls if module == "service"}
 
 

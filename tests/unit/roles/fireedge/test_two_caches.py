@@ -12,13 +12,13 @@ import pytest
 from lab.standin.sunstone.tests.services import Cache
 from tests.support.pace import wait_until
 from tests.support.ports import free_port
-from tests.unit.roles.balancer.proxy import Proxy, rendered
-from tests.unit.roles.fireedge.web import Web
+from tests.unit.roles.balancer.proxy import Proxy, render_template
+from tests.unit.roles.fireedge.web import WebHost
 
 ADDRESSES = {"a": "127.0.7.11", "b": "127.0.7.12", "first": "127.0.0.1", "second": "127.0.0.1"}
 
 
-def proxy(folder: Path, name: str, port: int, peers: int, caches: list[Cache]) -> Proxy:
+def proxy(directory: Path, name: str, port: int, peers: int, caches: list[Cache]) -> Proxy:
     """Build the role's loopback proxy for a host that runs only FireEdge."""
     first, second = (cache.port for cache in caches)
     given = {
@@ -41,11 +41,11 @@ def proxy(folder: Path, name: str, port: int, peers: int, caches: list[Cache]) -
         "__loopback_proxy_local_oned": False,
         "__loopback_proxy_nearest": [],
     }
-    folder.mkdir()
-    text = rendered("loopback_proxy", "loopback.cfg.j2", given)
+    directory.mkdir()
+    text = render_template("loopback_proxy", "loopback.cfg.j2", given)
     text = text.replace(f"server second 127.0.0.1:{first}", f"server second 127.0.0.1:{second}")
-    admin = folder / "admin.sock"
-    return Proxy(folder, text.replace("/run/nebula-loopback/admin.sock", str(admin)), admin)
+    admin = directory / "admin.sock"
+    return Proxy(directory, text.replace("/run/nebula-loopback/admin.sock", str(admin)), admin)
 
 
 @pytest.fixture
@@ -59,33 +59,35 @@ def caches() -> Iterator[list[Cache]]:
 
 
 @pytest.fixture
-def webs(tmp_path: Path, caches: list[Cache]) -> Iterator[tuple[Web, Web]]:
+def hosts(tmp_path: Path, caches: list[Cache]) -> Iterator[tuple[WebHost, WebHost]]:
     peers = free_port()
     with ExitStack() as stack:
         found = []
         for name in ("a", "b"):
             port = free_port()
             stack.enter_context(proxy(tmp_path / f"proxy-{name}", name, port, peers, caches).running())
-            found.append(Web(tmp_path, name, port))
+            found.append(WebHost(tmp_path, name, port))
             found[-1].start()
             stack.callback(found[-1].kill)
         yield found[0], found[1]
 
 
-def test_logins_and_logouts_survive_the_loss_of_either_cache(webs: tuple[Web, Web], caches: list[Cache]) -> None:
+def test_logins_and_logouts_survive_the_loss_of_either_cache(
+    hosts: tuple[WebHost, WebHost], caches: list[Cache]
+) -> None:
     """The first cache freezes, and returns with stale data when the second is lost."""
-    a, b = webs
+    a, b = hosts
     ada, bob = a.login("ada"), a.login("bob")
     wait_until("b knows both", lambda: b.knows("ada", ada) and b.knows("bob", bob))
     caches[0].freeze()
-    b.ask("logout", token=ada)
+    b.request("logout", token=ada)
     eve = b.login("eve")
     wait_until("a gets the changes from the second cache", lambda: a.knows("eve", eve) and not a.knows("ada", ada))
     caches[0].thaw()
     caches[1].stop()
     zoe = a.login("zoe")
     wait_until("b gets zoe's login from the first cache", lambda: b.knows("zoe", zoe))
-    for web in webs:
+    for web in hosts:
         assert [web.knows(user, token) for user, token in (("ada", ada), ("bob", bob), ("eve", eve))] == [
             False,
             True,

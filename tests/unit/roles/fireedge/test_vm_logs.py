@@ -8,14 +8,16 @@ import subprocess
 
 from tests.unit.roles.fireedge.web import ROOT
 
-LOADED = ROOT / "roles/fireedge/files/vm_logs.js"
+PRELOAD = ROOT / "roles/fireedge/files/vm_logs.js"
 UNIT = ROOT / "roles/vm_logs/templates/nebula-vm-logs.service.j2"
 
 
 def test_preload_sets_log_directory_and_is_not_inherited() -> None:
     """The script is tested on its own: FireEdge keeps a path that is already set, and adds the others."""
-    asked = "JSON.stringify([global.paths, process.env.NODE_OPTIONS ?? 'none'])"
-    environment = {"PATH": os.environ["PATH"], "NODE_OPTIONS": f"--require={LOADED}"}
-    said = subprocess.run(["node", "-p", asked], env=environment, check=True, capture_output=True, text=True).stdout
-    (folder,) = (words[1] for line in UNIT.read_text().splitlines() if len(words := line.split(" send ")) == 2)
-    assert said.strip() == f'[{{"LOG_LOCATION":"{folder.split()[0]}/vms"}},"none"]'
+    expression = "JSON.stringify([global.paths, process.env.NODE_OPTIONS ?? 'none'])"
+    environment = {"PATH": os.environ["PATH"], "NODE_OPTIONS": f"--require={PRELOAD}"}
+    output = subprocess.run(
+        ["node", "-p", expression], env=environment, check=True, capture_output=True, text=True
+    ).stdout
+    (directory,) = (words[1] for line in UNIT.read_text().splitlines() if len(words := line.split(" send ")) == 2)
+    assert output.strip() == f'[{{"LOG_LOCATION":"{directory.split()[0]}/vms"}},"none"]'

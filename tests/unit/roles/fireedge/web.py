@@ -14,15 +14,15 @@ from tests.support.pace import TIMEOUT_S, wait_until
 from tests.support.ports import free_port
 
 ROOT = Path(__file__).resolve().parents[4]
-LOADED = [ROOT / f"roles/fireedge/files/{name}.js" for name in ("local_oned", "listen_or_exit", "shared_logins")]
+PRELOADS = [ROOT / f"roles/fireedge/files/{name}.js" for name in ("local_oned", "listen_or_exit", "shared_logins")]
 
 
-class Web:
+class WebHost:
     """A web host: the role's preload scripts, and a test double that keeps logins as FireEdge does."""
 
     def __init__(
         self,
-        folder: Path,
+        directory: Path,
         name: str,
         cache_port: int,
         release: str = "7.4.0-1",
@@ -30,9 +30,9 @@ class Web:
         manual_timeouts: bool = False,
     ) -> None:
         """Set up the host's files and environment without starting it."""
-        self.log = folder / f"{name}.log"
+        self.log = directory / f"{name}.log"
         self._port = free_port()
-        home = folder / name
+        home = directory / name
         (home / "var/.one").mkdir(parents=True)
         (home / "var/.one/fireedge_key").write_text(key)
         (home / "dpkg-query").write_text(f"#!/bin/sh\nprintf '{release}'; test '{release}'\n")
@@ -40,17 +40,17 @@ class Web:
         self._environment = {
             "PATH": f"{home}:{os.environ['PATH']}",
             "ONE_LOCATION": str(home),
-            "NODE_OPTIONS": " ".join(f"--require={path}" for path in LOADED),
+            "NODE_OPTIONS": " ".join(f"--require={path}" for path in PRELOADS),
             "FIREEDGE_CACHE": f"127.0.0.1:{cache_port}",
             "MANUAL_TIMEOUTS": "yes" if manual_timeouts else "",
             "ONE_XMLRPC": "http://127.0.0.1:12633/RPC2",
         }
 
     def start(self) -> None:
-        self.begin()
-        wait_until("the web host responds", self._answers)
+        self.spawn()
+        wait_until("the web host responds", self._responds)
 
-    def begin(self) -> None:
+    def spawn(self) -> None:
         with self.log.open("a") as log:
             self.process = subprocess.Popen(
                 ["node", str(Path(__file__).with_name("fireedge.js")), str(self._port)],
@@ -59,10 +59,10 @@ class Web:
                 stderr=log,
             )
 
-    def _answers(self) -> bool:
+    def _responds(self) -> bool:
         assert self.process.poll() is None, self.log.read_text()
         try:
-            return self.ask("options") != ""
+            return self.request("options") != ""
         except ConnectionError:
             return False
 
@@ -70,16 +70,16 @@ class Web:
         self.process.kill()
         self.process.wait()
 
-    def ask(self, what: str, **given: str | float) -> str:
+    def request(self, path: str, **query: str | float) -> str:
         connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=TIMEOUT_S)
         try:
-            connection.request("GET", f"/{what}?{urlencode(given)}")
+            connection.request("GET", f"/{path}?{urlencode(query)}")
             return connection.getresponse().read().decode()
         finally:
             connection.close()
 
-    def login(self, user: str, lasts: int = 3600) -> str:
-        return self.ask("login", user=user, expires=int(time.time()) + lasts)
+    def login(self, user: str, lifetime_s: int = 3600) -> str:
+        return self.request("login", user=user, expires=int(time.time()) + lifetime_s)
 
     def knows(self, user: str, token: str) -> bool:
-        return self.ask("valid", user=user, token=token) == "true"
+        return self.request("valid", user=user, token=token) == "true"
