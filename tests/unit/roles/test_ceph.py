@@ -5,7 +5,7 @@ import json
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_key, render_keyring
 
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"
 HOSTS = {f"one{number}": {"one_address": f"192.0.2.{number}"} for number in (1, 2, 3)}

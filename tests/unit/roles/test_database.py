@@ -11,7 +11,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
-from tests.unit.roles.pretended import ROOT, run_play
+from tests.unit.roles.simulated_hosts import ROOT, run_play
 
 PLAY = """
 - name: Run both roles on simulated hosts

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 
 def run_until_failure(directory, hosts, results):

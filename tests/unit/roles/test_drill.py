@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The drill's health check before its first fault."""
 
-from .pretended import run_play
+from .simulated_hosts import run_play
 
 PLAY = """
 - hosts: frontends

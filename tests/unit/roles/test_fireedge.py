@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.roles.pretended import Call, role_play, run_play
+from tests.unit.roles.simulated_hosts import Call, role_play, run_play
 
 FILES = {".one/sunstone_auth": {"content": "c2VydmVyYWRtaW46eA==", "mode": "0600"}}
 RESULTS = {

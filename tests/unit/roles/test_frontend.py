@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft import steps
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, fresh, healthy, moved, servers, stopped
-from tests.unit.roles.pretended import Call, role_play, run_play
+from tests.unit.roles.simulated_hosts import Call, role_play, run_play
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}

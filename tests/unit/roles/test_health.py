@@ -10,7 +10,7 @@ import pytest
 import yaml
 from ansible.plugins.filter.core import FilterModule
 
-from .pretended import run_play
+from .simulated_hosts import run_play
 
 REPORT = Path(__file__).resolve().parents[3] / "roles/health/tasks/report.yml"
 PLAY = """

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.unit.roles.pretended import ROOT
+from tests.unit.roles.simulated_hosts import ROOT
 
 # An action plugin that replaces each module of the role. It logs the step, and fails the one that `fails` names.
 DOUBLE = """

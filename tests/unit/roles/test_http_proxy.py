@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The role passes the inventory's proxy, with the cloud's own addresses as exceptions."""
 
-from .pretended import role_play, run_play
+from .simulated_hosts import role_play, run_play
 
 
 def test_clouds_own_addresses_bypass_the_proxy(tmp_path):

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from tests.unit.roles.pretended import ROOT, run_play
+from tests.unit.roles.simulated_hosts import ROOT, run_play
 
 PLAY = """
 - hosts: frontends

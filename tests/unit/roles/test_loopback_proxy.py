@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 PLAY = role_play("loopback_proxy")
 SERVICE_RESULT = {"service": [{"changed": True, "started": [], "restart": [], "reload": []}]}

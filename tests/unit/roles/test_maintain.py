@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.unit.roles.pretended import run_play
+from tests.unit.roles.simulated_hosts import run_play
 
 PLAY = """
 - hosts: frontends
@@ -34,7 +34,7 @@ web1
 [caches]
 cache1
 [all:vars]
-ansible_connection=pretend
+ansible_connection=simulated
 ansible_python_interpreter=/usr/bin/python3
 one_leaving=["old"]
 """

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The keys that the role oneadmin_ssh distributes."""
 
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 
 def test_check_mode_predicts_the_key_of_a_new_host(tmp_path):

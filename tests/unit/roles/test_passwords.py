@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.roles.pretended import run_play
+from tests.unit.roles.simulated_hosts import run_play
 from tests.unit.roles.vault import create_vault
 
 VAULT_TEXT = "one_oneadmin_password: kX3vR8mQ2pLw9sTn\none_db_password: nTs9wLp2Qm8Rv3Xk\n"
@@ -19,7 +19,7 @@ def test_unreachable_host_leaves_the_vault_unchanged(tmp_path: Path, host: str, 
     """Site.yml refuses to run while the vault has the old passwords too, so that host could not be replaced."""
     vault, option = create_vault(tmp_path, VAULT_TEXT)
     before = vault.read_text()
-    (tmp_path / "web.ini").write_text("[web_hosts]\nweb1 ansible_connection=pretend\n")
+    (tmp_path / "web.ini").write_text("[web_hosts]\nweb1 ansible_connection=simulated\n")
     options = (option, f"--inventory={tmp_path / 'web.ini'}")
     results: dict[str, Any] = {"all": {}, host: {module: [{"failed": True, "msg": "it does not respond"}]}}
     with pytest.raises(AssertionError, match="it does not respond"):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each host gets the inspections that apply to it, and its own facts."""
 
-from .pretended import run_play
+from .simulated_hosts import run_play
 
 PLAY = """
 - hosts: frontends

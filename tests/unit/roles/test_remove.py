@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.roles.pretended import run_play
+from tests.unit.roles.simulated_hosts import run_play
 
 CONFIRM = """
 - name: Run the role on the controller

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from ansible_collections.nebula.ha.plugins.modules.preflight_facts import ONECFG_MARKER
 
-from tests.unit.roles.pretended import Call, run_play
+from tests.unit.roles.simulated_hosts import Call, run_play
 
 PLAY = """
 - name: Run the role on a simulated host

@@ -6,7 +6,7 @@ import json
 import pytest
 import yaml
 
-from .pretended import ROOT, role_play, run_play
+from .simulated_hosts import ROOT, role_play, run_play
 
 SITE = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/site.yml").read_text())}
 RESOURCES, HEALTH = "Create the declared resources", "Report the cloud's health"

@@ -10,7 +10,7 @@ from pathlib import Path
 import yaml
 from cryptography import x509
 
-from tests.unit.roles.pretended import run_play
+from tests.unit.roles.simulated_hosts import run_play
 from tests.unit.roles.vault import VAULT, create_vault
 
 PLAY = """

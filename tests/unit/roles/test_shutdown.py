@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.unit.roles.pretended import ROOT
+from tests.unit.roles.simulated_hosts import ROOT
 
 GROUPS = {
     "frontends": ["down1", "fe2"],

@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from tests.unit.roles.pretended import Call, run_play
+from tests.unit.roles.simulated_hosts import Call, run_play
 
 PLAY = """
 - name: Run roles that have all three steps

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """recover and restore import site with a condition. Ansible still evaluates each task's loop and delegate_to."""
 
-from .pretended import run_play
+from .simulated_hosts import run_play
 
 PLAY = """
 - import_playbook: nebula.ha.site

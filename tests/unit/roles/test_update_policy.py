@@ -10,7 +10,7 @@ import subprocess
 import pytest
 import yaml
 
-from tests.unit.roles.pretended import ROOT, role_play, run_play
+from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
 
 UNATTENDED = ROOT / ".cache/unattended-upgrades"
 NEEDRESTART = ROOT / ".cache/needrestart"

@@ -11,7 +11,7 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 
-from tests.unit.roles.pretended import ROOT, role_play, run_play
+from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
 
 VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES, TABLE
 
-from tests.unit.roles.pretended import ROOT, run_play
+from tests.unit.roles.simulated_hosts import ROOT, run_play
 
 PLAY = """
 - name: Configure simulated front-ends

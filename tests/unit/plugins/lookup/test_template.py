@@ -3,7 +3,7 @@
 
 import json
 
-from tests.unit.roles.pretended import run_play
+from tests.unit.roles.simulated_hosts import run_play
 
 TEMPLATES = {
     "lines.j2": "{% for host in groups['frontends'] %}\n  {{ host }} {{ lazy }} {{ extra }}\n{% endfor %}\n\n",

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.modules import cpu_model
 from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import Node, Pools
 
-from .test_resources_stored import maria, server, values, zone  # noqa: F401
+from .test_resources_convergence import maria, server, values, zone  # noqa: F401
 
 OLD = {"name": "old", "models": ["Westmere"]}
 NEW = {"name": "new", "models": ["Westmere", "Haswell-noTSX"]}

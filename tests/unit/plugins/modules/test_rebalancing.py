@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from .test_resources_stored import maria, server, values, zone  # noqa: F401
+from .test_resources_convergence import maria, server, values, zone  # noqa: F401
 
 PACKAGED = Path(__file__).parents[4] / "lab/standin/packages/payload"
 

@@ -5,7 +5,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison im
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import plan_group
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_reader import declared_groups
 
-from .test_resources_stored import maria, server, values, zone  # noqa: F401
+from .test_resources_convergence import maria, server, values, zone  # noqa: F401
 
 APP = {"NAME": "app", "POLICY": "ANTI_AFFINED"}
 

@@ -3,7 +3,7 @@
 
 import json
 
-from .pretended import run_play
+from .simulated_hosts import run_play
 
 PLAY = """
 - hosts: frontends

@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import
 
 from tests.unit.plugins.plugin_utils._network.test_firewall import ADDRESSES, GROUPS, VIP, accepts
 from tests.unit.plugins.plugin_utils._preflight.test_other_firewall import UFW, error_messages
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 TABLE = SERIES["7.4"].ports
 

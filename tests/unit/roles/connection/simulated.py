@@ -14,7 +14,7 @@ from ansible import constants
 from ansible.plugins.connection import ConnectionBase
 
 DOCUMENTATION = """
-name: pretend
+name: simulated
 short_description: Return prepared module results without a host
 description:
   - The file that the environment variable C(SIMULATED_RESULTS) names has a list of results per host and module. Each
@@ -25,7 +25,7 @@ description:
 class Connection(ConnectionBase):  # type: ignore[misc]
     """Accept pipelined modules without running them. Some actions first request a temporary directory."""
 
-    transport = "pretend"
+    transport = "simulated"
     has_pipelining = True
     always_pipeline_modules = True
 

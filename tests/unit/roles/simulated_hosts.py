@@ -18,7 +18,7 @@ Call = tuple[str, str, "dict[str, Any]"]
 # Building a module's payload costs more than the task itself, so all plays of a test run share the payloads.
 PAYLOADS = tempfile.TemporaryDirectory(prefix="nebula-payloads-")
 DEFAULT_VARIABLES = {
-    "ansible_connection": "pretend",
+    "ansible_connection": "simulated",
     "ansible_python_interpreter": "/usr/bin/python3",
     "one_oneadmin_password": "a" * 32,
     "one_db_password": "b" * 32,

@@ -17,7 +17,7 @@ from lab.standin.tests.fireedge import PROGRAM, FireEdge
 from lab.standin.tests.zone import NUMBERS, SESSION, Database, Oned, wait_for
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 __all__ = ["maria"]
 

@@ -8,7 +8,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.rebalancing 
 
 from lab.standin.oned.template import element
 from roles.frontend.files.drs_guard import find_endpoint, restrict_request, select_actions
-from tests.unit.roles.pretended import role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 UNKNOWN, POWEROFF = (3, 16), (8, 0)
 FENCED = "<TEMPLATE><NEBULA_HA_FENCED>off 3</NEBULA_HA_FENCED></TEMPLATE>"

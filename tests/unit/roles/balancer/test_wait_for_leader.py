@@ -14,7 +14,7 @@ import pytest
 from tests.unit.roles.balancer.conftest import Balancer, Response, running_balancer
 from tests.unit.roles.balancer.frontends import Behavior, Listener
 from tests.unit.roles.balancer.proxy import wait_until
-from tests.unit.roles.balancer.test_balancer import LEADER_BACKENDS, SERVICE_OF, numbered_bodies
+from tests.unit.roles.balancer.test_routing import LEADER_BACKENDS, SERVICE_OF, numbered_bodies
 
 # Seconds for which the balancer holds a call. No test waits for this, so it can be far above any delay on a busy host.
 HOLD_S = 600

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A web host has each VM's complete log in order, whichever front-end led when a line was written."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import time
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_logs import forwarder
+from ansible_collections.nebula.ha.plugins.daemons.vm_logs.forwarder import WebHost, entries, merge, newest, scan
+from hypothesis import given
+from hypothesis import strategies as st
+
+from tests.support.programs import installed
+
+PROGRAM = installed("vm_logs", "forwarder")
+
+
+def line(second: int, text: str = "New state is ACTIVE") -> str:
+    return f"{time.strftime('%a %b %e %H:%M:%S %Y', time.gmtime(second))} [Z0][VM][I]: {text}\n"
+
+
+MOMENTS = st.integers(0, 2_000_000_000)
+# Driver output may contain any text, including several lines.
+TEXTS = st.text(max_size=8).map(lambda text: text.replace("\r", ""))
+LOGS = st.lists(st.builds(line, MOMENTS, TEXTS), max_size=6).map("".join)
+
+
+@given(LOGS, LOGS)
+def test_merge_neither_loses_nor_duplicates_entries(ours: str, theirs: str) -> None:
+    both = merge(ours, theirs)
+    assert Counter(entries(both)) == Counter(entries(ours)) | Counter(entries(theirs))
+    assert merge(both, theirs) == both == merge(both, ours)
+
+
+@given(st.lists(MOMENTS, min_size=2, max_size=9, unique=True), st.data())
+def test_logs_of_several_leaders_are_merged_in_time_order(moments: list[int], data: st.DataObject) -> None:
+    written = [line(moment) for moment in sorted(moments)]
+    cut = data.draw(st.integers(0, len(written)))
+    assert merge("".join(written[cut:]), "".join(written[:cut])) == "".join(written)
+
+
+def test_the_newest_part_of_a_long_log_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(forwarder, "MAX_CHARACTERS", 3 * len(line(1)))
+    assert newest([line(second) for second in range(1, 6)]) == [line(3), line(4), line(5)]
+    assert merge(line(1) + line(2) + line(3), line(4)) == line(2) + line(3) + line(4)
+
+
+@pytest.fixture
+def folders(tmp_path: Path) -> tuple[Path, Path]:
+    """Return the log directories of a front-end and a web host."""
+    front, web = tmp_path / "fe1", tmp_path / "web1"
+    front.mkdir()
+    web.mkdir()
+    return front, web
+
+
+def test_only_changed_logs_are_sent(folders: tuple[Path, Path]) -> None:
+    front, web = folders
+    (front / "7.log").write_bytes(line(1).encode() + b"not \xff UTF-8\n" + line(2, "half").encode()[:-1])
+    (front / "oned.log").write_text("not a virtual machine's")
+
+    def machine() -> WebHost:
+        return WebHost([sys.executable, str(PROGRAM)], str(web), "fe1")
+
+    sender = machine()
+    assert sender.send(front) == ""
+    assert (web / "vms/7.log").read_bytes() == line(1).encode() + b"not \xff UTF-8\n"
+    assert json.loads((web / "vms/.fe1.json").read_text()) == scan(front)
+    (web / "vms/7.log").unlink()
+    assert sender.send(front) == machine().send(front) == ""
+    assert not (web / "vms/7.log").exists(), "an unchanged log was sent again"
+    with (front / "7.log").open("a") as log:
+        log.write("\n" + line(3))
+    assert sender.send(front) == ""
+    assert entries((web / "vms/7.log").read_text(errors="replace"))[1:] == [line(2, "half"), line(3)]
+
+
+def test_send_failure_is_reported_in_one_line(folders: tuple[Path, Path]) -> None:
+    front, _web = folders
+    (front / "7.log").write_text(line(1) * 5000)
+    for ends, told in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):
+        assert WebHost(["sh", "-c", ends], "/nowhere", "fe1").send(front) == told
+
+
+def test_forwarder_keeps_running_and_sends_new_logs(folders: tuple[Path, Path]) -> None:
+    front, _web = folders
+    command = [sys.executable, str(PROGRAM), "send", str(front), "fe1", "fe1"]
+    with subprocess.Popen(command) as sender:
+        try:
+            (front / "7.log").write_text(line(1))
+            ends = time.monotonic() + 20
+            while not (front / "vms/7.log").exists() and time.monotonic() < ends:
+                time.sleep(0.05)
+            assert (front / "vms/7.log").read_text() == line(1)
+            assert sender.poll() is None
+        finally:
+            sender.kill()
