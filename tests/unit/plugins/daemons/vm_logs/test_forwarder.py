@@ -25,10 +25,10 @@ def line(second: int, text: str = "New state is ACTIVE") -> str:
     return f"{time.strftime('%a %b %e %H:%M:%S %Y', time.gmtime(second))} [Z0][VM][I]: {text}\n"
 
 
-MOMENTS = st.integers(0, 2_000_000_000)
+TIMESTAMPS = st.integers(0, 2_000_000_000)
 # Driver output may contain any text, including several lines.
 TEXTS = st.text(max_size=8).map(lambda text: text.replace("\r", ""))
-LOGS = st.lists(st.builds(line, MOMENTS, TEXTS), max_size=6).map("".join)
+LOGS = st.lists(st.builds(line, TIMESTAMPS, TEXTS), max_size=6).map("".join)
 
 
 @given(LOGS, LOGS)
@@ -38,9 +38,9 @@ def test_merge_neither_loses_nor_duplicates_entries(ours: str, theirs: str) -> N
     assert merge(both, theirs) == both == merge(both, ours)
 
 
-@given(st.lists(MOMENTS, min_size=2, max_size=9, unique=True), st.data())
-def test_logs_of_several_leaders_are_merged_in_time_order(moments: list[int], data: st.DataObject) -> None:
-    written = [line(moment) for moment in sorted(moments)]
+@given(st.lists(TIMESTAMPS, min_size=2, max_size=9, unique=True), st.data())
+def test_logs_of_several_leaders_are_merged_in_time_order(timestamps: list[int], data: st.DataObject) -> None:
+    written = [line(timestamp) for timestamp in sorted(timestamps)]
     cut = data.draw(st.integers(0, len(written)))
     assert merge("".join(written[cut:]), "".join(written[:cut])) == "".join(written)
 
@@ -52,7 +52,7 @@ def test_the_newest_part_of_a_long_log_is_kept(monkeypatch: pytest.MonkeyPatch) 
 
 
 @pytest.fixture
-def folders(tmp_path: Path) -> tuple[Path, Path]:
+def directories(tmp_path: Path) -> tuple[Path, Path]:
     """Return the log directories of a front-end and a web host."""
     front, web = tmp_path / "fe1", tmp_path / "web1"
     front.mkdir()
@@ -60,20 +60,20 @@ def folders(tmp_path: Path) -> tuple[Path, Path]:
     return front, web
 
 
-def test_only_changed_logs_are_sent(folders: tuple[Path, Path]) -> None:
-    front, web = folders
+def test_only_changed_logs_are_sent(directories: tuple[Path, Path]) -> None:
+    front, web = directories
     (front / "7.log").write_bytes(line(1).encode() + b"not \xff UTF-8\n" + line(2, "half").encode()[:-1])
     (front / "oned.log").write_text("not a virtual machine's")
 
-    def machine() -> WebHost:
+    def connect() -> WebHost:
         return WebHost([sys.executable, str(PROGRAM)], str(web), "fe1")
 
-    sender = machine()
+    sender = connect()
     assert sender.send(front) == ""
     assert (web / "vms/7.log").read_bytes() == line(1).encode() + b"not \xff UTF-8\n"
     assert json.loads((web / "vms/.fe1.json").read_text()) == scan(front)
     (web / "vms/7.log").unlink()
-    assert sender.send(front) == machine().send(front) == ""
+    assert sender.send(front) == connect().send(front) == ""
     assert not (web / "vms/7.log").exists(), "an unchanged log was sent again"
     with (front / "7.log").open("a") as log:
         log.write("\n" + line(3))
@@ -81,21 +81,21 @@ def test_only_changed_logs_are_sent(folders: tuple[Path, Path]) -> None:
     assert entries((web / "vms/7.log").read_text(errors="replace"))[1:] == [line(2, "half"), line(3)]
 
 
-def test_send_failure_is_reported_in_one_line(folders: tuple[Path, Path]) -> None:
-    front, _web = folders
+def test_send_failure_is_reported_in_one_line(directories: tuple[Path, Path]) -> None:
+    front, _web = directories
     (front / "7.log").write_text(line(1) * 5000)
-    for ends, told in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):
-        assert WebHost(["sh", "-c", ends], "/nowhere", "fe1").send(front) == told
+    for script, message in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):
+        assert WebHost(["sh", "-c", script], "/nowhere", "fe1").send(front) == message
 
 
-def test_forwarder_keeps_running_and_sends_new_logs(folders: tuple[Path, Path]) -> None:
-    front, _web = folders
+def test_forwarder_keeps_running_and_sends_new_logs(directories: tuple[Path, Path]) -> None:
+    front, _web = directories
     command = [sys.executable, str(PROGRAM), "send", str(front), "fe1", "fe1"]
     with subprocess.Popen(command) as sender:
         try:
             (front / "7.log").write_text(line(1))
-            ends = time.monotonic() + 20
-            while not (front / "vms/7.log").exists() and time.monotonic() < ends:
+            deadline = time.monotonic() + 20
+            while not (front / "vms/7.log").exists() and time.monotonic() < deadline:
                 time.sleep(0.05)
             assert (front / "vms/7.log").read_text() == line(1)
             assert sender.poll() is None
