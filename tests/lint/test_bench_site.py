@@ -84,7 +84,7 @@ def test_failed_measurement_resumes_on_the_existing_lab(programs, capsys, failin
 
 
 @pytest.mark.parametrize(("output", "error"), [(OUTPUT.format(3), "changed=3"), ("ERROR", "no recap")])
-def test_only_a_complete_run_without_changes_counts(tmp_path, output, error):
+def test_timing_is_rejected_if_the_run_changed_something_or_has_no_recap(tmp_path, output, error):
     (tmp_path / "log").write_text(output)
     with pytest.raises(LabError, match=error):
         bench_site.parse_timing(tmp_path / "log", 1.0)

@@ -18,12 +18,12 @@ ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "*.md"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
 PAGES = [name for name in LISTING.split() if (ROOT / name).is_file()]
 LINK = re.compile(r"\]\((?!https?://)([^)\s#]*)(?:#([^)\s]+))?\)")
-VERB = re.compile(r"(?:^[$#] |`|&& )make ([a-z-]+)", re.MULTILINE)
+MAKE_TARGET = re.compile(r"(?:^[$#] |`|&& )make ([a-z-]+)", re.MULTILINE)
 PLAYBOOK = re.compile(r"ansible-playbook [^`\n]*?nebula\.ha\.(\w+)")
 FENCED = re.compile(r"^```.*?^```\n", re.MULTILINE | re.DOTALL)
 
 
-def text(name: str) -> str:
+def read(name: str) -> str:
     return (ROOT / name).read_text(encoding="utf-8")
 
 
@@ -33,7 +33,7 @@ def anchors(page: str) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def broken(name: str, page: str) -> list[str]:
+def find_broken_links(name: str, page: str) -> list[str]:
     """Return a page's broken links."""
     found = []
     for path, anchor in LINK.findall(FENCED.sub("", page)):
@@ -45,11 +45,13 @@ def broken(name: str, page: str) -> list[str]:
 
 @pytest.mark.parametrize("name", PAGES)
 def test_documentation_links_resolve(name: str) -> None:
-    assert broken(name, text(name)) == []
+    assert find_broken_links(name, read(name)) == []
 
 
 def test_broken_link_is_detected() -> None:
-    assert broken("README.md", "[a](docs/none.md) [b](#nothing) [c](docs/install.md#nothing) [d](docs/install.md)") == [
+    assert find_broken_links(
+        "README.md", "[a](docs/none.md) [b](#nothing) [c](docs/install.md#nothing) [d](docs/install.md)"
+    ) == [
         "docs/none.md#",
         "#nothing",
         "docs/install.md#nothing",
@@ -57,34 +59,34 @@ def test_broken_link_is_detected() -> None:
 
 
 def test_documented_make_targets_and_playbooks_exist() -> None:
-    targets = set(re.findall(r"^([a-z-]+):", "\n".join(text(str(path)) for path in makefiles()), re.MULTILINE))
+    targets = set(re.findall(r"^([a-z-]+):", "\n".join(read(str(path)) for path in makefiles()), re.MULTILINE))
     playbooks = {path.stem for path in (ROOT / "playbooks").glob("*.yml")}
-    verbs = {verb: name for name in PAGES for verb in VERB.findall(text(name))}
-    played = {playbook: name for name in PAGES for playbook in PLAYBOOK.findall(text(name))}
-    assert {"lab", "test", "run-tools"} <= set(verbs)
-    assert {verb: name for verb, name in verbs.items() if verb not in targets} == {}
-    assert playbooks == set(played), "a playbook is undocumented, or a documented one does not exist"
+    documented_targets = {target: name for name in PAGES for target in MAKE_TARGET.findall(read(name))}
+    documented_playbooks = {playbook: name for name in PAGES for playbook in PLAYBOOK.findall(read(name))}
+    assert {"lab", "test", "run-tools"} <= set(documented_targets)
+    assert {target: name for target, name in documented_targets.items() if target not in targets} == {}
+    assert playbooks == set(documented_playbooks), "a playbook is undocumented, or a documented one does not exist"
 
 
 def makefiles() -> list[Path]:
     return [ROOT / "Makefile", ROOT / "lab/lab.mk", ROOT / "tests/contract/contract.mk"]
 
 
-def test_reference_is_current() -> None:
-    page = text("docs/reference.md")
+def test_generated_reference_page_is_current() -> None:
+    page = read("docs/reference.md")
     assert page == role_docs.reference(page), "docs/reference.md: run make docs"
     assert role_docs.reference("# Reference\n").count("\n| `nebula.ha.") == page.count("\n| `nebula.ha.") > 0
 
 
 def test_documented_workarounds_match_the_table() -> None:
-    page = text("docs/upstream.md")
+    page = read("docs/upstream.md")
     assert page == role_docs.upstream(page), "docs/upstream.md: run make docs"
 
 
 def test_documented_sizes_match_preflight() -> None:
-    page = text("docs/install.md")
+    page = read("docs/install.md")
     assert page == role_docs.sizes(page), "docs/install.md: run make docs"
-    defaults = yaml.safe_load(text("roles/preflight/defaults/main.yml"))
+    defaults = yaml.safe_load(read("roles/preflight/defaults/main.yml"))
     assert (defaults["preflight_memory_mb"], defaults["preflight_disk_mb"]) == (hosts.MEMORY_MB, hosts.DISK_MB)
     options = yaml.safe_load(preflight_machines.DOCUMENTATION)["options"]
     assert (options["memory_mb"]["default"], options["disk_mb"]["default"]) == (hosts.MEMORY_MB, hosts.DISK_MB)
@@ -92,5 +94,5 @@ def test_documented_sizes_match_preflight() -> None:
 
 @pytest.mark.parametrize("inventory", role_docs.LAYOUTS, ids=lambda inventory: inventory.name)
 def test_layout_diagrams_match_the_inventories(inventory: Path) -> None:
-    picture = role_docs.LAYOUTS[inventory]
-    assert picture.read_text(encoding="utf-8") == role_docs.layout(inventory), f"{picture.name}: run make docs"
+    diagram = role_docs.LAYOUTS[inventory]
+    assert diagram.read_text(encoding="utf-8") == role_docs.layout(inventory), f"{diagram.name}: run make docs"

@@ -20,7 +20,7 @@ def test_outdated_problem_table_is_detected() -> None:
     assert changed != text == role_docs.health(changed)
 
 
-def test_zone_health_documents_every_code() -> None:
+def test_zone_health_module_documents_every_problem_code() -> None:
     source = role_docs.ZONE_HEALTH.read_text(encoding="utf-8")
     assert source == role_docs.returned(source), "plugins/modules/zone_health.py: run make docs"
     assert role_docs.returned(source.replace("two_leaders, ", "")) == source

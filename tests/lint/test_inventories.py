@@ -30,7 +30,7 @@ INVENTORIES = sorted(
 SHIPPED = [name for name in INVENTORIES if name.startswith("inventories/") and name != "inventories/lab"]
 
 
-def authority() -> dict[str, str]:
+def create_ca() -> dict[str, str]:
     """Return a CA as playbooks/secrets.yml writes it to the vault."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([])
@@ -47,55 +47,55 @@ def authority() -> dict[str, str]:
     }
 
 
-def copied(inventory: str, folder: Path) -> Path:
+def copy_inventory(inventory: str, directory: Path) -> Path:
     """Copy an inventory's tracked files, which excludes any local vault."""
     for name in TRACKED:
         if name.startswith(f"{inventory}/"):
-            target = folder / name
+            target = directory / name
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, target)
-    return folder / inventory
+    return directory / inventory
 
 
-def ansible(folder: Path, inventory: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+def run_ansible(directory: Path, inventory: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     # Supply the values that a lab's inventory otherwise looks up from an existing lab.
-    secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **authority()}
+    secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **create_ca()}
     secrets["one_ceph_secret"] = "kX3vR8mQ2pLw9sTn" * 2
     # An example may read the operator's public key.
-    (folder / ".ssh").mkdir(exist_ok=True)
-    (folder / ".ssh" / "id_ed25519.pub").write_text("ssh-ed25519 AAAA operator\n")
-    variables = folder / "secrets.json"
+    (directory / ".ssh").mkdir(exist_ok=True)
+    (directory / ".ssh" / "id_ed25519.pub").write_text("ssh-ed25519 AAAA operator\n")
+    variables = directory / "secrets.json"
     variables.write_text(json.dumps({"one_source": "upstream", **secrets}))
     return subprocess.run(
         [
             str(Path(sys.executable).with_name("ansible-playbook")),
-            f"--inventory={copied(inventory, folder)}",
+            f"--inventory={copy_inventory(inventory, directory)}",
             f"--extra-vars=@{variables}",
             *arguments,
         ],
         cwd=ROOT,
-        env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1", "HOME": str(folder)},
+        env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1", "HOME": str(directory)},
         capture_output=True,
         text=True,
         check=False,
     )
 
 
-def judged(folder: Path, inventory: str) -> subprocess.CompletedProcess[str]:
+def run_preflight(directory: Path, inventory: str) -> subprocess.CompletedProcess[str]:
     role = {"role": "nebula.ha.preflight", "vars": {"preflight_stage": "inventory"}}
     play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "roles": [role]}
-    (folder / "play.yml").write_text(yaml.safe_dump([play]))
-    return ansible(folder, inventory, str(folder / "play.yml"))
+    (directory / "play.yml").write_text(yaml.safe_dump([play]))
+    return run_ansible(directory, inventory, str(directory / "play.yml"))
 
 
 @pytest.mark.parametrize("inventory", INVENTORIES)
 def test_inventory_passes_preflight(inventory: str, tmp_path: Path) -> None:
-    done = judged(tmp_path, inventory)
+    done = run_preflight(tmp_path, inventory)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_site_passes_the_syntax_check_with_the_study_inventory(tmp_path: Path) -> None:
-    done = ansible(tmp_path, "inventories/study", "--syntax-check", str(ROOT / "playbooks/site.yml"))
+    done = run_ansible(tmp_path, "inventories/study", "--syntax-check", str(ROOT / "playbooks/site.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 
 

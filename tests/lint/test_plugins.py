@@ -33,7 +33,7 @@ RELATIVE = [str(path.relative_to(ROOT)) for path in PLUGINS]
 
 
 @pytest.mark.parametrize("name", RELATIVE)
-def test_the_license_is_named_at_the_top(name: str) -> None:
+def test_plugin_starts_with_the_license_header(name: str) -> None:
     top = (ROOT / name).read_text(encoding="utf-8").splitlines()[:8]
     assert [line for line in HEADER if line not in top] == []
 
@@ -43,8 +43,8 @@ def test_syntax_is_valid_in_the_oldest_python(name: str) -> None:
     ast.parse((ROOT / name).read_text(encoding="utf-8"), feature_version=(int(MAJOR), int(MINOR)))
 
 
-def imported(source: str) -> set[str]:
-    """Top-level names of the absolute imports of a file."""
+def find_absolute_imports(source: str) -> set[str]:
+    """Return the top-level names of a file's absolute imports."""
     names: set[str] = set()
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Import):
@@ -56,15 +56,17 @@ def imported(source: str) -> set[str]:
 
 @pytest.mark.parametrize("name", [name for name in RELATIVE if name.startswith(PURE)])
 def test_module_utils_import_only_allowed_libraries(name: str) -> None:
-    foreign = imported((ROOT / name).read_text(encoding="utf-8")) - set(sys.stdlib_module_names) - CONTROLLER
+    foreign = (
+        find_absolute_imports((ROOT / name).read_text(encoding="utf-8")) - set(sys.stdlib_module_names) - CONTROLLER
+    )
     assert foreign == set(), f"{name} may import only the standard library and the controller's dependencies"
 
 
 def test_absolute_imports_are_detected() -> None:
-    assert imported("import os\nfrom ansible.errors import X\nfrom . import model\n") == {"os", "ansible"}
+    assert find_absolute_imports("import os\nfrom ansible.errors import X\nfrom . import model\n") == {"os", "ansible"}
 
 
-def documentation(kind: str, names: list[str]) -> dict[str, Any]:
+def run_ansible_doc(kind: str, names: list[str]) -> dict[str, Any]:
     command = [str(Path(sys.executable).with_name("ansible-doc")), "--json", "--type", kind, *names]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -72,11 +74,11 @@ def documentation(kind: str, names: list[str]) -> dict[str, Any]:
     return documented
 
 
-def plugin_names(folder: str) -> list[str]:
+def plugin_names(directory: str) -> list[str]:
     """Return the plugins in a directory. A filter may be documented in a YAML file of the same name."""
     files = [
         path
-        for path in (ROOT / "plugins" / folder).glob("*.*")
+        for path in (ROOT / "plugins" / directory).glob("*.*")
         if path.stem != "__init__" and path.suffix in {".py", ".yml"}
     ]
     documented = {path.stem for path in files if path.suffix == ".yml"}
@@ -87,12 +89,13 @@ def plugin_names(folder: str) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("folder", "kind"), [(folder, kind) for folder, kind in DOCUMENTED.items() if (ROOT / "plugins" / folder).is_dir()]
+    ("directory", "kind"),
+    [(directory, kind) for directory, kind in DOCUMENTED.items() if (ROOT / "plugins" / directory).is_dir()],
 )
-def test_ansible_doc_reads_every_plugin(folder: str, kind: str) -> None:
-    names = plugin_names(folder)
-    assert names, f"no plugin in plugins/{folder} is documented"
-    documented = documentation(kind, names)
+def test_ansible_doc_reads_every_plugin(directory: str, kind: str) -> None:
+    names = plugin_names(directory)
+    assert names, f"no plugin in plugins/{directory} is documented"
+    documented = run_ansible_doc(kind, names)
     assert sorted(documented) == names
     for name, entry in documented.items():
         assert entry["doc"]["short_description"], name
@@ -102,7 +105,7 @@ def test_ansible_doc_reads_every_plugin(folder: str, kind: str) -> None:
 
 def test_every_module_is_documented_with_examples_and_results() -> None:
     modules = [f"nebula.ha.{path.stem}" for path in (ROOT / "plugins" / "modules").glob("*.py")]
-    for name, entry in documentation("module", sorted(modules)).items():
+    for name, entry in run_ansible_doc("module", sorted(modules)).items():
         assert entry["examples"], f"{name} has no EXAMPLES"
         assert entry["return"], f"{name} has no RETURN"
         assert {"check_mode", "diff_mode"} <= set(entry["doc"].get("attributes", {})), (

@@ -13,7 +13,7 @@ ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
 TRACKED = [name for name in LISTING.split("\0") if name and (ROOT / name).is_file()]
 TEXT = [name for name in TRACKED if not name.startswith(("tests/contract/recordings/", "LICENSE"))]
-REFUSED = {
+FORBIDDEN = {
     "ignore_errors: true": re.compile(r"ignore_errors:[ \t]*(true|yes)", re.IGNORECASE),
     "|| true": re.compile(r"\|\| true\b"),
     "except Exception": re.compile(r"^[ \t]*except Exception\b", re.MULTILINE),
@@ -26,8 +26,8 @@ def read(name: str) -> str:
     return (ROOT / name).read_bytes().decode("utf-8", errors="replace")
 
 
-@pytest.mark.parametrize("what", REFUSED)
-def test_no_file_silences_a_failure(what: str) -> None:
+@pytest.mark.parametrize("construct", FORBIDDEN)
+def test_no_file_silences_a_failure_or_uses_a_fixed_wait(construct: str) -> None:
     own = str(Path(__file__).relative_to(ROOT))
     code = [
         name
@@ -35,8 +35,8 @@ def test_no_file_silences_a_failure(what: str) -> None:
         if name != own and (name.endswith((".py", ".yml", ".sh", ".mk", ".j2")) or "." not in name)
     ]
     # A test of the callback lets a task fail on purpose.
-    allowed = {"tests/unit/plugins/callback/test_phases.py"} if what.startswith("ignore") else set()
-    assert [name for name in code if name not in allowed and REFUSED[what].search(read(name))] == []
+    allowed = {"tests/unit/plugins/callback/test_phases.py"} if construct.startswith("ignore") else set()
+    assert [name for name in code if name not in allowed and FORBIDDEN[construct].search(read(name))] == []
 
 
 def test_no_group_vars_beside_the_playbooks() -> None:

@@ -31,7 +31,7 @@ def load(path: Path) -> dict[str, Any]:
     return (yaml.safe_load(path.read_text(encoding="utf-8")) or {}) if path.exists() else {}
 
 
-def undescribed(options: dict[str, dict[str, Any]]) -> list[str]:
+def find_undescribed_options(options: dict[str, dict[str, Any]]) -> list[str]:
     return [name for name, option in options.items() if not option.get("description") or not option.get("type")]
 
 
@@ -41,7 +41,7 @@ def test_the_defaults_are_generated_from_the_spec(role: Path) -> None:
         assert entry_point.get("short_description")
         assert entry_point.get("description")
     options, path = role_defaults.load_variables(role), role / "defaults" / "main.yml"
-    assert not undescribed(options)
+    assert not find_undescribed_options(options)
     # The former name of a renamed variable holds its default.
     written = {RENAMED.get(name, name): value for name, value in load(path).items() if name not in RENAMED.values()}
     assert written == {name: option["default"] for name, option in options.items() if "default" in option}
@@ -80,7 +80,7 @@ def test_a_role_has_a_main_spec_or_is_marked_as_internal(role: Path) -> None:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_the_validation_cannot_print_secrets(role: Path) -> None:
+def test_argument_validation_cannot_print_secrets(role: Path) -> None:
     """A failed validation prints the spec, in which Ansible has evaluated every expression."""
     spec = DataLoader().load_from_file(str(role / "meta" / "argument_specs.yml"), trusted_as_template=True)
     assert Templar().template(spec)["argument_specs"] == load_entry_points(role)
@@ -105,32 +105,34 @@ def test_the_readme_has_the_tables_of_variables_and_ports(role: Path) -> None:
     assert text == role_docs.rendered(text, role), f"{role.name}: run make docs"
 
 
-def numbers(defaults: dict[str, Any]) -> dict[str, int]:
+def select_ports(defaults: dict[str, Any]) -> dict[str, int]:
     """Return the port variables among a role's defaults."""
     return {
         name: value for name, value in defaults.items() if name.endswith("_port") and isinstance(value, int) and value
     }
 
 
-def unlisted(role: str, defaults: dict[str, Any]) -> list[str]:
+def find_unlisted_ports(role: str, defaults: dict[str, Any]) -> list[str]:
     """Return a role's ports that the port table lacks. A cloud-wide port must be listed under its variable."""
     rows = {(port.variable, port.number) for port in of_every("ports")}
     known = {number for _variable, number in rows}
     return [
         name
-        for name, value in numbers(defaults).items()
+        for name, value in select_ports(defaults).items()
         if (name, value) not in rows and (role == "one" or value not in known)
     ]
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_every_role_port_is_in_the_port_table(role: Path) -> None:
-    assert unlisted(role.name, load(role / "defaults" / "main.yml")) == []
+    assert find_unlisted_ports(role.name, load(role / "defaults" / "main.yml")) == []
 
 
 def test_unlisted_port_is_detected() -> None:
-    assert unlisted("one", {"one_rpc_port": 2633, "one_web_port": 444}) == ["one_web_port"]
-    assert unlisted("balancer", {"balancer_admin_port": 9999, "balancer_redirect_port": 80}) == ["balancer_admin_port"]
+    assert find_unlisted_ports("one", {"one_rpc_port": 2633, "one_web_port": 444}) == ["one_web_port"]
+    assert find_unlisted_ports("balancer", {"balancer_admin_port": 9999, "balancer_redirect_port": 80}) == [
+        "balancer_admin_port"
+    ]
 
 
 def test_port_table_names_only_existing_variables() -> None:
@@ -141,39 +143,42 @@ def test_port_table_names_only_existing_variables() -> None:
 
 
 # Host lists that must keep leaving hosts, with the reason.
-KEPT = {
-    "common_hosts": "a machine that leaves still has a name",
-    "frontend_hosts": "the rank of a server, which its timers have, does not move while another leaves",
+KEEP_LEAVING_HOSTS = {
+    "common_hosts": "a leaving host's name must still resolve",
+    "frontend_hosts": "a server's timers depend on its rank, which must not change during a removal",
     **dict.fromkeys(
         ("remove_frontends", "remove_web_servers", "remove_caches", "remove_balancers", "remove_nodes"),
-        "what the leaving one carries",
+        "these lists determine the leaving host's services",
     ),
 }
 
 
-def forgotten(defaults: dict[str, Any]) -> list[str]:
+def find_lists_with_leaving_hosts(defaults: dict[str, Any]) -> list[str]:
     """Return the host lists among a role's defaults that include leaving hosts."""
     return [
         name
         for name, value in defaults.items()
-        if isinstance(value, str) and "groups[" in value and "nebula.ha.staying" not in value and name not in KEPT
+        if isinstance(value, str)
+        and "groups[" in value
+        and "nebula.ha.staying" not in value
+        and name not in KEEP_LEAVING_HOSTS
     ]
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_host_lists_exclude_leaving_hosts(role: Path) -> None:
     """Lists must use `'caches' | nebula.ha.staying`, or remove.yml cannot remove a host from them."""
-    assert forgotten(load(role / "defaults" / "main.yml")) == []
+    assert find_lists_with_leaving_hosts(load(role / "defaults" / "main.yml")) == []
 
 
 def test_list_that_includes_leaving_hosts_is_detected() -> None:
     kept = {"b": "{{ 'nodes' | nebula.ha.staying }}"}
-    assert forgotten({"a": "{{ groups['nodes'] }}", **kept}) == ["a"]
+    assert find_lists_with_leaving_hosts({"a": "{{ groups['nodes'] }}", **kept}) == ["a"]
     every = {name for role in ROLES for name in load(role / "defaults" / "main.yml")}
-    assert set(KEPT) <= every
+    assert set(KEEP_LEAVING_HOSTS) <= every
 
 
-def unread(text: str) -> set[str]:
+def find_unparsed_variables(text: str) -> set[str]:
     """Return the cloud variables that expressions use unparsed: a number may then be a string, and a list one name."""
     expressions = " ".join(re.findall(r"\{\{.*?\}\}", text, re.DOTALL))
     return set(re.findall(r"\bone_\w+", re.sub(r"'[^']*'", "", expressions))) & TYPED
@@ -182,19 +187,23 @@ def unread(text: str) -> set[str]:
 def test_roles_read_cloud_variables_through_the_setting_filter() -> None:
     """As in `'one_web_port' | nebula.ha.setting`. Secrets are used directly."""
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
-    found = {str(path.relative_to(ROOT)): unread(path.read_text()) for path in files if "roles/one/" not in str(path)}
-    assert {name: names for name, names in found.items() if names} == {}
-    assert unread("a: one_subnet {{ 'one_subnet' | nebula.ha.setting\n + one_web_port + one_db_password }}") == {
-        "one_web_port"
+    found = {
+        str(path.relative_to(ROOT)): find_unparsed_variables(path.read_text())
+        for path in files
+        if "roles/one/" not in str(path)
     }
+    assert {name: names for name, names in found.items() if names} == {}
+    assert find_unparsed_variables(
+        "a: one_subnet {{ 'one_subnet' | nebula.ha.setting\n + one_web_port + one_db_password }}"
+    ) == {"one_web_port"}
 
 
-def unnamed_loops(tasks: Any) -> list[str]:
+def find_unnamed_loops(tasks: Any) -> list[str]:
     """Return the looped includes without a loop_var, whose `item` an inner loop would overwrite."""
     found: list[str] = []
     for task in tasks if isinstance(tasks, list) else ():
         for part in ("block", "rescue", "always"):
-            found += unnamed_loops(task.get(part))
+            found += find_unnamed_loops(task.get(part))
         includes = any(word.startswith("ansible.builtin.include_") for word in task)
         if includes and "loop" in task and "loop_var" not in task.get("loop_control", {}):
             found.append(task["name"])
@@ -204,12 +213,14 @@ def unnamed_loops(tasks: Any) -> list[str]:
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_looped_includes_set_loop_var(role: Path) -> None:
     files = [*role.glob("tasks/*.yml"), *role.glob("handlers/*.yml")]
-    assert [name for path in files for name in unnamed_loops(load(path))] == []
+    assert [name for path in files for name in find_unnamed_loops(load(path))] == []
 
 
 def test_looped_include_without_loop_var_is_detected() -> None:
     task = {"name": "It", "ansible.builtin.include_role": {"name": "x"}, "loop": [1]}
-    assert unnamed_loops([{"name": "All", "block": [task, {**task, "loop_control": {"loop_var": "__x"}}]}]) == ["It"]
+    assert find_unnamed_loops([{"name": "All", "block": [task, {**task, "loop_control": {"loop_var": "__x"}}]}]) == [
+        "It"
+    ]
 
 
 def find_included_files(tasks: Any, path: Path) -> list[list[Path]]:
@@ -261,19 +272,21 @@ def test_roles_install_packages_with_the_lock_aware_action() -> None:
     assert [str(path) for path in files if "ansible.builtin.apt:" in path.read_text(encoding="utf-8")] == []
 
 
-def undefined(texts: list[str]) -> set[str]:
+def find_undefined_variables(texts: list[str]) -> set[str]:
     """Return the private role variables that are read but never set. `default()` would hide such a rename."""
     plain = [re.sub(r"^\s*#.*$", "", text, flags=re.MULTILINE) for text in texts]
     read = {name for text in plain for name in re.findall(r"\b__[a-z]\w+", text)}
-    made = {name for text in plain for name in re.findall(r"(?<!\w)(__[a-z]\w+):", text)}
-    made |= {name for text in plain for name in re.findall(r"(?:register|_var): (__\w+)", text)}
-    return read - made - {"__init__", "__main__"}
+    defined = {name for text in plain for name in re.findall(r"(?<!\w)(__[a-z]\w+):", text)}
+    defined |= {name for text in plain for name in re.findall(r"(?:register|_var): (__\w+)", text)}
+    return read - defined - {"__init__", "__main__"}
 
 
 def test_private_role_variables_are_defined() -> None:
     paths = [path for suffix in ("yml", "j2") for path in (ROOT / "roles").rglob(f"*.{suffix}")]
-    assert undefined([path.read_text(encoding="utf-8") for path in paths]) == set()
-    assert undefined(["when: __one_gone | default(false)", "register: __one_found", "a: __one_found"]) == {"__one_gone"}
+    assert find_undefined_variables([path.read_text(encoding="utf-8") for path in paths]) == set()
+    assert find_undefined_variables(
+        ["when: __one_gone | default(false)", "register: __one_found", "a: __one_found"]
+    ) == {"__one_gone"}
 
 
 def applied_tags(tasks: Any) -> list[Any]:

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from tests.lint.test_molecule import settings, steps
+from tests.lint.test_molecule import read_sequence, read_settings
 from tools import bench
 from tools.steps import EVERY, ROOT, SOAK, STEPS, SUITES, TEST, TEST_ALL, list_scenarios, scenario_of
 
@@ -16,7 +16,9 @@ def list_files(step):
     """Return the test files that a step collects."""
     if name := scenario_of(step):
         scenario = ROOT / "molecule" / name
-        verified = [action.partition(" ")[2] or "tests" for action in steps(scenario) if action.startswith("verify")]
+        verified = [
+            action.partition(" ")[2] or "tests" for action in read_sequence(scenario) if action.startswith("verify")
+        ]
         return [file.resolve() for directory in verified for file in (scenario / directory).rglob("test_*.py")]
     if "pytest" not in step.command:
         return []
@@ -25,7 +27,7 @@ def list_files(step):
     return [file for path in paths for file in path.rglob("test_*.py") if not any(map(file.is_relative_to, ignored))]
 
 
-def test_make_test_all_runs_each_test_without_hosts_once():
+def test_make_test_all_runs_every_test_that_needs_no_host_exactly_once():
     found = [file for step in TEST_ALL if not scenario_of(step) for file in list_files(step)]
     assert sorted(found) == sorted(file for name in ("tests", "lab") for file in (ROOT / name).rglob("test_*.py"))
 
@@ -47,7 +49,7 @@ def test_make_test_all_includes_the_tests_of_make_test():
 
 def test_a_snapshot_is_saved_before_it_is_used():
     def environment(name):
-        return settings(ROOT / "molecule" / name).get("ansible", {}).get("env", {})
+        return read_settings(ROOT / "molecule" / name).get("ansible", {}).get("env", {})
 
     names = [step.name for step in TEST_ALL]
     for step in TEST_ALL:

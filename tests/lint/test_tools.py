@@ -47,7 +47,7 @@ def test_error_lines_are_extracted_from_output() -> None:
     )
 
 
-def test_a_failed_step_fails_the_run_and_the_others_still_run(
+def test_failed_step_fails_the_run_without_stopping_other_steps(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     steps = [
@@ -94,7 +94,7 @@ def test_resume_skips_only_what_passed_on_the_same_tree(tmp_path, monkeypatch, s
 
 
 @pytest.mark.parametrize("variable", ["HCI_IDLE_S", "KERNEL_DEPLOYED", "ONE_SOURCE"])
-def test_resume_does_not_count_a_pass_with_other_settings(tmp_path, monkeypatch, variable):
+def test_resume_ignores_a_pass_with_different_environment_variables(tmp_path, monkeypatch, variable):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
     passed = test.PassedSteps(tmp_path, tmp_path / "passed")
     key = passed.key(["true"])
@@ -105,12 +105,12 @@ def test_resume_does_not_count_a_pass_with_other_settings(tmp_path, monkeypatch,
 TOGETHER = """
 import pathlib, sys, time
 log, end = pathlib.Path(sys.argv[1]), time.monotonic() + 60
-with log.open("a", 1) as told:
-    print(0, file=told)
+with log.open("a", 1) as events:
+    print(0, file=events)
     while log.read_text().count("0") < int(sys.argv[2]) and time.monotonic() < end:
         time.sleep(0.02)
     time.sleep(0.5)
-    print(1, file=told)
+    print(1, file=events)
 """
 
 
@@ -130,13 +130,15 @@ def test_timing_sensitive_steps_run_alone(tmp_path: Path, monkeypatch: pytest.Mo
     measures = [test.Step(name, command(8), alone=True) for name in ("g", "h")]
     yields = [test.Step("i", command(8), yields=True)]
     assert "".join(test.run_all([*yields, *measures, *waits, *others])) == "abcdefghi"
-    told = "".join(log.read_text().split())
-    assert told[:4] == "0011"
-    for together, most in ((told[4:12], 3), (told[12:], 2)):
+    events = "".join(log.read_text().split())
+    assert events[:4] == "0011"
+    for together, most in ((events[4:12], 3), (events[12:], 2)):
         assert max(accumulate(-1 if word == "1" else 1 for word in together)) == most
 
 
-def test_low_priority_step_also_runs_on_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_low_priority_step_runs_without_a_timing_sensitive_step(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     assert list(test.run_all([test.Step("a", [sys.executable, "-c", ""], yields=True)])) == ["a"]
 
@@ -166,7 +168,7 @@ def test_steps_do_not_start_without_the_snapshot_that_they_need(tmp_path, monkey
 
 
 @pytest.mark.parametrize(
-    ("first", "said", "status", "asked"),
+    ("first", "message", "status", "attempts"),
     [
         (
             "E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)",
@@ -178,22 +180,22 @@ def test_steps_do_not_start_without_the_snapshot_that_they_need(tmp_path, monkey
     ],
 )
 def test_apt_wrapper_retries_only_on_a_held_lock(
-    tmp_path: Path, first: str, said: str, status: int, asked: int
+    tmp_path: Path, first: str, message: str, status: int, attempts: int
 ) -> None:
-    fake, asks = tmp_path / "apt-get", tmp_path / "asks"
+    fake, log = tmp_path / "apt-get", tmp_path / "calls"
     fake.write_text(
-        f"#!/bin/sh\necho \"$*\" >> {asks}\n[ $(wc -l < {asks}) -gt 1 ] || {{ echo '{first}' >&2; exit 100; }}\n"
+        f"#!/bin/sh\necho \"$*\" >> {log}\n[ $(wc -l < {log}) -gt 1 ] || {{ echo '{first}' >&2; exit 100; }}\n"
     )
     fake.chmod(0o755)
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     done = subprocess.run(
         ["tools/apt", "update"], cwd=test.ROOT, env=environment, capture_output=True, text=True, check=False
     )
-    assert (done.returncode, said in done.stderr) == (status, True), done.stderr
-    assert asks.read_text().splitlines() == ["-qq update"] * asked
+    assert (done.returncode, message in done.stderr) == (status, True), done.stderr
+    assert log.read_text().splitlines() == ["-qq update"] * attempts
 
 
-def test_a_wheel_with_another_hash_is_removed(tmp_path: Path) -> None:
+def test_wheel_with_a_wrong_checksum_is_removed(tmp_path: Path) -> None:
     wheel = {"name": "ansible", "version": "1.0", "python": "3.12", "sha256": hashlib.sha256(b"right").hexdigest()}
     path = tmp_path / "ansible-1.0-py3-none-any.whl"
     path.write_bytes(b"right")

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-MACHINES = ("one1", "one2", "one3")
+HOSTS = ("one1", "one2", "one3")
 PROGRAMS = {
     # The example is complete, so the editor only has to find both files.
     "editor": "test -f $1 && test -f $2",
@@ -24,7 +24,7 @@ PROGRAMS = {
 }
 
 
-def typed(page: str, *headings: str) -> list[str]:
+def read_commands(page: str, *headings: str) -> list[str]:
     """Return the shell commands on a page, or only those under these headings."""
     sections = (ROOT / page).read_text(encoding="utf-8").split("\n## ")
     chosen = [text for text in sections if not headings or text.partition("\n")[0] in headings]
@@ -32,14 +32,14 @@ def typed(page: str, *headings: str) -> list[str]:
     return [line.strip()[2:] for block in blocks for line in block.splitlines() if line.strip().startswith("$ ")]
 
 
-def shell(commands: list[str], tools: str) -> str:
+def build_script(commands: list[str], tools: str) -> str:
     """Join the commands into a script that stops at the first failure. Preflight is expected to fail."""
     lines = ["set -eo pipefail"]
     for command in commands:
         if command.startswith("make "):
             lines += [tools, command]
         elif command.endswith("nebula.ha.preflight"):
-            lines.append(f"if {command}; then echo 'It reached machines that are not there'; exit 9; fi")
+            lines.append(f"if {command}; then echo 'Preflight passed although no host is reachable'; exit 9; fi")
         elif command.endswith("nebula.ha.site"):
             lines.append(f"{command} --syntax-check")  # a real run would fail in preflight again
         else:
@@ -47,11 +47,11 @@ def shell(commands: list[str], tools: str) -> str:
     return "\n".join(lines)
 
 
-def uncommitted() -> list[str]:
-    """Files that differ from the last commit: changed, added to the index or new."""
+def list_uncommitted() -> list[str]:
+    """Return the files that differ from the last commit: changed, added to the index or new."""
     status = ["git", "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"]
-    told = subprocess.run(status, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    return [line[3:] for line in told.split("\0") if line]
+    output = subprocess.run(status, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    return [line[3:] for line in output.split("\0") if line]
 
 
 @pytest.fixture
@@ -67,14 +67,14 @@ def empty(tmp_path: Path) -> Path:
 
 
 def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> None:
-    commands = typed("README.md")
+    commands = read_commands("README.md")
     assert commands, "README.md shows no command"
     subprocess.run(["git", "clone", "--quiet", str(ROOT), str(empty)], check=True)
     # The clone has only committed files, so copy the uncommitted ones.
-    changed = " ".join(f"'{name}'" for name in uncommitted() if (ROOT / name).exists())
+    changed = " ".join(f"'{name}'" for name in list_uncommitted() if (ROOT / name).exists())
     tools = f"(cd {ROOT} && tar -c .cache/collections {changed}) | tar -x; ln -s {(ROOT / '.venv').resolve()} .venv"
     done = subprocess.run(
-        ["bash", "-c", shell(commands, tools)],
+        ["bash", "-c", build_script(commands, tools)],
         cwd=empty,
         env={
             "HOME": str(empty.parent),
@@ -89,7 +89,7 @@ def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> Non
         check=False,
     )
     assert done.returncode == 0, done.stdout
-    for machine in MACHINES:
-        assert done.stdout.count(f"{machine}: ssh: the host is unreachable") == 1, done.stdout
+    for host in HOSTS:
+        assert done.stdout.count(f"{host}: ssh: the host is unreachable") == 1, done.stdout
     assert re.search(r'^one_oneadmin_password: "\w{32}"$', done.stdout, re.MULTILINE), done.stdout
     shutil.rmtree(empty)

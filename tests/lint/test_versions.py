@@ -68,8 +68,8 @@ def test_tools_target_the_declared_python_versions() -> None:
 def test_every_required_collection_is_used() -> None:
     used = "\n".join(
         path.read_text(encoding="utf-8")
-        for folder in ("roles", "playbooks", "plugins")
-        for path in (ROOT / folder).rglob("*")
+        for directory in ("roles", "playbooks", "plugins")
+        for path in (ROOT / directory).rglob("*")
         if path.suffix in {".yml", ".py", ".j2"}
     )
     assert [name for name in VERSIONS["collections"] if f"{name}." not in used] == []
