@@ -24,7 +24,7 @@ def test_misspelled_former_group_is_reported_with_the_current_name() -> None:
 
 def test_both_group_names_with_the_same_hosts_do_not_conflict() -> None:
     typed = TypedNames({"sunstones": ["web1", "web2"], "web_hosts": ["web2", "web1"]})
-    assert typed.check_conflicts(lambda _name, value: value) == []
+    assert typed.check_conflicts(lambda _name, value: value, ValueError) == []
 
 
 def test_removal_of_the_last_web_host_names_the_group_as_typed() -> None:
