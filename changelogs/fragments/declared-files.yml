@@ -1,7 +1,7 @@
 ---
 minor_changes:
   - >-
-    ``service`` and ``text_files`` set owners and modes, and accept ``secret_files``, ``directories``, ``links`` and ``absent``.
+    ``service`` and ``text_files`` set owners and modes, and accept ``secret_files`` and ``directories``.
     They no longer write file contents to the host's journal, and correcting only an owner or mode no longer restarts a service.
 security_fixes:
   - >-

@@ -17,8 +17,6 @@ OPTIONS_BY_TAG: dict[str, dict[str, Any]] = {
         "files": {},
         "secret_files": {},
         "directories": {},
-        "links": {},
-        "absent": [],
         "validate": {},
         "settings": {},
         "users": [],

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Options of the modules that manage files, directories and links."""
+"""Options of the modules that manage files and directories."""
 
 from __future__ import annotations
 
@@ -30,15 +30,6 @@ options:
       - By default, a directory belongs to root and has mode V(0755).
     type: dict
     default: {}
-  links:
-    description: Targets of symbolic links by path. A file at that path is replaced.
-    type: dict
-    default: {}
-  absent:
-    description: Files and symbolic links to remove.
-    type: list
-    elements: str
-    default: []
 notes:
   - A symbolic link to a directory is followed only if it belongs to root or to the owner of that directory. A symbolic
     link in place of a file is replaced.

@@ -133,7 +133,7 @@ def configure_files(module: AnsibleModule) -> Changes:
         if not module.check_mode and not os.path.exists(path):
             module.fail_json(msg=f"{path} does not exist: install the node's packages, or reinstall the one with it.")
     hooks = {path: parse_file(text, secret=False) for path, text in params["hooks"].items()}
-    changes = apply_declaration(module, Declaration({}, hooks, links, []))
+    changes = apply_declaration(module, Declaration({}, hooks, links))
     edit = partial(set_blocks, author=params["author"])
     for path, wanted in params["settings"].items():
         blocks = {"settings of OpenNebula": wanted["block"]}

@@ -15,7 +15,7 @@ author:
 description:
   - Writes files, installs packages and starts units as needed. Files are written first, so that a service started by
     its package is already configured. Files and directories whose owner or group does not exist yet follow
-    O(packages) and O(users), as do O(links) and O(absent).
+    O(packages) and O(users).
   - A service that runs with outdated files is not restarted. It is listed in RV(restart) or RV(reload), so that a role
     can restart one host at a time. This is determined from file and unit timestamps, so the next run completes an
     interrupted one.
@@ -23,8 +23,8 @@ description:
   - In check mode, RV(missing) lists the packages that would be installed. If there are any, the units are not
     inspected.
   - C(--skip-tags install) ignores O(packages). C(--skip-tags configure) ignores O(files), O(secret_files),
-    O(directories), O(links), O(absent), O(settings) and O(users). C(--skip-tags service) ignores O(units) and
-    O(stopped), and prevents packages from starting services.
+    O(directories), O(settings) and O(users). C(--skip-tags service) ignores O(units) and O(stopped), and
+    prevents packages from starting services.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
   - nebula.ha.files
@@ -103,7 +103,7 @@ missing:
   type: list
   elements: str
 written:
-  description: Files, directories and links that changed, or would.
+  description: Files and directories that changed, or would.
   returned: success
   type: list
   elements: str
@@ -274,8 +274,7 @@ def main() -> None:
     if missing_packages:
         early = declared.without(validate)
         if not module.check_mode:
-            # Links and removals leave no timestamp, so they belong in the call that inspects the units.
-            early = early.without(declared.find_unowned())._replace(links={}, absent=[])
+            early = early.without(declared.find_unowned())
         changes = apply_declaration(module, early)
         result = {"written": changes.written, "diff": changes.diff}
         module.exit_json(
@@ -288,13 +287,12 @@ def main() -> None:
         _lines, diff = write_settings(module, path, wanted.get("settings", {}), wanted.get("items", {}))
         if diff["before"] != diff["after"]:
             changes.add(path, diff)
-    # Timestamps show neither what check mode would write nor a file that was removed or linked elsewhere.
-    timeless = [*declared.links, *declared.absent]
-    predicted = [path for path in changes.modified if module.check_mode or path in timeless]
+    # Timestamps do not show what check mode would write.
+    predicted = changes.modified if module.check_mode else []
     applied = apply_files(module, [path for path in files if path not in predicted])
     unwanted = [name for name in expand_patterns(module, module.params["stopped"]) if name not in units]
     managed = [*units, *unwanted]
-    states = unit_states(module, [*managed, *find_affected_units([*files, *timeless], managed)])
+    states = unit_states(module, [*managed, *find_affected_units(list(files), managed)])
     predicted = predicted + load_unit_files(module, list(states.values()), files)
     stopped = [name for name in unwanted if stop_unit(module, name, states[name])]
     restart = [name for name in units if outdated(states[name], units[name].get("restart", []), STARTED, predicted)]

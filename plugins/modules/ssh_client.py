@@ -133,7 +133,7 @@ def main() -> None:
     path, owned = params["path"], partial(Entry, params["user"], params["user"])
     private = read_regular_file(module, path) if os.path.lexists(path) else generate_private_key(module)
     files = {} if os.path.islink(path) else {path: owned(SECRET_MODE, private, secret=True)}
-    changes = apply_declaration(module, Declaration({os.path.dirname(path): owned(0o700)}, files, {}, []))
+    changes = apply_declaration(module, Declaration({os.path.dirname(path): owned(0o700)}, files, {}))
     public = derive_public_key(module, path) if os.path.lexists(path) else ""
     if public:
         line = read_regular_file(module, f"{path}.pub")

@@ -13,7 +13,7 @@ version_added: 0.4.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Corrects the files, directories and symbolic links that differ.
+  - Corrects the files and directories that differ.
   - Replaces one M(ansible.builtin.copy) or M(ansible.builtin.template) call per file, for a program or set of units
     with many files.
 extends_documentation_fragment:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The options for files, directories and links that the modules `service` and `text_files` share."""
+"""The options for files and directories that the modules `service` and `text_files` share."""
 
 from __future__ import annotations
 
@@ -22,8 +22,6 @@ ARGUMENT_SPEC: Dict[str, Dict[str, Any]] = {
     "files": {"type": "dict", "default": {}, "no_log": True},
     "secret_files": {"type": "dict", "default": {}, "no_log": True},
     "directories": {"type": "dict", "default": {}},
-    "links": {"type": "dict", "default": {}},
-    "absent": {"type": "list", "elements": "str", "default": []},
 }
 
 
@@ -52,7 +50,6 @@ class Declaration(NamedTuple):
     directories: Dict[str, Entry]
     files: Dict[str, Entry]
     links: Dict[str, str]
-    absent: List[str]
 
     def find_unowned(self) -> List[str]:
         """Return the paths whose owner or group does not exist, and the files and directories below them."""
@@ -100,7 +97,7 @@ def read_declaration(module: Any) -> Declaration:
     """
     files, secrets = module.params.pop("files") or {}, module.params.pop("secret_files") or {}
     module.no_log_values.clear()
-    declared = Declaration({}, {}, module.params["links"] or {}, module.params["absent"] or [])
+    declared = Declaration({}, {}, {})
     path = ""
     try:
         for path, value in sorted((module.params["directories"] or {}).items()):
@@ -133,15 +130,8 @@ def _update_link(module: Any, path: str, target: str, changes: Changes) -> None:
             safe_paths.replace_link(path, target)
 
 
-def _remove(module: Any, path: str, changes: Changes) -> None:
-    if safe_paths.read_status(path):
-        changes.add(path, make_diff(path, "present\n", "absent\n"))
-        if not module.check_mode:
-            safe_paths.remove_file(path)
-
-
 def apply_declaration(module: Any, declared: Declaration, validate: Optional[Mapping[str, str]] = None) -> Changes:
-    """Correct the directories, then the files and links, then remove files.
+    """Correct the directories, then the files and links.
 
     Files that have a command in `validate` are written last, because the command may read the others.
     """
@@ -166,7 +156,4 @@ def apply_declaration(module: Any, declared: Declaration, validate: Optional[Map
         with reporting_errors(module, path):
             _update_link(module, path, target, changes)
     update_files([path for path in declared.files if path in validate])
-    for path in declared.absent:
-        with reporting_errors(module, path):
-            _remove(module, path, changes)
     return changes

@@ -267,12 +267,11 @@ def test_mode_change_alone_needs_no_restart(run, host, tmp_path, check):
 
 
 @pytest.mark.parametrize("check", [True, False])
-@pytest.mark.parametrize("option", ["secret_files", "links", "absent"])
-def test_changed_secret_or_link_and_removed_file_need_a_restart(run, host, tmp_path, option, check):
+def test_changed_secret_file_needs_a_restart(run, host, tmp_path, check):
     conf = tmp_path / "conf"
     conf.write_text("old\n")
     host.add_unit("one")
-    wanted = {option: [str(conf)] if option == "absent" else {str(conf): "one"}}
+    wanted = {"secret_files": {str(conf): "one"}}
     assert run("service", check=check, units={"one": {"restart": [str(conf)]}}, **wanted)["restart"] == ["one"]
 
 
@@ -290,16 +289,3 @@ def test_validator_output_is_hidden_for_a_secret(run, tmp_path):
     path = tmp_path / "key"
     result = run("service", secret_files={str(path): "hunter2"}, validate={str(path): "sh -c 'cat %s; false'"})
     assert result["failed"] and "hunter2" not in str(result) and not path.exists()
-
-
-@pytest.mark.parametrize("option", ["links", "absent"])
-def test_changed_link_or_removed_file_still_needs_a_restart_after_package_installation(run, host, tmp_path, option):
-    conf = tmp_path / "conf"
-    conf.write_text("old\n")
-    os.utime(conf, (1, 1))
-    host.add_unit("one")
-    wanted = {option: [str(conf)] if option == "absent" else {str(conf): "one"}}
-    wanted["units"] = {"one": {"restart": [str(conf)]}}
-    assert run("service", check=True, packages=["haproxy"], **wanted)["written"] == [str(conf)]
-    assert run("service", packages=["haproxy"], **wanted)["missing"] == ["haproxy"]
-    assert run("service", **wanted)["restart"] == ["one"]

@@ -63,20 +63,17 @@ def read_access(path):
 
 
 @as_root
-def test_directories_files_links_and_removals_converge(run, tmp_path):
-    home, conf, key, link, old = (tmp_path / name for name in ("a/home", "a/home/conf", "a/home/key", "b/link", "old"))
-    old.write_text("x")
+def test_directories_and_files_converge(run, tmp_path):
+    home, conf, key = (tmp_path / name for name in ("a/home", "a/home/conf", "a/home/key"))
     wanted = {
         "directories": {str(home): {**NOBODY, "mode": "2750"}},
         "files": {str(conf): {"content": "conf\n", "group": "nogroup", "mode": "0640"}},
         "secret_files": {str(key): "key\n"},
-        "links": {str(link): str(conf)},
-        "absent": [str(old), str(tmp_path / "never/there")],
     }
     predicted = run("text_files", check=True, **wanted)
-    assert list(tmp_path.iterdir()) == [old]
+    assert list(tmp_path.iterdir()) == []
     result = run("text_files", **wanted)
-    assert result["written"] == predicted["written"] == [str(path) for path in (home, conf, key, link, old)]
+    assert result["written"] == predicted["written"] == [str(path) for path in (home, conf, key)]
     assert result["diff"] == predicted["diff"]
     assert [read_access(path) for path in (home.parent, home, conf, key)] == [
         (0, 0, 0o755),
@@ -84,13 +81,11 @@ def test_directories_files_links_and_removals_converge(run, tmp_path):
         (0, 65534, 0o640),
         (0, 0, 0o600),
     ]
-    assert (link.read_text(), old.exists()) == ("conf\n", False)
+    assert conf.read_text() == "conf\n"
     assert run("text_files", **wanted)["changed"] is False
     home.chmod(0o777)
-    link.unlink()
-    link.symlink_to(key)
-    assert run("text_files", **wanted)["written"] == [str(home), str(link)]
-    assert (read_access(home)[2], link.readlink()) == (0o2750, conf)
+    assert run("text_files", **wanted)["written"] == [str(home)]
+    assert read_access(home)[2] == 0o2750
 
 
 @as_root
@@ -146,7 +141,7 @@ def test_link_in_place_of_a_file_is_replaced_without_being_read(run, tmp_path):
 
 @as_root
 @pytest.mark.parametrize("through", ["users-link", "roots-link"])
-@pytest.mark.parametrize("option", ["files", "directories", "links", "absent"])
+@pytest.mark.parametrize("option", ["files", "directories"])
 def test_user_owned_symlink_to_a_root_owned_directory_is_refused(run, tmp_path, option, through):
     private = tmp_path / "private"
     private.mkdir(mode=0o700)
@@ -155,7 +150,7 @@ def test_user_owned_symlink_to_a_root_owned_directory_is_refused(run, tmp_path, 
     os.lchown(tmp_path / "users-link", 65534, 65534)
     (tmp_path / "roots-link").symlink_to("users-link")
     path = f"{tmp_path}/{through}/file"
-    values = {"directories": {f"{tmp_path}/{through}": NOBODY}, "absent": [path]}
+    values = {"directories": {f"{tmp_path}/{through}": NOBODY}}
     result = run("text_files", **{option: values.get(option, {path: "x"})})
     assert result["failed"] and "users-link is a symbolic link of user 65534" in result["msg"]
     assert ((private / "file").read_text(), read_access(private)) == ("kept", (0, 0, 0o700))
