@@ -18,7 +18,7 @@ VARS = yaml.safe_load((ROOT / "roles/vm_failover/vars/main.yml").read_text())
 
 def evaluate(name: str, host: str, **changed: Any) -> Any:
     """Evaluate one of the role's variables on a host."""
-    names = ("mode", "keyword", "is_frontend", "others", "runs", "guards")
+    names = ("mode", "keyword", "is_frontend", "others", "runs_manager", "runs_guard")
     variables: dict[str, Any] = {
         **{f"__vm_failover_{one}": trust_as_template(VARS[f"__vm_failover_{one}"]) for one in names},
         "vm_failover_mode": "act",
@@ -44,7 +44,10 @@ def evaluate(name: str, host: str, **changed: Any) -> Any:
     ],
 )
 def test_mode_accepts_booleans_and_any_case(typed: Any, runs: bool, reports: bool) -> None:
-    assert (evaluate("runs", "fe1", vm_failover_mode=typed), evaluate("runs", "node1", vm_failover_mode=typed)) == (
+    assert (
+        evaluate("runs_manager", "fe1", vm_failover_mode=typed),
+        evaluate("runs_manager", "node1", vm_failover_mode=typed),
+    ) == (
         runs,
         False,
     )
@@ -53,9 +56,9 @@ def test_mode_accepts_booleans_and_any_case(typed: Any, runs: bool, reports: boo
 
 def test_ceph_guard_runs_only_on_nodes_that_can_be_blocklisted() -> None:
     """Blocklisting needs both Ceph and vm_failover_mode=act."""
-    assert evaluate("guards", "node1") is True
-    assert evaluate("guards", "fe1") is evaluate("guards", "node1", vm_failover_ceph={}) is False
-    assert evaluate("guards", "node1", vm_failover_mode="report") is False
+    assert evaluate("runs_guard", "node1") is True
+    assert evaluate("runs_guard", "fe1") is evaluate("runs_guard", "node1", vm_failover_ceph={}) is False
+    assert evaluate("runs_guard", "node1", vm_failover_mode="report") is False
 
 
 @pytest.mark.parametrize("own_ceph", [False, True])
