@@ -14,9 +14,12 @@
   when: common_hostname | length > 0
 
 - name: Write the time zone's name into /etc/timezone
-  nebula.ha.text_files:
-    files:
-      /etc/timezone: "{{ common_timezone }}\n"
+  ansible.builtin.copy:
+    content: "{{ common_timezone }}\n"
+    dest: /etc/timezone
+    owner: root
+    group: root
+    mode: "0644"
 
 - name: Set the time zone
   ansible.builtin.file:
