@@ -59,7 +59,7 @@ sanity: tools ## run ansible-test sanity on a copy of the collection
 	@PYTHONPATH=. python tools/sanity.py
 
 .PHONY: build
-build: tools ## build the collection tarball, then install and syntax-check it in a temporary directory
+build: tools ## build the collection tarball, and check its installation from the tarball and from git
 	@python tools/build.py
 
 .PHONY: test-all
@@ -80,8 +80,12 @@ bench: test-tools ## measure the figures in docs/figures.md; ROUNDS=3, ROUNDS=dr
 docs: tools ## regenerate role defaults and the generated parts of READMEs and docs/: variables, ports, codes, playbooks, diagrams
 	@PYTHONPATH=. python tools/role_docs.py
 
+.PHONY: docsite
+docsite: tools ## lint the documentation of the plugins and roles, and build it as HTML in .cache/docsite
+	@python -m tools.docsite
+
 .PHONY: changelog
-changelog: tools ## generate CHANGELOG.rst from the fragments, for a release
+changelog: tools ## move the fragments into CHANGELOG.rst, as the release that galaxy.yml names
 	@antsibull-changelog release
 
 include $(wildcard lab/lab.mk tests/contract/contract.mk)

@@ -71,6 +71,7 @@ LINT = [
     background("own-checks", pytest("tests/lint")),
     background("changelog", ["antsibull-changelog", "lint"]),
     background("build", python("tools/build.py")),
+    background("docsite", python("-m", "tools.docsite")),
 ]
 UNIT = [
     timed("fireedge"),
