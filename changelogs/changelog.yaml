@@ -1,3 +1,259 @@
 ---
-ancestor:
-releases: {}
+ancestor: null
+releases:
+  0.1.0:
+    changes:
+      major_changes:
+        - FireEdge (7.4) or Sunstone (6.10) on several hosts, with shared sessions.
+        - KVM nodes on existing shared storage or Ceph, with VM failover and fencing
+          by BMC or Ceph blocklist.
+        - The playbooks ``site``, ``preflight``, ``health``, ``topology``, ``recover``,
+          ``remove``, ``maintain``, ``secrets`` and ``passwords``.
+        - Three to nine front-ends with Raft, behind load balancers with TLS and a
+          virtual IP. Existing zones can be adopted.
+        - Virtual networks, images, templates and datastores that are declared in
+          the inventory.
+      release_summary: Deploys and operates a highly available OpenNebula cloud on
+        three or more hosts. Early builds with this version number support only OpenNebula
+        6.10, and lack Ceph, VM failover, ``maintain`` and declared resources.
+    release_date: '2026-12-25'
+  0.5.0:
+    changes:
+      breaking_changes:
+        - 'Address ranges that you added or enlarged in ``one_networks`` are applied
+          to existing networks. ``PERMISSIONS: 0644`` and MAC addresses that YAML
+          reads as numbers must be quoted.'
+        - Ceph fencing in 0.1.0 may have blocklisted a healthy node. ``site`` then
+          ends with ``ceph_blocklisted`` and the remedy; it does not remove the entry.
+        - Clustered services are excluded from unattended-upgrades and needrestart.
+          Install their updates with ``maintain`` and ``maintain_update=true``.
+        - 'If your build of 0.1.0 has no role ``logs``, archive old logs first, because
+          only the 30 newest files of each log in ``/var/log/one`` are kept. Users
+          must log in again before they can open consoles. You can remove ``one_version:
+          6.10.5``, which the public repository does not offer.'
+        - Inline role parameters must be options of the role's ``main`` entry point.
+          Pass other variables with ``vars``.
+        - Nodes run ``nebula-vm-agent`` on TCP port 2641. Open that port to the front-ends
+          in any other firewall.
+        - Plays, tasks and messages have new wording. Update scripts that match on
+          it or use ``--start-at-task``. Health codes are unchanged.
+        - Preflight rejects IPv6 addresses in ``one_subnet`` and ``one_ceph_monitors``.
+          For new clouds, NFS 3 and GlusterFS with write-behind are rejected.
+        - The first ``site`` may restart the front-ends, one at a time. It starts
+          no VM that was off.
+        - 'With ``vm_failover_mode: act``, ``health`` and ``site`` exit with an error
+          while a VM is down, the HA manager is stopped or a node''s agent does not
+          respond.'
+      bugfixes:
+        - balancer - a certificate replaces the installed one only if HAProxy accepts
+          it.
+        - balancer - a planned stop lets open requests finish, and clients follow
+          the virtual IP after a network partition.
+        - common - oned waits for chrony at boot, because a backward clock step could
+          leave the zone without a leader.
+        - datastore - changed mount options no longer remount the storage under running
+          VMs, and storage that is down no longer delays the boot.
+        - fireedge - logins no longer fail with HTTP 500 without the workaround ``fireedge_sessions``,
+          or on a release other than 7.4.0.
+        - kvm_node - live migration no longer needs DNS. UEFI VMs start on Debian
+          13, and AppArmor allows Ceph disks and hot-plugged NICs.
+        - remove - removed hosts leave VM failover and the Ceph datastores, and their
+          web interface is stopped.
+        - resources - backslashes are stored as typed. The next run repairs templates
+          in which they were doubled.
+        - site - ``--skip-tags`` omits only the named step, and the next full run
+          does the pending restarts.
+        - site, maintain, recover - an interrupted package installation, address change
+          or recovery is finished by the next run.
+        - vm_failover - Ceph fencing blocklists only the failed node, and a slow Ceph
+          no longer freezes a healthy node's VMs.
+        - vm_failover - IPMI fencing works on Debian 12.
+        - vm_failover - a node that only filters pings is not fenced, and a VM that
+          a user stopped is not restarted.
+      major_changes:
+        - Backups - ``one_backup_repository`` enables scheduled backups with restic.
+          ``restore`` restores a VM, the control plane or the whole cloud. See ``docs/backup.md``.
+        - Ceph - the hosts of the group ``ceph_hosts`` get a Ceph cluster, so three
+          hosts with a blank disk each need no other storage. See ``docs/ceph.md``.
+        - Host networking - ``one_bridge`` and ``one_interfaces`` declare bridges,
+          bonds and VLANs, with automatic rollback. Ceph and live migration can have
+          dedicated networks. See ``docs/networking.md``.
+        - Monitoring - a mail address or a webhook enables continuous health checks,
+          alerts and a status page. ``test_alert`` checks the delivery. See ``docs/monitoring.md``.
+        - Playbooks - ``drill`` tests failover on your own cloud, ``pause`` pauses
+          VM high availability, and ``shutdown`` shuts the cloud down gracefully.
+        - 'VM high availability - ``vm_failover_mode: act`` restarts VMs by priority
+          after a QEMU crash, a node reboot or a site-wide power failure. It also
+          fences nodes that hang or lose their root disk or storage, and ``vm_failover_watchdog``
+          fences nodes without a BMC. See ``docs/vm-ha.md``.'
+      minor_changes:
+        - datastore - support NFS exports with ``root_squash``. CephFS mounts recover
+          after blocklisting.
+        - health - report which VMs are protected (JSON key ``protection``), the status
+          of each BMC, and hosts that are blocklisted in Ceph.
+        - kvm_node - support virtual TPMs. VMs keep their TPM state and UEFI variables
+          through a failover.
+        - maintain - respect ``SCHED_REQUIREMENTS``, huge pages, CPU features and
+          VM groups when choosing a target. ``maintain_return`` migrates the VMs back.
+        - preflight - check numeric ranges, certificates, BMC settings and declared
+          networks. Accept Ubuntu 24.04 for 7.4, as untested.
+        - resources - add ``one_vm_groups``, and ``one_rebalance`` for OneDRS. Accept
+          sizes with units and one-deploy's form of networks.
+        - roles - Ansible validates a public role's variables when your own playbook
+          calls it.
+        - site - errors of a service that does not start include the last lines of
+          its logs.
+      release_summary: 'Adds hyperconverged Ceph, an HA manager for VMs, monitoring,
+        backups and host networking. There are no releases 0.2 to 0.4: plugins that
+        name them in ``version_added`` were in later builds of 0.1.0.'
+      removed_features:
+        - plugin_utils - remove ``built_modules``. The ``preload`` callback ignores
+          its option ``compiled``; delete ``~/.ansible/nebula.ha``.
+      security_fixes:
+        - balancer - FireEdge's login cookie lacked the ``Secure`` attribute.
+        - balancer - a private key inside the ``one_certificate`` file was world-readable
+          on load balancers. Replace the key if other users can log in there.
+        - firewall - the unencrypted gRPC port of OpenNebula 7.4 (2634) was open to
+          everyone.
+        - preflight, repository - errors, diffs and the journal could show passwords,
+          private keys, and credentials in URLs or mount options.
+        - resources - guest passwords in ``one_templates`` appeared in diffs and a
+          front-end's journal. Change them if others can read it.
+        - vm_failover - the BMC password was on the command line of ``ipmitool``,
+          and ``ssl_insecure=false`` disabled certificate verification.
+    release_date: '2026-12-29'
+  0.6.0:
+    changes:
+      breaking_changes:
+        - The first ``site`` may restart the front-ends, one at a time.
+        - backup - ``one_backup_schedule`` rejects unquoted times that YAML reads
+          as numbers, such as ``0300`` or ``22:30``, and reads ``2,22:30`` as 02:30
+          and 22:30. ``one_backup_repository`` rejects ``s3://BUCKET/PREFIX`` and
+          ``sftp:USER@HOST:PORT``. Preflight shows the correct form.
+        - host_network - preflight rejects an address on Open vSwitch, and configuration
+          lines that cannot move with an address. On hosts that 0.5.0 has configured,
+          check the marked block in ``/etc/network/interfaces`` for a standby address
+          or the NIC's old name.
+        - kvm_node - a cluster without VMs gets the best CPU model that its nodes
+          share instead of ``qemu64``, on which RHEL 9 and current Windows do not
+          boot. Clusters with VMs are unchanged. ``kvm_node_cpu_model`` sets or disables
+          the model.
+        - 'monitoring - if your own Power Automate or Logic Apps workflow parses Alertmanager''s
+          JSON, set ``one_alert_format: webhook``. Preflight rejects ``smtps://``
+          on a port other than 465, where Alertmanager would not use TLS.'
+        - site - ``--tags install`` and ``--tags service`` also write the configuration
+          of backups, Alertmanager and VM failover, and Ceph's keyring.
+      bugfixes:
+        - backup - find an S3 bucket's region (``one_backup_s3_region`` is empty by
+          default), and accept a bucket in a known provider's host name.
+        - backup - report an unreachable server once, after 10 seconds.
+        - ceph_cluster - disable ``ceph-crash``, which has no key and retried its
+          reports forever. They remain in ``/var/lib/ceph/crash``.
+        - fireedge, frontend, kvm_node - install ``opennebula-guacd`` and the programs
+          that OpenNebula's drivers call.
+        - frontend - run OpenNebula's drivers at normal priority (``frontend_driver_nice``).
+          On a busy host, logins timed out and oned did not start.
+        - health - confirm a timeout before reporting an outage.
+        - host_network - an existing bond keeps its mode and options. Without ``mode``,
+          it was rebuilt as active-backup.
+        - monitoring - stop the heartbeat while no alert can be delivered, and greet
+          the mail server with a full name.
+        - preflight - warn about Sunstone's trusted networks only on 6.10.
+        - repository - run ``onecfg upgrade`` after an update of OpenNebula.
+        - site, remove, shutdown - stay within sshd's connection limits in clouds
+          with more than ten nodes.
+        - vm_failover - fence agents ignore proxy variables, and stalled storage is
+          no longer reported as a lack of capacity.
+      minor_changes:
+        - Modules, filters and lookups that only serve the roles are marked as internal.
+        - The new ``make soak`` has the repetitions, variants and emulated clouds
+          of ``make test-all``. ``make docsite`` builds the plugins' manual.
+        - The shared Python code in ``module_utils`` and ``plugin_utils`` is private
+          (``_name``), and may change in any release. The import paths and names of
+          earlier releases keep working.
+        - Variables and one group have standard names, such as ``one_virtual_ip``
+          for ``one_floating_address``, ``vm_failover_bmc`` for ``vm_failover_board``,
+          ``one_leader_wait_s`` for ``one_call_patience_s``, ``one_allow_local_images``
+          for ``one_images_without_share``, and the group ``web_hosts`` for ``sunstones``.
+          The former names keep working; ``docs/reference.md`` lists them all.
+        - ceph_cluster - the error for a disk in use names the volume group, array,
+          encrypted volume or multipath device, and how to release it.
+        - host - add the option ``hosts``, which registers several nodes in one call.
+        - host_network - bonds accept ``lacp_rate`` and ``xmit_hash_policy``.
+        - http_proxy - ``one_http_proxy`` and ``one_no_proxy`` set a proxy for apt,
+          image downloads, backups to S3 and alerts.
+        - monitoring - send alerts to Slack, Discord, Telegram and Microsoft Teams.
+          Add ``one_smtp_port`` and ``one_smtp_hello``.
+        - resources - accept declarations in OpenNebula's template syntax. ``site``
+          continues after a failed resource, and reports it at the end.
+        - service, text_files - set owners and modes, and accept ``secret_files``
+          and ``directories``.
+        - site - a run without changes is faster.
+      release_summary: 'Fixes vulnerabilities that any OpenNebula user could exploit:
+        update soon. Adds an HTTP proxy, alerts to chat services, a default CPU model
+        and standard names for variables. Former names keep working, and ``site``
+        takes over a cloud of any earlier version while its VMs run.'
+      security_fixes:
+        - frontend, backup - any user could copy another user's backup into an image,
+          and run commands as oneadmin through an image's ``PATH`` and other attributes.
+          ``site`` installs a guard for OpenNebula's datastore driver. ``SECURITY.md``
+          describes the exposure and what to check.
+        - service, text_files - file contents were written to the host's journal.
+        - text_blocks - a symbolic link in place of oneadmin's ``authorized_keys``
+          could give oneadmin a copy of any file.
+        - vm_failover - after a leader change during its start or live migration,
+          a VM ran without its security groups and VLAN tags. Missing iptables rules
+          are now repaired in the mode ``act``, and reported in the mode ``report``.
+          For a VM in an Open vSwitch network, or in a ``bridge`` network with VLAN
+          trunks, run ``sudo -u oneadmin nebula-vm-failover finish-network ID``.
+    fragments:
+      - 0.6.0.yml
+    modules:
+      - description: Install corrections into OpenNebula's backup drivers (internal)
+        name: backup_drivers
+        namespace: ''
+      - description: Check a load balancer's certificate and find the interface for
+          its virtual IP (internal)
+        name: balancer_info
+        namespace: ''
+      - description: Set the default CPU model of clusters, and check that their nodes
+          support it (internal)
+        name: cpu_model
+        namespace: ''
+      - description: List the CPU models that VMs can use on a node (internal)
+        name: cpu_model_info
+        namespace: ''
+      - description: Configure apt and OpenNebula's drivers for an HTTP proxy (internal)
+        name: http_proxy
+        namespace: ''
+      - description: Configure libvirt on a node and start its units (internal)
+        name: libvirt_host
+        namespace: ''
+      - description: Download the signing key of an apt repository (internal)
+        name: repository_key
+        namespace: ''
+      - description: Give a user an SSH key pair and the keys of the hosts that it
+          connects to (internal)
+        name: ssh_client
+        namespace: ''
+    plugins:
+      filter:
+        - description: Read a variable of another host under its current or former
+            name (internal)
+          name: host_variable
+          namespace: null
+        - description: List the destinations that bypass the HTTP proxy (internal)
+          name: no_proxy
+          namespace: null
+        - description: Select the HTTP proxy for a URL (internal)
+          name: proxy_for
+          namespace: null
+        - description: Tag a task that serves several of the steps install, configure
+            and service (internal)
+          name: step_tags
+          namespace: null
+      lookup:
+        - description: Render a role's templates without copying the host's variables (internal)
+          name: template
+          namespace: null
+    release_date: '2026-12-30'

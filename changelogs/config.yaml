@@ -2,6 +2,7 @@
 title: Nebula HA
 changelog_filename_template: ../CHANGELOG.rst
 changelog_filename_version_depth: 0
+changelog_nice_yaml: true
 changes_file: changelog.yaml
 changes_format: combined
 mention_ancestor: true

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: step_tags
 short_description: Tag a task that serves several of the steps install, configure and service
-version_added: 0.5.0
+version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cpu_model
 short_description: Set the default CPU model of clusters, and check that their nodes support it
-version_added: 0.5.0
+version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

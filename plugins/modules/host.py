@@ -42,7 +42,7 @@ options:
       - A failure of one host does not fail the module. It is returned in RV(errors).
     type: list
     elements: dict
-    version_added: 0.5.0
+    version_added: 0.6.0
     suboptions:
       name:
         description: See O(name).

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: http_proxy
 short_description: Configure apt and OpenNebula's drivers for an HTTP proxy
-version_added: 0.5.0
+version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

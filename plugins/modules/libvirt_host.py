@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: libvirt_host
 short_description: Configure libvirt on a node and start its units
-version_added: 0.5.0
+version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
@@ -119,7 +119,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import
 
 GROUPS = ("kvm", "libvirt")
 # libvirtd is socket-activated and exits when idle. libvirt-guests shuts VMs down with the host.
-DAEMON, GUESTS, POLKIT = "libvirtd.service", "libvirt-guests.service", "polkit.service"
+DAEMON = "libvirtd.service"
+GUESTS = "libvirt-guests.service"
+POLKIT = "polkit.service"
 LOCAL_SOCKETS = ("libvirtd.socket", "libvirtd-ro.socket")
 NETWORK_SOCKETS = ("libvirtd-tcp.socket", "libvirtd-tls.socket")
 

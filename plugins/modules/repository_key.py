@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: repository_key
 short_description: Download the signing key of an apt repository
-version_added: 0.5.0
+version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

@@ -33,6 +33,13 @@ def test_galaxy_and_requirements_list_the_same_collections() -> None:
     assert load("requirements.yml")["collections"] == wanted
 
 
+def test_changelog_and_manual_name_the_collection_version() -> None:
+    version = load("galaxy.yml")["version"]
+    assert version in load("changelogs/changelog.yaml")["releases"], "run make changelog"
+    assert f"\nv{version}\n" in text("CHANGELOG.rst")
+    assert f"nebula-ha-{version}.tar.gz" in text("docs/install.md")
+
+
 def test_ansible_core_versions_match() -> None:
     assert load("meta/runtime.yml")["requires_ansible"] == VERSIONS["ansible_core"]
     assert f"ansible-core=={VERSIONS['ansible_core_tested']} " in text("requirements.txt")
