@@ -174,7 +174,7 @@ releases:
         - Variables and one group have standard names, such as ``one_virtual_ip``
           for ``one_floating_address``, ``vm_failover_bmc`` for ``vm_failover_board``,
           ``one_leader_wait_s`` for ``one_call_patience_s``, ``one_allow_local_images``
-          for ``one_images_without_share``, and the group ``web_hosts`` for ``sunstones``.
+          for ``one_images_without_share``, and the group ``one_web_hosts`` for ``sunstones``.
           The former names keep working; ``docs/reference.md`` lists them all.
         - ceph_cluster - the error for a disk in use names the volume group, array,
           encrypted volume or multipath device, and how to release it.

@@ -4,7 +4,7 @@
 #
 # Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Run a drill
-  hosts: ~^(balancers|web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -13,7 +13,7 @@
         preflight_stage: inventory
 
 - name: Check the hosts
-  hosts: ~^(balancers|web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -11,7 +11,7 @@
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
 
 - name: Check the remaining hosts
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -113,7 +113,7 @@
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 - name: Update the loopback proxies
-  hosts: ~^(web_hosts|sunstones)$,frontends,!leaving
+  hosts: ~^(one_web_hosts|sunstones)$,frontends,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -146,7 +146,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Update the monitored hosts
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -195,7 +195,7 @@
       ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
 - name: Revoke leaving hosts' SSH access
-  hosts: frontends,nodes,~^(web_hosts|sunstones)$,!leaving
+  hosts: frontends,nodes,~^(one_web_hosts|sunstones)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -206,7 +206,7 @@
       ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
 - name: Close firewalls to leaving hosts
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -11,7 +11,7 @@
   import_playbook: nebula.ha.preflight
 
 - name: Install base packages and chrony
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -24,7 +24,7 @@
       ansible.builtin.import_role: {name: nebula.ha.common, rolespec_validate: false}
 
 - name: Configure the hosts' networks
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -32,7 +32,7 @@
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:
@@ -53,7 +53,7 @@
         preflight_stage: storage
 
 - name: Install OpenNebula and dependencies
-  hosts: frontends,~^(web_hosts|sunstones)$,nodes
+  hosts: frontends,~^(one_web_hosts|sunstones)$,nodes
   become: true
   gather_facts: false
   tasks:
@@ -63,7 +63,7 @@
         repository_installs: true
 
 - name: Distribute oneadmin's SSH keys
-  hosts: frontends,nodes,~^(web_hosts|sunstones)$
+  hosts: frontends,nodes,~^(one_web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -79,7 +79,7 @@
       ansible.builtin.import_role: {name: nebula.ha.memcached, rolespec_validate: false}
 
 - name: Configure log rotation
-  hosts: ~^(web_hosts|sunstones)$,frontends
+  hosts: ~^(one_web_hosts|sunstones)$,frontends
   become: true
   gather_facts: false
   tasks:
@@ -87,7 +87,7 @@
       ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
 
 - name: Set up the loopback proxies
-  hosts: ~^(web_hosts|sunstones)$,frontends
+  hosts: ~^(one_web_hosts|sunstones)$,frontends
   become: true
   gather_facts: false
   tasks:
@@ -196,7 +196,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Set up VM log forwarding
-  hosts: frontends,~^(web_hosts|sunstones)$
+  hosts: frontends,~^(one_web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -204,7 +204,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_logs, rolespec_validate: false}
 
 - name: Start the web interface
-  hosts: ~^(web_hosts|sunstones)$
+  hosts: ~^(one_web_hosts|sunstones)$
   become: true
   gather_facts: false
   tasks:
@@ -221,7 +221,7 @@
 
 # The role runs again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
 - name: Configure OpenNebula's HTTP proxy
-  hosts: frontends,~^(web_hosts|sunstones)$,nodes
+  hosts: frontends,~^(one_web_hosts|sunstones)$,nodes
   become: true
   gather_facts: false
   tasks:
@@ -257,7 +257,7 @@
       ansible.builtin.import_role: {name: nebula.ha.backup, rolespec_validate: false}
 
 - name: Set up monitoring
-  hosts: ~^(frontends|web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
   gather_facts: false
   tasks:

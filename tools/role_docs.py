@@ -246,7 +246,7 @@ def layout(inventory: Path) -> str:
 
 def sizes(text: str) -> str:
     """Update docs/install.md with the minimum memory and disk space that preflight requires."""
-    named = {"system": "operating system", **PARTS, "web_hosts": "web", "nodes": "node, without VMs"}
+    named = {"system": "operating system", **PARTS, "one_web_hosts": "web", "nodes": "node, without VMs"}
     on_ceph = {"system": ceph.SYSTEM_MB, **ceph.SERVICES_MB}
     rows = [
         *((named[part], memory, on_ceph.get(part, "-"), DISK_MB[part]) for part, memory in MEMORY_MB.items()),

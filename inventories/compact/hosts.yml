@@ -9,7 +9,7 @@ frontends:
       ansible_host: 192.0.2.12
     one3:
       ansible_host: 192.0.2.13
-web_hosts:
+one_web_hosts:
   children:
     frontends: {}
 caches:

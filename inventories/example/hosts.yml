@@ -15,11 +15,11 @@ frontends:
       # one_address: 198.51.100.13
 
 # The web interface, here on the front-ends. For dedicated web hosts:
-#   web_hosts:
+#   one_web_hosts:
 #     hosts:
 #       web1:
 #         ansible_host: 192.0.2.31
-web_hosts:
+one_web_hosts:
   children:
     frontends: {}
 

@@ -7,6 +7,6 @@ frontends:
     one3: {ansible_host: 192.0.2.13, one_ceph_disks: [/dev/sdb]}
 ceph_hosts: {hosts: {one1: {}, one2: {}, one3: {}}}
 nodes: {children: {frontends: {}}}
-web_hosts: {children: {frontends: {}}}
+one_web_hosts: {children: {frontends: {}}}
 caches: {children: {frontends: {}}}
 balancers: {hosts: {one1: {}, one2: {}}}

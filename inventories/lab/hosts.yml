@@ -10,7 +10,7 @@ all:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(12) }}"
         one3:
           ansible_host: "{{ lab_subnet | ansible.utils.nthhost(13) }}"
-    web_hosts:
+    one_web_hosts:
       children:
         frontends: {}
     balancers:

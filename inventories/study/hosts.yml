@@ -9,7 +9,7 @@ frontends:
       ansible_host: 192.168.20.211
     frontend3:
       ansible_host: 192.168.20.212
-web_hosts:
+one_web_hosts:
   children:
     frontends: {}
 caches:

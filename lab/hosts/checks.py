@@ -37,7 +37,7 @@ class Requirements:
 
 REQUIREMENTS = {
     "frontends": Requirements(600, 1.2),
-    "web_hosts": Requirements(150, 0.7),
+    "one_web_hosts": Requirements(150, 0.7),
     "nodes": Requirements(200, 0.7),
     SHARE: Requirements(80, 0.3),
     CEPH: Requirements(600, 1.0),

@@ -69,7 +69,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         dilations.add(str(templar.template(known.get("lab_time_dilation", 1))))
         addresses[str(host.name)] = str(templar.template(known["ansible_host"]))
         groups[str(host.name)] = [
-            "web_hosts" if one.name == "sunstones" else str(one.name) for one in host.get_groups()
+            "one_web_hosts" if one.name == "sunstones" else str(one.name) for one in host.get_groups()
         ]
         kernels[str(host.name)] = str(templar.template(known.get("lab_kernel", SHARED_KERNEL)))
         disks[str(host.name)] = str(templar.template(known.get("lab_disks", 0)))

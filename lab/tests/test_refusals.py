@@ -35,7 +35,7 @@ def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Lab:
     monkeypatch.setattr(checks, "memory_available", lambda meminfo: 8192)
     monkeypatch.setattr(shutil, "disk_usage", lambda path: Usage(0, 0, 100 * 1024**3))
     addresses = {"one1": "10.213.92.11", "lb1": "10.213.92.21"}
-    return make_lab("lab", "10.213.92.0/24", addresses, groups={"one1": ["all", "frontends", "web_hosts"]})
+    return make_lab("lab", "10.213.92.0/24", addresses, groups={"one1": ["all", "frontends", "one_web_hosts"]})
 
 
 def refusal(lab: Lab) -> str:
@@ -217,7 +217,7 @@ def test_missing_inventory_is_reported(tmp_path: Path) -> None:
         read_lab(tmp_path / "nowhere")
 
 
-CLOUD = {"frontends": 3, "web_hosts": 3, "balancers": 2, "caches": 2, "nodes": 2, "share_servers": 3}
+CLOUD = {"frontends": 3, "one_web_hosts": 3, "balancers": 2, "caches": 2, "nodes": 2, "share_servers": 3}
 
 
 @pytest.mark.parametrize(("folder", "others"), [("inventories/lab", 0), ("molecule/inventory", 2)])

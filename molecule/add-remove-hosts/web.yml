@@ -1,5 +1,5 @@
 ---
 # Adds a spare host of molecule/inventory as a web server.
-web_hosts:
+one_web_hosts:
   hosts:
     web1:

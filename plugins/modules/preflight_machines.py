@@ -58,12 +58,12 @@ options:
     description:
       - Minimum memory in MiB. A host needs the value of C(system) plus the value of each group that it is in.
     type: dict
-    default: {system: 150, frontends: 750, web_hosts: 300, nodes: 350, caches: 100, balancers: 50}
+    default: {system: 150, frontends: 750, one_web_hosts: 300, nodes: 350, caches: 100, balancers: 50}
   disk_mb:
     description:
       - Minimum free disk space in MiB for packages, databases and logs, summed like O(memory_mb).
     type: dict
-    default: {system: 300, frontends: 1900, web_hosts: 850, nodes: 700, caches: 100, balancers: 100}
+    default: {system: 300, frontends: 1900, one_web_hosts: 850, nodes: 700, caches: 100, balancers: 100}
   clock_tolerance:
     description:
       - Maximum clock skew between two hosts, in seconds.

@@ -265,5 +265,5 @@ def test_zone_endpoint_passes_certificate_verification(
     """Every front-end and web host verifies the certificate with the system's CAs, as OpenNebula's clients do."""
     document = str(api.ask(next(iter(endpoints.values())), session, "one.zone.info", 0, False))
     assert f"https://{lab.floating}:2633/RPC2" in document
-    for host in {*lab.of("frontends"), *lab.of("web_hosts")}:
+    for host in {*lab.of("frontends"), *lab.of("one_web_hosts")}:
         machines[host.name].check_output("python3 -c %s %s", HANDSHAKE, str(lab.floating))

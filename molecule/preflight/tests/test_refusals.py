@@ -79,7 +79,7 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
     """One report covers errors in every kind of host, an invalid name, a misspelt group and missing secrets."""
     groups = {
         "frontends": {"fe1": "10.213.95.11", "fe2": "10.213.95.11", "fe3": "192.0.2.7", "fe_4": "10.213.95.14"},
-        "web_hosts": {"fe1": "10.213.95.11"},
+        "one_web_hosts": {"fe1": "10.213.95.11"},
         "balancers": BALANCERS,
         "node": {"node1": "10.213.95.31"},
     }
@@ -122,7 +122,7 @@ def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, ssh
 
 def test_inventory_is_validated_despite_a_limit(tmp_path: Path, ssh: FakeSsh) -> None:
     """--limit also excludes localhost, on which the inventory is normally validated."""
-    done = site(tmp_path, ssh, {**FRONTENDS, "web_hosts": HOSTS}, GOOD, "--limit", "frontends")
+    done = site(tmp_path, ssh, {**FRONTENDS, "one_web_hosts": HOSTS}, GOOD, "--limit", "frontends")
     assert done.returncode != 0
     assert "group caches" in " ".join(done.failures)
     assert not ssh.was_called

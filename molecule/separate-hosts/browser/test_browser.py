@@ -88,7 +88,7 @@ class TestHealthPage:
 
     def test_report_shows_the_status_of_every_host(self, reader: Visitor, lab: Lab) -> None:
         """Each host is in the table and the diagram. Hosts outside the collection's groups are not listed."""
-        groups = {"frontends", "web_hosts", "balancers", "caches", "nodes"}
+        groups = {"frontends", "one_web_hosts", "balancers", "caches", "nodes"}
         wanted = {host.name: "healthy" for host in lab.hosts if host.groups & groups}
         assert len(wanted) == 9
         assert read_statuses(reader) == wanted

@@ -41,7 +41,7 @@ def request_status(person: FireEdgeUser) -> int | None:
 
 def direct_clients(lab: Lab, port: int, person: FireEdgeUser) -> Iterator[FireEdgeUser]:
     """Yield a client for each web host, with the same login cookie."""
-    for host in lab.of("web_hosts"):
+    for host in lab.of("one_web_hosts"):
         yield FireEdgeUser(f"http://{host.address}:{port}", cookies={LOGIN: person.cookies[LOGIN]})
 
 

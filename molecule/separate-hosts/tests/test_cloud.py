@@ -250,13 +250,13 @@ class TestListeners:
 
     def test_caches_and_web_hosts_bind_only_their_own_address(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """The services must not bind all addresses, because a host may have a public network."""
-        for group, port in (("caches", MEMCACHED), ("web_hosts", SUNSTONE)):
+        for group, port in (("caches", MEMCACHED), ("one_web_hosts", SUNSTONE)):
             for host in lab.of(group):
                 assert listening(machines[host.name], port) == {str(host.address)}, f"{host.name}, port {port}"
 
     def test_web_hosts_proxies_listen_only_on_loopback(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """An openly reachable cache would expose sessions."""
-        for host in lab.of("web_hosts"):
+        for host in lab.of("one_web_hosts"):
             for port in (MEMCACHED, 12633, 2474):
                 # The leader's OneFlow also listens on this port, at the host's address.
                 own = {str(host.address)} if port == 2474 and host in lab.of("frontends") else set()

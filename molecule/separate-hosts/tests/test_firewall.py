@@ -77,9 +77,9 @@ def at(reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, group: str, port
 @pytest.mark.parametrize(
     ("group", "port", "sources"),
     [
-        ("frontends", 2633, {"frontends", "web_hosts", "balancers"}),
-        ("caches", 11211, {"web_hosts"}),
-        ("web_hosts", 9869, {"balancers"}),
+        ("frontends", 2633, {"frontends", "one_web_hosts", "balancers"}),
+        ("caches", 11211, {"one_web_hosts"}),
+        ("one_web_hosts", 9869, {"balancers"}),
     ],
 )
 def test_firewall_admits_only_a_ports_source_groups(

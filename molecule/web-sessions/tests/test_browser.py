@@ -191,7 +191,7 @@ def test_logout_invalidates_the_cookie_on_every_web_host(
     cookies = {LOGIN: browser.driver.get_cookie(LOGIN)["value"]}
     clients = [
         FireEdgeUser(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies)
-        for web in lab.of("web_hosts")
+        for web in lab.of("one_web_hosts")
     ]
     browser.driver.get(browser.web)
     assert [one.check_session() for one in clients] == [200] * 3

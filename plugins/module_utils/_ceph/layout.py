@@ -19,7 +19,7 @@ INPUTS = ("one_ceph_secret", "one_ceph_user", "one_ceph_datastore", "one_datasto
 # Memory in MiB that VMs may not use: for the system with its Ceph clients, a monitor with its manager and metadata
 # server, and each group's services.
 SYSTEM_MB, MONITOR_MB = 1024, 3072
-SERVICES_MB = {"frontends": 1536, "web_hosts": 512, "caches": 128, "balancers": 128}
+SERVICES_MB = {"frontends": 1536, "one_web_hosts": 512, "caches": 128, "balancers": 128}
 # osd_memory_target is a goal and not a limit. Ceph's hardware recommendations add 20% to it.
 OSD_HEADROOM = 1.2
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 # The collection's inventory groups, from the user-facing tier down, with the display name of their hosts.
-# The group web_hosts has its former name, which health's JSON, the metrics and the exporters' configuration contain.
+# The group one_web_hosts has its former name, as in health's JSON, the metrics and the exporters' configuration.
 PARTS: dict[str, str] = {
     "balancers": "balancer",
     "sunstones": "web",

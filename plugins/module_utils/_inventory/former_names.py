@@ -59,7 +59,8 @@ CHOICES = {
     "secrets_of": {"make": "generate", "settle": "finish"},
 }
 # The playbooks' host patterns and roles/one/vars/main.yml list both names, too.
-GROUPS = {"sunstones": "web_hosts"}
+# The prefix keeps a site's own group, such as web_hosts, from becoming part of the cloud.
+GROUPS = {"sunstones": "one_web_hosts"}
 
 # Current name: former name
 FORMER_VARIABLE = {current: former for former, current in VARIABLES.items()}

@@ -33,11 +33,11 @@ ITSELF = "itself"
 SCRAPERS = monitoring.SCRAPERS
 
 CEPH_HOSTS = "ceph_hosts"
-GROUPS = ("frontends", "web_hosts", "balancers", "caches", "nodes", CEPH_HOSTS)
+GROUPS = ("frontends", "one_web_hosts", "balancers", "caches", "nodes", CEPH_HOSTS)
 # The groups whose hosts connect to Ceph.
 CEPH_USERS = (CEPH_HOSTS, "frontends", "nodes")
 # The groups whose hosts have OpenNebula packages.
-PACKAGED = ("frontends", "web_hosts", "nodes")
+PACKAGED = ("frontends", "one_web_hosts", "nodes")
 # System services, whose port several roles may share.
 SYSTEM = ("sshd",)
 
@@ -94,7 +94,7 @@ PORTS: Tuple[Port, ...] = (
         2633,
         _TCP,
         YIELDING,
-        ("frontends", "balancers", "web_hosts"),
+        ("frontends", "balancers", "one_web_hosts"),
         "API, and Raft between the servers",
         ("frontends",),
         "one_rpc_port",
@@ -108,7 +108,7 @@ PORTS: Tuple[Port, ...] = (
         2474,
         _TCP,
         OWN,
-        ("balancers", "web_hosts"),
+        ("balancers", "one_web_hosts"),
         "multi-VM services",
         ("frontends",),
     ),
@@ -119,7 +119,7 @@ PORTS: Tuple[Port, ...] = (
         2640,
         _TCP,
         OWN,
-        ("frontends", "balancers", "web_hosts", SCRAPERS),
+        ("frontends", "balancers", "one_web_hosts", SCRAPERS),
         "leader and zone health checks",
         ("frontends",),
         "one_health_port",
@@ -130,23 +130,32 @@ PORTS: Tuple[Port, ...] = (
         11211,
         _TCP,
         OWN,
-        ("web_hosts",),
+        ("one_web_hosts",),
         "web interface sessions",
         ("caches",),
         "one_memcached_port",
     ),
-    Port("loopback_proxy", "HAProxy", 11211, _TCP, LOOPBACK, (ITSELF,), "proxy to a working cache", ("web_hosts",)),
-    Port("loopback_proxy", "HAProxy", 12633, _TCP, LOOPBACK, (ITSELF,), "proxy to a working oned", ("web_hosts",)),
-    Port("loopback_proxy", "HAProxy", 2474, _TCP, LOOPBACK, (ITSELF,), "proxy to the leader's OneFlow", ("web_hosts",)),
+    Port("loopback_proxy", "HAProxy", 11211, _TCP, LOOPBACK, (ITSELF,), "proxy to a working cache", ("one_web_hosts",)),
+    Port("loopback_proxy", "HAProxy", 12633, _TCP, LOOPBACK, (ITSELF,), "proxy to a working oned", ("one_web_hosts",)),
+    Port(
+        "loopback_proxy",
+        "HAProxy",
+        2474,
+        _TCP,
+        LOOPBACK,
+        (ITSELF,),
+        "proxy to the leader's OneFlow",
+        ("one_web_hosts",),
+    ),
     Port(
         "loopback_proxy",
         "HAProxy",
         11212,
         _TCP,
         OWN,
-        ("web_hosts",),
+        ("one_web_hosts",),
         "synchronizes the choice of cache",
-        ("web_hosts",),
+        ("one_web_hosts",),
     ),
     Port(
         "loopback_proxy",
@@ -198,7 +207,7 @@ PORTS: Tuple[Port, ...] = (
         "oneadmin: monitoring, images, migration",
         ("frontends", "nodes"),
     ),
-    Port("uploads", "sshd", 22, _TCP, ALL, ("frontends",), "oneadmin: uploaded images", ("web_hosts",)),
+    Port("uploads", "sshd", 22, _TCP, ALL, ("frontends",), "oneadmin: uploaded images", ("one_web_hosts",)),
     Port(
         "datastore",
         "shared storage",
@@ -224,7 +233,7 @@ PORTS: Tuple[Port, ...] = (
         last=7300,
         network="storage",
     ),
-    Port("kvm_node", "qemu", 5900, _TCP, ALL, ("web_hosts",), "VM consoles", ("nodes",), last=32767),
+    Port("kvm_node", "qemu", 5900, _TCP, ALL, ("one_web_hosts",), "VM consoles", ("nodes",), last=32767),
     Port(
         "kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"
     ),

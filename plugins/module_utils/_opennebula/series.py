@@ -106,7 +106,7 @@ _LEADER = (
 
 def _web_port(role: str, service: str, number: int, purpose: str, variable: str = "") -> Port:
     """Build a port on the web hosts to which the load balancers connect."""
-    return Port(role, service, number, ("tcp",), OWN, ("balancers",), purpose, ("web_hosts",), variable)
+    return Port(role, service, number, ("tcp",), OWN, ("balancers",), purpose, ("one_web_hosts",), variable)
 
 
 # Oldest first. A new cloud gets the last series.
@@ -162,13 +162,15 @@ _TABLE = (
                 2634,
                 ("tcp",),
                 YIELDING,
-                ("frontends", "balancers", "web_hosts"),
+                ("frontends", "balancers", "one_web_hosts"),
                 "gRPC API of 7.4, unencrypted",
                 ("frontends",),
                 required=False,
             ),
             _web_port("fireedge", "FireEdge", 9869, "web interface and consoles", "one_sunstone_port"),
-            Port("fireedge", "guacd", 4822, ("tcp",), LOOPBACK, (ITSELF,), "consoles, for FireEdge", ("web_hosts",)),
+            Port(
+                "fireedge", "guacd", 4822, ("tcp",), LOOPBACK, (ITSELF,), "consoles, for FireEdge", ("one_web_hosts",)
+            ),
         ),
     ),
 )

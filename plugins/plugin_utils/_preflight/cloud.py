@@ -142,9 +142,9 @@ def _check_balancers(cloud: Cloud) -> List[Finding]:
 
 
 def _check_caches(cloud: Cloud) -> List[Finding]:
-    if not cloud.staying("web_hosts") or cloud.staying("caches"):
+    if not cloud.staying("one_web_hosts") or cloud.staying("caches"):
         return []
-    problem = f"the web interface on {', '.join(cloud.staying('web_hosts'))} needs a cache for its sessions"
+    problem = f"the web interface on {', '.join(cloud.staying('one_web_hosts'))} needs a cache for its sessions"
     fix = "add a host to the group, or two for redundancy"
     return [Finding("group caches", "empty", None, problem, fix)]
 
@@ -267,8 +267,8 @@ def warn_about_topology(cloud: Cloud) -> List[str]:
         ("caches", "users cannot stay logged in"),
     ):
         names = cloud.staying(group)
-        if len(names) == 1 and (group == "balancers" or cloud.staying("web_hosts")):
+        if len(names) == 1 and (group == "balancers" or cloud.staying("one_web_hosts")):
             found.append(f"The group {group} has only one host: while {names[0]} is down, {consequence}.")
-    if cloud.staying("web_hosts") and not cloud.staying("balancers"):
+    if cloud.staying("one_web_hosts") and not cloud.staying("balancers"):
         found.append("The web interface has no load balancer to provide TLS: passwords are sent unencrypted.")
     return found

@@ -27,10 +27,10 @@ CLOCK_TOLERANCE = 2.0
 
 
 # Minimum resources for the base system, plus an amount for each group that a host is in.
-MEMORY_MB = {"system": 150, "frontends": 750, "web_hosts": 300, "nodes": 350, "caches": 100, "balancers": 50}
-DISK_MB = {"system": 300, "frontends": 1900, "web_hosts": 850, "nodes": 700, "caches": 100, "balancers": 100}
+MEMORY_MB = {"system": 150, "frontends": 750, "one_web_hosts": 300, "nodes": 350, "caches": 100, "balancers": 50}
+DISK_MB = {"system": 300, "frontends": 1900, "one_web_hosts": 850, "nodes": 700, "caches": 100, "balancers": 100}
 # The part of DISK_MB that OpenNebula's logs can use under the rotation rules of the logs role.
-LOGS_MB = {"frontends": 200, "web_hosts": 150}
+LOGS_MB = {"frontends": 200, "one_web_hosts": 150}
 
 
 @dataclass(frozen=True)
@@ -442,7 +442,7 @@ def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Se
 
 def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
     """Check the load balancers' addresses. The inventory alone does not show whether a cloud has Ruby Sunstone."""
-    if settings.series.web != "sunstone" or not any("web_hosts" in groups for groups in settings.parts.values()):
+    if settings.series.web != "sunstone" or not any("one_web_hosts" in groups for groups in settings.parts.values()):
         return []
     public = ", ".join(
         name

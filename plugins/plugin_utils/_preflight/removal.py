@@ -17,7 +17,7 @@ from .former_names import TypedNames
 VARIABLE = "remove_host"
 # The consequence of removing the last host of each group.
 CONSEQUENCES = {
-    "web_hosts": "the web interface would be unavailable",
+    "one_web_hosts": "the web interface would be unavailable",
     "caches": "nobody could log in to the web interface",
     "balancers": "users could not reach the cloud",
 }

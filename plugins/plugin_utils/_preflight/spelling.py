@@ -17,7 +17,7 @@ PREFIX = "one_"
 # Common synonyms of the collection's groups, in the singular and without hyphens or underscores.
 GROUP_SYNONYMS: Mapping[str, Sequence[str]] = {
     "frontends": ("frontend", "fe", "controller", "controlplane", "manager", "master", "oned", "server", "opennebula"),
-    "web_hosts": ("sunstone", "web", "webhost", "webserver", "gui", "ui", "fireedge"),
+    "one_web_hosts": ("sunstone", "web", "webhost", "webserver", "gui", "ui", "fireedge"),
     "balancers": ("balancer", "loadbalancer", "lb", "haproxy", "proxy", "keepalived", "vip"),
     "caches": ("cache", "memcache", "memcached"),
     "nodes": ("node", "hypervisor", "compute", "computenode", "kvm", "kvmnode", "kvmhost", "worker", "virthost"),

@@ -46,7 +46,7 @@ balancer_gate_port: "{{ 'one_gate_port' | nebula.ha.setting }}"
 balancer_stats_port: 8404
 
 # Hosts that run the web interface.
-balancer_web_servers: "{{ 'web_hosts' | nebula.ha.staying }}"
+balancer_web_servers: "{{ 'one_web_hosts' | nebula.ha.staying }}"
 
 # Port of the web interface on the web hosts.
 balancer_web_server_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"

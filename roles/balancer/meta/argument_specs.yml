@@ -56,7 +56,7 @@ argument_specs:
         type: int
         default: 8404
       balancer_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(web_hosts).
+        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
         type: list
         elements: str
       balancer_web_server_port:

@@ -16,7 +16,7 @@ common_packages:
 # Certificate of the cloud's CA (PEM) to add to the system's trust store. Empty means none.
 common_ca_certificate: >-
   {{ one_ca_certificate | default('') if not 'one_certificate' | nebula.ha.setting and inventory_hostname in 'frontends' | nebula.ha.staying
-  + 'web_hosts' | nebula.ha.staying else '' }}
+  + 'one_web_hosts' | nebula.ha.staying else '' }}
 
 # Maximum age of apt's package lists in seconds.
 common_apt_cache_valid_time: 86400

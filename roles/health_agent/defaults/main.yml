@@ -19,7 +19,8 @@ health_agent_rpc_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 health_agent_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 
 # Hosts that may query the agent. All others get status 403.
-health_agent_clients: "{{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'web_hosts' | nebula.ha.staying) | unique }}"
+health_agent_clients: >-
+  {{ ('frontends' | nebula.ha.staying + 'balancers' | nebula.ha.staying + 'one_web_hosts' | nebula.ha.staying) | unique }}
 
 # Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system.
 health_agent_trusted_sources: "{{ 'one_trusted_sources' | nebula.ha.setting }}"

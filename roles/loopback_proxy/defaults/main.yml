@@ -9,7 +9,7 @@ loopback_proxy_packages:
 loopback_proxy_address: "{{ 'one_address' | nebula.ha.setting }}"
 
 # Hosts that run the web interface.
-loopback_proxy_web_servers: "{{ 'web_hosts' | nebula.ha.staying }}"
+loopback_proxy_web_servers: "{{ 'one_web_hosts' | nebula.ha.staying }}"
 
 # Hosts that run oned.
 loopback_proxy_frontends: "{{ 'frontends' | nebula.ha.staying }}"

@@ -16,7 +16,7 @@ argument_specs:
         description: Address at which the other web hosts reach this host. Defaults to C(one_address).
         type: str
       loopback_proxy_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(web_hosts).
+        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
         type: list
         elements: str
       loopback_proxy_frontends:

@@ -1,6 +1,6 @@
 ---
 # "all" means the cloud's hosts. The inventory may also list others, such as the storage server, whose reboot would stall every VM.
-__maintain_cloud: "{{ ['frontends', 'web_hosts', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
+__maintain_cloud: "{{ ['frontends', 'one_web_hosts', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
 __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups, scope=__maintain_cloud) }}"
 __maintain_ceph: "{{ inventory_hostname in 'ceph_hosts' | nebula.ha.staying }}"
 __maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"

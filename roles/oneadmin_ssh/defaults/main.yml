@@ -6,7 +6,7 @@ oneadmin_ssh_hosts: "{{ ('frontends' | nebula.ha.staying + 'nodes' | nebula.ha.s
 
 # Web hosts, to which front-ends connect to read uploaded images. They get no access to other hosts unless they are also in
 # oneadmin_ssh_hosts.
-oneadmin_ssh_web_servers: "{{ 'web_hosts' | nebula.ha.staying }}"
+oneadmin_ssh_web_servers: "{{ 'one_web_hosts' | nebula.ha.staying }}"
 
 # Hosts whose keys are removed from all other hosts.
 oneadmin_ssh_leaving: "{{ 'one_leaving' | nebula.ha.setting }}"

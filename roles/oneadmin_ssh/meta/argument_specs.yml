@@ -12,7 +12,7 @@ argument_specs:
       oneadmin_ssh_web_servers:
         description: >-
           Web hosts, to which front-ends connect to read uploaded images. They get no access to other hosts unless they are also in
-          O(oneadmin_ssh_hosts). Defaults to the group C(web_hosts).
+          O(oneadmin_ssh_hosts). Defaults to the group C(one_web_hosts).
         type: list
         elements: str
       oneadmin_ssh_leaving:

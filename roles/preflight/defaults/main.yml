@@ -16,7 +16,7 @@ preflight_ask_repository: true
 preflight_memory_mb:
   system: 150
   frontends: 750
-  web_hosts: 300
+  one_web_hosts: 300
   nodes: 350
   caches: 100
   balancers: 50
@@ -25,7 +25,7 @@ preflight_memory_mb:
 preflight_disk_mb:
   system: 300
   frontends: 1900
-  web_hosts: 850
+  one_web_hosts: 850
   nodes: 700
   caches: 100
   balancers: 100

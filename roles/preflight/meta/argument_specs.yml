@@ -32,7 +32,7 @@ argument_specs:
         default:
           system: 150
           frontends: 750
-          web_hosts: 300
+          one_web_hosts: 300
           nodes: 350
           caches: 100
           balancers: 50
@@ -42,7 +42,7 @@ argument_specs:
         default:
           system: 300
           frontends: 1900
-          web_hosts: 850
+          one_web_hosts: 850
           nodes: 700
           caches: 100
           balancers: 100

@@ -38,7 +38,7 @@ argument_specs:
         type: list
         elements: str
       remove_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(web_hosts).
+        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
         type: list
         elements: str
       remove_caches:

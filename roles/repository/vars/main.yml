@@ -21,7 +21,7 @@ __repository_packages_by_group:
   frontends: >-
     {{ 'frontend_packages' | nebula.ha.of_series + 'leader_packages' | nebula.ha.of_series
     + ['mariadb-server', 'python3-pymysql', 'haproxy', 'logrotate', 'sshfs'] }}
-  web_hosts: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
+  one_web_hosts: "{{ 'web_packages' | nebula.ha.of_series + ['haproxy', 'logrotate'] }}"
   nodes: "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"
 __repository_initial_packages: >-
   {{ ('ssh_packages' | nebula.ha.of_series

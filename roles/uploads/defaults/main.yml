@@ -6,4 +6,4 @@ uploads_packages:
   - sshfs
 
 # The web hosts whose uploaded files the front-ends read.
-uploads_web_servers: "{{ 'web_hosts' | nebula.ha.staying }}"
+uploads_web_servers: "{{ 'one_web_hosts' | nebula.ha.staying }}"

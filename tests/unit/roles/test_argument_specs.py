@@ -22,7 +22,7 @@ VAULT = {"one_oneadmin_password": SECRET, "one_db_password": SECRET}
 # The hosts on which a role is validated, if not the first front-end.
 HOSTS = {
     **dict.fromkeys(("maintain", "preflight", "remove", "secrets"), "localhost:frontends[0]"),
-    **dict.fromkeys(("fireedge", "sunstone", "web"), "web_hosts[0]"),
+    **dict.fromkeys(("fireedge", "sunstone", "web"), "one_web_hosts[0]"),
     **dict.fromkeys(("kvm_node", "vm_failover"), "nodes[0]"),
     "balancer": "balancers[0]",
     "memcached": "caches[0]",

@@ -29,7 +29,7 @@ node1
 old
 [balancers]
 lb1
-[web_hosts]
+[one_web_hosts]
 web1
 [caches]
 cache1

@@ -19,7 +19,7 @@ def test_unreachable_host_leaves_the_vault_unchanged(tmp_path: Path, host: str, 
     """Site.yml refuses to run while the vault has the old passwords too, so that host could not be replaced."""
     vault, option = create_vault(tmp_path, VAULT_TEXT)
     before = vault.read_text()
-    (tmp_path / "web.ini").write_text("[web_hosts]\nweb1 ansible_connection=simulated\n")
+    (tmp_path / "web.ini").write_text("[one_web_hosts]\nweb1 ansible_connection=simulated\n")
     options = (option, f"--inventory={tmp_path / 'web.ini'}")
     results: dict[str, Any] = {"all": {}, host: {module: [{"failed": True, "msg": "it does not respond"}]}}
     with pytest.raises(AssertionError, match="it does not respond"):

@@ -19,7 +19,7 @@ from tests.unit.roles.simulated_hosts import ROOT
 GROUPS = {
     "frontends": ["down1", "fe2"],
     "nodes": ["fe2", "web1", "node1", "down2"],
-    "web_hosts": ["web1"],
+    "one_web_hosts": ["web1"],
     "storage": ["nas"],
 }
 

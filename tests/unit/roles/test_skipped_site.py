@@ -7,7 +7,7 @@ PLAY = """
 - import_playbook: nebula.ha.site
   when: not ansible_check_mode
 """
-GROUPS = ("nodes", "balancers", "web_hosts", "caches", "ceph_hosts")
+GROUPS = ("nodes", "balancers", "one_web_hosts", "caches", "ceph_hosts")
 
 
 def test_skipped_site_succeeds_without_calling_a_module(tmp_path):

@@ -18,6 +18,7 @@ from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CHOICES, VARIABLES
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import check_group_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 
 from tests.lint.test_inventories import authority
@@ -138,7 +139,7 @@ def test_inventory_with_former_names_passes_preflight_with_one_notice(tmp_path: 
     assert status == 0, output
     (notice,) = re.findall(r"Former names keep working: (.*?)\.", output)
     assert notice.split(", ") == [
-        "the group sunstones is now web_hosts",
+        "the group sunstones is now one_web_hosts",
         "logs_kept is now logs_rotate_count",
         "one_call_patience_s is now one_leader_wait_s",
         "one_floating_address is now one_virtual_ip",
@@ -149,7 +150,7 @@ def test_inventory_with_former_names_passes_preflight_with_one_notice(tmp_path: 
 
 def test_preflight_reports_conflicts_and_names_variables_as_typed(tmp_path: Path) -> None:
     project = Project(tmp_path, one_floating_address="203.0.113.10", one_call_patience_s=5, one_floating_adress="")
-    project.write("hosts.ini", HOSTS.format(web="sunstones") + "[web_hosts]\nweb1\n")
+    project.write("hosts.ini", HOSTS.format(web="sunstones") + "[one_web_hosts]\nweb1\n")
     project.write("host_vars/fe1.yml", {"logs_kept": -1, "one_images_without_share": True})
     project.write("host_vars/fe2.yml", {"logs_rotate_count": -2})
     project.write("host_vars/node1.yml", {"vm_failover_board": {"password": BMC_PASSWORD}})
@@ -163,7 +164,7 @@ def test_preflight_reports_conflicts_and_names_variables_as_typed(tmp_path: Path
         "fe1: logs_kept is -1",
         "fe2: logs_rotate_count is -2",
         "node1: vm_failover_board.agent: it is not set",
-        "group sunstones is web1, web2: it is the former name of the group web_hosts, which has other hosts (web1)",
+        "group sunstones is web1, web2: it is the former name of the group one_web_hosts, which has other hosts (web1)",
         ". one_call_patience_s is 5: it is the former name of one_leader_wait_s, which is '6'; remove one_call_",
         "node2: vm_failover_board: it is the former name of vm_failover_bmc, which is set to another value",
         "one_floating_adress; did you mean one_virtual_ip (formerly one_floating_address)?",
@@ -195,7 +196,7 @@ def test_roles_derive_the_same_files_from_former_and_current_names(tmp_path: Pat
     results = []
     for web, address, bmc in (
         ("sunstones", "one_floating_address", "vm_failover_board"),
-        ("web_hosts", "one_virtual_ip", "vm_failover_bmc"),
+        ("one_web_hosts", "one_virtual_ip", "vm_failover_bmc"),
     ):
         project = Project(tmp_path / web, web, **{address: "192.0.2.10"})
         project.write("host_vars/node1.yml", {bmc: BMC}, vault=True)
@@ -212,20 +213,32 @@ def test_roles_derive_the_same_files_from_former_and_current_names(tmp_path: Pat
     assert ["192.0.2.31", "192.0.2.32"] in [rule["ip"] for rule in firewall["rules"]]
     assert json.loads(exporter)["hosts"]["web1"]["groups"] == ["sunstones"]
     assert web_probe
-    assert others == [[["web1", "web2"], "192.0.2.10"], ["web_hosts"], {"node1": BMC, "node2": {}}]
+    assert others == [[["web1", "web2"], "192.0.2.10"], ["one_web_hosts"], {"node1": BMC, "node2": {}}]
 
 
 def test_playbooks_select_the_same_hosts_under_both_group_names(tmp_path: Path) -> None:
     plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
-    patterns = {play["hosts"] for play in plays if re.search("web_hosts|sunstones", play.get("hosts", ""))}
+    patterns = {play["hosts"] for play in plays if re.search("one_web_hosts|sunstones", play.get("hosts", ""))}
     selected = []
-    for web in ("sunstones", "web_hosts"):
+    for web in ("sunstones", "one_web_hosts"):
         inventory = InventoryManager(DataLoader(), [str(Project(tmp_path / web, web).path / "hosts.ini")])
         inventory.add_group("leaving")
         selected.append([[host.name for host in inventory.get_hosts(pattern)] for pattern in patterns])
     assert selected[0] == selected[1]
     assert ["web1", "web2"] in selected[0]
     assert all("web1" in hosts for hosts in selected[0])
+
+
+def test_playbooks_ignore_an_unrelated_group_of_web_servers(tmp_path: Path) -> None:
+    project = Project(tmp_path)
+    project.write("hosts.ini", HOSTS.format(web="sunstones") + "[web_hosts]\nshop1\n")
+    inventory = InventoryManager(DataLoader(), [str(tmp_path / "hosts.ini")])
+    plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
+    patterns = {play["hosts"] for play in plays if "sunstones" in play.get("hosts", "")}
+    selected = {host.name for pattern in patterns for host in inventory.get_hosts(pattern)}
+    assert "web1" in selected
+    assert "shop1" not in selected
+    assert check_group_names({"web_hosts": ["shop1"]}) == []
 
 
 @pytest.mark.parametrize(("option", "attempts"), [("other=9", 3), ("health_looks=9", 9), ("health_attempts=9", 9)])

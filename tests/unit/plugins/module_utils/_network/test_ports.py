@@ -66,10 +66,10 @@ def test_balancer_on_a_front_end_conflicts_without_a_vip() -> None:
     ("groups", "values", "conflict"),
     [
         (("balancers",), {"one_web_port": 80}, ("balancer", "balancer", 80)),
-        (("web_hosts", "caches"), {"one_memcached_port": 9869}, ("memcached", "sunstone", 9869)),
+        (("one_web_hosts", "caches"), {"one_memcached_port": 9869}, ("memcached", "sunstone", 9869)),
         (("frontends",), {"one_rpc_port": "4124"}, ("frontend", "frontend", 4124)),
         (("frontends",), {"one_rpc_port": 3306}, ("database", "frontend", 3306)),
-        (("web_hosts",), {"one_sunstone_port": 22}, ("common", "sunstone", 22)),
+        (("one_web_hosts",), {"one_sunstone_port": 22}, ("common", "sunstone", 22)),
     ],
 )
 def test_port_used_twice_is_a_conflict(
@@ -79,7 +79,7 @@ def test_port_used_twice_is_a_conflict(
 
 
 def test_loopback_and_host_address_do_not_conflict() -> None:
-    found = claims("web_hosts", "caches")
+    found = claims("one_web_hosts", "caches")
     assert {(11211, ADDRESS), (11211, "127.0.0.1")} <= listeners(found, "memcached") | listeners(
         found, "loopback_proxy"
     )

@@ -22,7 +22,7 @@ VIP = "192.0.2.10"
 GROUPS = {
     "all": ["fe1", "fe2", "fe3", "web1", "lb1", "lb2", "cache1", "node1", "node2", "printer"],
     "frontends": ["fe1", "fe2", "fe3"],
-    "web_hosts": ["web1"],
+    "one_web_hosts": ["web1"],
     "balancers": ["lb1", "lb2"],
     "caches": ["cache1"],
     "nodes": ["node1", "node2"],
@@ -131,7 +131,7 @@ def test_internal_ports_are_closed_to_outside_hosts() -> None:
 
 COMPACT = {
     "frontends": ["one1", "one2", "one3"],
-    "web_hosts": ["one1", "one2", "one3"],
+    "one_web_hosts": ["one1", "one2", "one3"],
     "balancers": ["one1", "one2"],
     "caches": ["one1"],
     "nodes": ["one1"],
@@ -153,7 +153,7 @@ def test_port_is_public_on_the_vip_and_internal_on_the_host_address() -> None:
 
 def test_single_port_rule_overrides_an_enclosing_range() -> None:
     """11211 and 9869 are in the range of console ports, which web hosts may reach."""
-    groups = {**COMPACT, "web_hosts": ["one1", "one2", "web9"], "nodes": ["one1"]}
+    groups = {**COMPACT, "one_web_hosts": ["one1", "one2", "web9"], "nodes": ["one1"]}
     ruleset = build_rules("one1", groups, addresses={**THREE, "web9": "192.0.2.19"})
     assert accepts(ruleset, "192.0.2.19", 5901)
     assert not accepts(ruleset, "192.0.2.19", 9869)  # balancers only

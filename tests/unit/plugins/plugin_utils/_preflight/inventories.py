@@ -108,7 +108,7 @@ def full_groups(**groups: Sequence[str]) -> dict[str, Sequence[str]]:
     """Return the groups of a complete cloud, with these overrides."""
     return {
         "frontends": NAMES,
-        "web_hosts": ("web1", "web2"),
+        "one_web_hosts": ("web1", "web2"),
         "balancers": ("lb1", "lb2"),
         "caches": ("cache1", "cache2"),
         "nodes": ("node1", "node2"),

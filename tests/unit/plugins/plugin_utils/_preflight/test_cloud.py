@@ -16,7 +16,7 @@ from .inventories import CA, NAMES, check_cloud, full_groups, hosts
 
 COMPACT = {
     "frontends": NAMES,
-    "web_hosts": NAMES,
+    "one_web_hosts": NAMES,
     "caches": NAMES,
     "balancers": NAMES[:2],
     "nodes": ("node1", "node2"),
@@ -43,7 +43,7 @@ def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
         ("front_ends", "frontends"),
         ("front-end", "frontends"),
         ("sunstone", "sunstones"),
-        ("web-host", "web_hosts"),
+        ("one-web-host", "one_web_hosts"),
         ("cache", "caches"),
         ("nodes", ""),
         ("databases", ""),
@@ -136,7 +136,7 @@ def test_web_hosts_require_a_cache() -> None:
     assert finding.variable == "group caches" and "web1, web2" in finding.problem
     (left,) = check_cloud(full_groups(caches=("cache1",)), one_leaving=["cache1"])
     assert left.variable == "group caches"
-    assert error_messages(full_groups(caches=(), web_hosts=())) == []
+    assert error_messages(full_groups(caches=(), one_web_hosts=())) == []
 
 
 def test_port_conflict_is_reported_once_for_all_hosts() -> None:

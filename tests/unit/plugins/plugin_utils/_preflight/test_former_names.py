@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Preflight's checks on an inventory that has the group web_hosts under its former name."""
+"""Preflight's checks on an inventory that has the group one_web_hosts under its former name."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ def test_unrelated_group_that_resembles_the_current_name_is_accepted() -> None:
 
 def test_misspelled_former_group_is_reported_with_the_current_name() -> None:
     (finding,) = check_group_names({"sunstone": ["web1"]})
-    assert finding.fix.startswith("rename it to web_hosts")
+    assert finding.fix.startswith("rename it to one_web_hosts")
 
 
 def test_both_group_names_with_the_same_hosts_do_not_conflict() -> None:
-    typed = TypedNames({"sunstones": ["web1", "web2"], "web_hosts": ["web2", "web1"]})
+    typed = TypedNames({"sunstones": ["web1", "web2"], "one_web_hosts": ["web2", "web1"]})
     assert typed.check_conflicts(lambda _name, value: value, ValueError) == []
 
 
@@ -33,5 +33,5 @@ def test_removal_of_the_last_web_host_names_the_group_as_typed() -> None:
 
 
 def test_minimum_size_under_the_former_group_name_applies() -> None:
-    assert Limits.needed({"system": 1, "sunstones": 2}, ["web_hosts"]) == 3
-    assert Limits.needed({**MEMORY_MB, "system": 1, "sunstones": 2}, ["web_hosts"]) == 3
+    assert Limits.needed({"system": 1, "sunstones": 2}, ["one_web_hosts"]) == 3
+    assert Limits.needed({**MEMORY_MB, "system": 1, "sunstones": 2}, ["one_web_hosts"]) == 3

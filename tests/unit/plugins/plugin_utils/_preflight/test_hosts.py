@@ -341,8 +341,8 @@ def test_unreachable_hosts_are_reported_with_all_other_errors() -> None:
         (["caches"], 250, True),
         (["balancers"], 200, True),
         (["frontends"], 250, False),
-        (["frontends", "web_hosts", "balancers", "caches"], 1349, False),
-        (["frontends", "web_hosts", "balancers", "caches"], 1350, True),
+        (["frontends", "one_web_hosts", "balancers", "caches"], 1349, False),
+        (["frontends", "one_web_hosts", "balancers", "caches"], 1350, True),
     ],
 )
 def test_memory_requirement_is_the_sum_over_roles(parts: list[str], memory: int, accepted: bool) -> None:
@@ -519,7 +519,7 @@ def test_nodes_with_different_systems_get_a_warning():
     ],
 )
 def test_public_balancer_address_is_a_warning_only_with_ruby_sunstone(version: str, address: str, warned: bool) -> None:
-    settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "web_hosts"]})
+    settings = Settings(version=version, addresses={"lb1": address}, parts={"lb1": ["balancers", "one_web_hosts"]})
     assert ["not from lb1" in text for text in collect_host_warnings({}, settings)] == [True] * warned
 
 

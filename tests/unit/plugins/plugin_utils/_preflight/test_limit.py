@@ -5,10 +5,10 @@ import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 
 CLOUD = {
-    "fe1": ["frontends", "web_hosts"],
+    "fe1": ["frontends", "one_web_hosts"],
     "fe2": ["frontends"],
     "fe3": ["frontends"],
-    "web1": ["web_hosts"],
+    "web1": ["one_web_hosts"],
     "cache1": ["caches"],
     "lb1": ["balancers"],
     "n1": ["nodes"],

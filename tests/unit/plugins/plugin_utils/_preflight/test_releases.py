@@ -158,7 +158,7 @@ def test_repositories_without_a_common_release_are_reported() -> None:
 def test_only_hosts_that_need_packages_query_the_repository() -> None:
     facts = {"system": "debian", "release": "12", "opennebula": {"packages": {}}}
     found = {"fe1": facts, "lb1": facts, "node1": {**facts, "release": "10"}, "web1": facts}
-    parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["web_hosts"]}
+    parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["one_web_hosts"]}
     assert plan_queries("", select_package_hosts(found, parts), found) == {"fe1": ["7.4"], "web1": ["7.4"]}
     outside = select_package_hosts({"web1": facts}, parts, {"fe1": "6.10.4-1", "fe2": ""})
     assert plan_queries("", outside, {"web1": facts}) == {"web1": ["6.10", "6.10.4"]}

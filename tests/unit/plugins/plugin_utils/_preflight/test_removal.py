@@ -7,7 +7,7 @@ from ansible_collections.nebula.ha.plugins.filter.removal_faults import removal_
 GROUPS = {
     "all": ["fe1", "fe2", "fe3", "web1", "cache1", "cache2", "lb1", "n1", "other"],
     "frontends": ["fe1", "fe2", "fe3"],
-    "web_hosts": ["fe1", "web1"],
+    "one_web_hosts": ["fe1", "web1"],
     "caches": ["cache1", "cache2"],
     "balancers": ["lb1"],
     "nodes": ["n1"],

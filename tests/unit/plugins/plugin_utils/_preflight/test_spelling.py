@@ -31,7 +31,7 @@ def test_unknown_variable_warning_suggests_the_closest_name() -> None:
 
 @pytest.mark.parametrize(
     ("name", "suggestion"),
-    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "web_hosts")],
+    [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "one_web_hosts")],
 )
 def test_group_synonym_gets_a_warning(name: str, suggestion: str) -> None:
     (message,) = warn_about_groups({"frontends": ["a"], name: ["b"]})

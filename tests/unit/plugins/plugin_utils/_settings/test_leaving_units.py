@@ -25,8 +25,8 @@ def test_cache_host_stops_only_its_own_units() -> None:
 
 def test_the_units_of_every_role_are_stopped() -> None:
     listed = {unit for path in COLLECTION.glob("roles/*/meta/leaving.yml") for unit in yaml.safe_load(path.read_text())}
-    assert set(leaving_units(["frontends", "web_hosts", "balancers", "caches", "nodes"])) == listed
-    assert {"opennebula-fireedge", "opennebula-sunstone"} <= set(leaving_units(["web_hosts"]))
+    assert set(leaving_units(["frontends", "one_web_hosts", "balancers", "caches", "nodes"])) == listed
+    assert {"opennebula-fireedge", "opennebula-sunstone"} <= set(leaving_units(["one_web_hosts"]))
 
 
 def test_remove_reconfigures_ssh_users_before_it_deletes_the_hosts_keys() -> None:
