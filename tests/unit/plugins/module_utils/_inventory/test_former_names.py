@@ -21,13 +21,13 @@ from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names 
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import check_group_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 
-from tests.lint.test_inventories import authority
+from tests.lint.test_inventories import create_ca
 
 ROOT = Path(__file__).resolve().parents[5]
 OWNERS = {name: role for role in (ROOT / "roles").iterdir() for name in load_options(role)}
 BMC_PASSWORD = "not-to-be-printed"
 BMC = {"agent": "fence_redfish", "ip": "198.51.100.51", "password": BMC_PASSWORD}
-SECRETS = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **authority()}
+SECRETS = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **create_ca()}
 CLOUD = {"one_subnet": "192.0.2.0/24", "one_datastore_source": "192.0.2.60:/one", **SECRETS}
 HOSTS = """\
 [frontends]
