@@ -7,6 +7,3 @@ scenario:
     - create
     - verify
     - destroy
-ansible:
-  env:
-    NEBULA_SNAPSHOT: converged
