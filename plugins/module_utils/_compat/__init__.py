@@ -5,7 +5,7 @@
 
 meta/runtime.yml redirects each former package to this one, which registers a forwarding module for every former path.
 Its `plugin_routing` also tells Ansible which current file to pack for a host. Ansible packs nothing outside
-module_utils, so the controller's code reaches a host through the symbolic link `plugin_utils`.
+module_utils, so the controller's code reaches a host through the symbolic links in `plugin_utils`.
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ def _register(path: str, module: ModuleType) -> ModuleType:
     """Make a module importable by a former path, and by the same path in this package, which redirects name."""
     parent, _dot, name = path.rpartition(".")
     if parent == "plugin_utils":
-        # Ansible's redirect registers the former path. The name `plugin_utils` in this package is the link's.
+        # Ansible's redirect registers the former path. The name `plugin_utils` in this package is the directory's.
         parent, packages = "", [COMPAT]
     else:
         packages = [COMPAT, MODULE_UTILS]

@@ -1,0 +1,1 @@
+../../../plugin_utils/__init__.py

@@ -1,0 +1,1 @@
+../../../../plugin_utils/_health/__init__.py

@@ -1,0 +1,1 @@
+../../../../plugin_utils/_preflight/vm_groups.py

@@ -1,0 +1,1 @@
+../../../../plugin_utils/_raft/__init__.py

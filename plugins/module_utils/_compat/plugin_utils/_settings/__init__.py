@@ -1,0 +1,1 @@
+../../../../plugin_utils/_settings/__init__.py
