@@ -284,7 +284,7 @@ PERSIST_SECONDS = 30.0
 
 
 def watch(
-    look: Callable[[], ZoneHealth],
+    poll: Callable[[], ZoneHealth],
     enough: Callable[[ZoneHealth], bool],
     seconds: float,
     hopeless: Callable[[ZoneHealth], bool],
@@ -299,7 +299,7 @@ def watch(
     history: List[str] = []
     last = None
     while True:
-        health = look()
+        health = poll()
         passed = clock() - start
         # Terms and indexes change constantly, so record only changes of status, leader or problem codes.
         kind = (health.state, health.leader, health.codes())

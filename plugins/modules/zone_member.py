@@ -245,19 +245,19 @@ def read_database(module: AnsibleModule) -> Dict[str, Any]:
         )
     with connection, connection.cursor() as cursor:
 
-        def ask(query: str, *values: Any) -> Sequence[Sequence[Any]]:
+        def select(query: str, *values: Any) -> Sequence[Sequence[Any]]:
             cursor.execute(query, values)
             rows: Sequence[Sequence[Any]] = cursor.fetchall()
             return rows
 
         tables = [
-            row[0] for row in ask("SELECT table_name FROM information_schema.tables WHERE table_schema = %s", name)
+            row[0] for row in select("SELECT table_name FROM information_schema.tables WHERE table_schema = %s", name)
         ]
         # Tables are dumped in alphabetical order, so a missing zone_pool indicates an interrupted copy.
         if not {"logdb", "zone_pool"} <= set(tables):
             return {"populated": False}
         connection.select_db(name)
-        documents = ask("SELECT body FROM zone_pool WHERE oid = %s", module.params["zone_id"])
+        documents = select("SELECT body FROM zone_pool WHERE oid = %s", module.params["zone_id"])
         if not documents:
             return {"populated": False}
         try:
@@ -265,27 +265,27 @@ def read_database(module: AnsibleModule) -> Dict[str, Any]:
         except DocumentError as error:
             module.fail_json(msg=f"Cannot parse the zone in the database {name}: {error}.")
         # The table is empty if oned was killed during its first start.
-        versions = ask("SELECT version, timestamp FROM db_versioning ORDER BY oid LIMIT 1")
+        versions = select("SELECT version, timestamp FROM db_versioning ORDER BY oid LIMIT 1")
         return {
             "populated": True,
-            "used": bool(ask(used_query(pools(tables)))),
+            "used": bool(select(used_query(pools(tables)))),
             "born": " ".join(str(value) for row in versions for value in row),
-            "admits": password_matches(ask("SELECT body FROM user_pool WHERE oid = 0"), module.params["auth_file"]),
+            "admits": password_matches(select("SELECT body FROM user_pool WHERE oid = 0"), module.params["auth_file"]),
             "zone_name": zone.name,
             "zone_endpoint": zone.endpoint,
             "servers": [{"id": s.id, "name": s.name, "endpoint": s.endpoint} for s in zone.servers],
-            **read_log(ask),
+            **read_log(select),
         }
 
 
-def read_log(ask: Callable[..., Sequence[Sequence[Any]]]) -> Dict[str, Any]:
+def read_log(select: Callable[..., Sequence[Sequence[Any]]]) -> Dict[str, Any]:
     """Return the bounds of the Raft log and the numbers of unapplied records."""
     # Read the applied index first, because a running oned keeps applying records.
-    applied = int(ask(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
-    (skipped,) = ask("SELECT COUNT(*) FROM logdb WHERE applied = 0 AND log_index > 0 AND log_index < %s", applied)[0]
-    index, term = ask(f"SELECT MAX(log_index), MAX(term) FROM logdb WHERE log_index < {ABOVE}")[0]
+    applied = int(select(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
+    (skipped,) = select("SELECT COUNT(*) FROM logdb WHERE applied = 0 AND log_index > 0 AND log_index < %s", applied)[0]
+    index, term = select(f"SELECT MAX(log_index), MAX(term) FROM logdb WHERE log_index < {ABOVE}")[0]
     # Ignore record 0, which oned recreates at every start even after a purge.
-    (oldest,) = ask("SELECT MIN(log_index) FROM logdb WHERE log_index > 0")[0]
+    (oldest,) = select("SELECT MIN(log_index) FROM logdb WHERE log_index > 0")[0]
     return {
         "formed": int(term or 0) > 0,
         "oldest": int(oldest or 0),

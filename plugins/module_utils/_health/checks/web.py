@@ -196,7 +196,7 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
     if ca:
         context.load_default_certs()
 
-    def ask(
+    def request(
         step: str, method: str, path: str, headers: Mapping[str, str] | None = None, body: str | None = None
     ) -> tuple[int, http.client.HTTPMessage, str]:
         connection = http.client.HTTPConnection(name, port, timeout=timeout)
@@ -211,14 +211,14 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         except OSError as error:
             raise probes.ProbeError(probes.reason(error), step=step) from None
 
-    status, headers, _body = ask("connect", "GET", "/")
+    status, headers, _body = request("connect", "GET", "/")
     # FireEdge redirects from /, while Sunstone serves its page directly.
     interface = FIREEDGE if (headers["Location"] or "").endswith(PAGES[FIREEDGE][0]) else SUNSTONE
     if status >= http.HTTPStatus.INTERNAL_SERVER_ERROR:
         # An error page may be HAProxy's, so it does not identify the interface.
         interface = _infer_interface()
     try:
-        (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(ask, session)
+        (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(request, session)
     except probes.ProbeError as error:
         raise probes.ProbeError(str(error), interface=interface, **error.values) from None
     return {"step": "done"}
@@ -230,30 +230,30 @@ def _infer_interface() -> str:
     return series.web if series else FIREEDGE
 
 
-def _visit_sunstone(ask: Requester, session: str) -> None:
+def _visit_sunstone(request: Requester, session: str) -> None:
     given = base64.b64encode(session.encode()).decode()
-    status, headers, _body = ask("login", "POST", "/login", {"Authorization": f"Basic {given}"})
+    status, headers, _body = request("login", "POST", "/login", {"Authorization": f"Basic {given}"})
     _accept("login", "POST /login", status)
     cookie = _cookie(headers)
-    _status, _headers, page = ask("page", "GET", "/", {"Cookie": cookie})
+    _status, _headers, page = request("page", "GET", "/", {"Cookie": cookie})
     token = CSRF_TOKEN.search(page)
     if token is None:
         raise probes.ProbeError("the login succeeded, but the next page requires a login again", step="page")
     body = json.dumps({"csrftoken": token.group(1)})
-    status, _headers, _body = ask("logout", "POST", "/logout", {"Cookie": cookie, **JSON}, body)
+    status, _headers, _body = request("logout", "POST", "/logout", {"Cookie": cookie, **JSON}, body)
     _accept("logout", "POST /logout", status)
 
 
-def _visit_fireedge(ask: Requester, session: str) -> None:
+def _visit_fireedge(request: Requester, session: str) -> None:
     """Log in to FireEdge and make an authenticated call.
 
     Do not log out: a user's sessions share one token, so that would end the sessions of people and of other front-ends.
     """
     user, _colon, password = session.partition(":")
     body = json.dumps({"user": user, "token": password})
-    status, headers, _body = ask("login", "POST", "/fireedge/api/auth", JSON, body)
+    status, headers, _body = request("login", "POST", "/fireedge/api/auth", JSON, body)
     _accept("login", "POST /fireedge/api/auth", status)
-    status, _headers, _body = ask("page", "GET", "/fireedge/api/user/info", {"Cookie": _cookie(headers)})
+    status, _headers, _body = request("page", "GET", "/fireedge/api/user/info", {"Cookie": _cookie(headers)})
     if status == http.HTTPStatus.UNAUTHORIZED:
         raise probes.ProbeError("the login succeeded, but the next API call requires a login again", step="page")
     _accept("login", "GET /fireedge/api/user/info", status)
