@@ -4,11 +4,10 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import Due, State, find_due
-from ansible_collections.nebula.ha.plugins.module_utils._backup.schedule import last_start
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .samples import DONE, HOUR, NOW, START
+from .samples import DONE, NOW, START
 
 
 @pytest.mark.parametrize(
@@ -26,11 +25,6 @@ from .samples import DONE, HOUR, NOW, START
 )
 def test_due_backups_follow_from_state_and_schedule(state, request_id, due):
     assert find_due(state, request_id, ["02:00"], NOW) == due
-
-
-def test_last_scheduled_backup_time_may_be_on_the_previous_day():
-    assert last_start(["02:00", "22:30"], START - 1) == START - 3.5 * HOUR
-    assert last_start(["02:00", "22:30"], START) == START
 
 
 @settings(max_examples=100)

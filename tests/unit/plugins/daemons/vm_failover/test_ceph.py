@@ -4,17 +4,15 @@
 from __future__ import annotations
 
 import json
-import random
 from dataclasses import dataclass, field
-from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
-from ansible_collections.nebula.ha.plugins.module_utils._fencing.ceph_blocklist import Blocklist, client_ip
 
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import POWEROFF, RUNNING, UNKNOWN
+from tests.unit.plugins.module_utils._fencing.test_ceph_blocklist import random_addresses
 
 site = simulated_site.site
 DISK, ISO, VIP = "one/one-4-7-0", "one/one-5", "192.0.2.10"
@@ -181,27 +179,6 @@ def test_a_missing_image_has_no_writers_and_other_errors_are_raised(tmp_path, mo
     assert ceph.watchers("one/missing") == ceph.lockers("one/missing") == set()
     with pytest.raises(CephError, match="--conf /c --id one status one/1 --format json"):
         ceph.watchers("one/1")
-
-
-def random_addresses():
-    """Yield IPv4 and IPv6 addresses, each with the form that it has before a port."""
-    rng = random.Random(1)
-    for _ in range(100):
-        four, six = IPv4Address(rng.getrandbits(32)), IPv6Address(rng.getrandbits(48) << rng.randrange(80))
-        yield from ((four, str(four)), (six, f"[{six}]"))
-
-
-def test_any_blocklist_entry_matches_exactly_its_clients():
-    for address, host in random_addresses():
-        own, neighbour = str(address), str(type(address)(int(address) ^ 1))
-        assert client_ip(f"{host}:0/5") == client_ip(f"v1:{host}:0/5") == own
-        whole, single, wide = (
-            Blocklist.parse(f"{entry} {UNTIL}\nlisted 1 entries\n")
-            for entry in (f"{host}:0/0", f"{host}:0/5", f"cidr:{host}:0/24")
-        )
-        assert (whole.covering([own]), whole.covering([neighbour, "node1"])) == ([own], [])
-        assert (single.covering([own]), single.blocks(f"{host}:0/5"), single.blocks(f"{host}:0/6")) == ([], True, False)
-        assert wide.covering([neighbour]) == [f"{own}/24"]
 
 
 def test_monitor_addresses_are_parsed_in_any_notation():

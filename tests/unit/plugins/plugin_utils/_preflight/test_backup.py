@@ -43,36 +43,6 @@ def test_backup_repository_and_schedule_are_normalized(variable, raw, value):
     assert list_errors(hosts(**{**SFTP, variable: raw})) == []
 
 
-@pytest.mark.parametrize("raw", ["s3://s3.example.org/bucket/a/", "s3:s3.example.org/bucket/a"])
-def test_s3_defaults_to_https(raw):
-    assert read(REPOSITORY, raw) == "s3:https://s3.example.org/bucket/a"
-
-
-@pytest.mark.parametrize(
-    "endpoint",
-    [
-        FRANKFURT,
-        "s3.amazonaws.com",
-        "s3-eu-west-1.amazonaws.com",
-        "s3.dualstack.us-gov-west-1.amazonaws.com",
-        "s3.eu-central-003.backblazeb2.com",
-        "fra1.digitaloceanspaces.com",
-        "storage.googleapis.com",
-    ],
-)
-@pytest.mark.parametrize(("bucket", "prefix"), [("cloud-backups", "/nebula"), ("my.s3.backups", "")])
-def test_virtual_hosted_s3_url_is_converted_to_path_style(endpoint, bucket, prefix):
-    expected = f"s3:https://{endpoint}/{bucket}{prefix}"
-    assert read(REPOSITORY, f"s3:https://{bucket}.{endpoint}{prefix}") == read(REPOSITORY, expected) == expected
-
-
-@pytest.mark.parametrize(
-    "host", ["eu.s3.example.org", "bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com", "minio:9000"]
-)
-def test_s3_host_name_of_an_unknown_provider_is_not_rewritten(host):
-    assert read(REPOSITORY, f"s3://{host}/backups") == f"s3:https://{host}/backups"
-
-
 @pytest.mark.parametrize("region", ["", "eu-central-1"])
 def test_s3_region_is_optional(region):
     assert list_errors(hosts(**{**SFTP, **S3, REGION: region})) == []
