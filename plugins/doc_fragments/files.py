@@ -24,12 +24,14 @@ options:
     description: Like O(files), but the default mode is V(0600), and the contents are never logged or returned.
     type: dict
     default: {}
+    version_added: 0.6.0
   directories:
     description:
       - Directories by path, each with the optional C(owner), C(group) and C(mode). They are corrected before the files.
       - By default, a directory belongs to root and has mode V(0755).
     type: dict
     default: {}
+    version_added: 0.6.0
 notes:
   - A symbolic link to a directory is followed only if it belongs to root or to the owner of that directory. A symbolic
     link in place of a file is replaced.
