@@ -31,8 +31,8 @@ auth_allow_insecure_global_id_reclaim = false
 osd_memory_target = 939524096
 bluestore_block_size = 8589934592
 """
-# An idempotent setup script. The OSD's data is on the second disk, which outlives the root file system. Snapshots keep
-# the rest of Ceph's state with that file system.
+# The idempotent script that sets up Ceph. The OSD's data is on the second disk, which outlives the root file system.
+# Snapshots keep the rest of Ceph's state with that file system.
 MAKE = """\
 set -e
 cat >/etc/ceph/ceph.conf <<END

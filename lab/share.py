@@ -27,13 +27,13 @@ OPTIONS = {
     "storage.owner-uid": "9869",  # oneadmin's ID on every OpenNebula host
     "storage.owner-gid": "9869",
 }
-# Two replicas could not resolve a split brain.
+# A GlusterFS volume with two replicas could not resolve a split brain.
 REPLICAS = (1, 3)
 SECONDS = 60.0
 
 
 def provide(lab: Lab, inventory: Path) -> str:
-    """Create and start the share servers, wait until all serve the volume, and return a short summary."""
+    """Create and start the GlusterFS servers, wait until all serve the volume, and return a short summary."""
     servers = lab.of(SHARE)
     if len(servers) not in REPLICAS:
         raise LabError(f"{SHARE} has {len(servers)} hosts: use one or three, each of which stores a replica.")
@@ -44,7 +44,7 @@ def provide(lab: Lab, inventory: Path) -> str:
 
 
 def make(lab: Lab, servers: Sequence[Host]) -> None:
-    """Create and start the volume on running servers, idempotently. Its options are set before it starts."""
+    """Create and start the GlusterFS volume on running servers, idempotently. Its options are set before it starts."""
     first = servers[0]
     for server in servers:
         wait_for(

@@ -106,7 +106,7 @@ def stored(lab: Lab) -> Choice | None:
 
 
 def choose_and_save(lab: Lab, wanted: str) -> Choice:
-    """Choose the source and save the choice. The lab's directory must exist."""
+    """Choose the package source and save the choice. The lab's directory must exist."""
     upstream, key = upstream_addresses()
     choice = choose(wanted, stored(lab), upstream, lambda: is_reachable(key))
     write(lab.folder / "source", asdict(choice))
@@ -114,7 +114,7 @@ def choose_and_save(lab: Lab, wanted: str) -> Choice:
 
 
 def publish(lab: Lab, choice: Choice) -> None:
-    """Build the hosts' local repository, if this source needs one and it is not up to date."""
+    """Build the hosts' local repository, if the package source needs one and it is not up to date."""
     if choice.kind == "folder":
         publish_folder(Path(choice.origin), lab.repository, origin="OpenNebula")
     elif choice.kind == "standin":

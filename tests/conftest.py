@@ -5,7 +5,7 @@ from pathlib import Path
 
 from hypothesis import HealthCheck, settings
 
-# `make tools` creates the same link. Create it here too, so that pytest works on a fresh clone.
+# Link the checkout into .cache/collections as `make tools` does, so that pytest works on a fresh clone.
 LINK = Path(__file__).resolve().parents[1] / ".cache/collections/ansible_collections/nebula/ha"
 if not LINK.exists():
     LINK.parent.mkdir(parents=True, exist_ok=True)

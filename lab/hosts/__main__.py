@@ -1,4 +1,4 @@
-"""python -m lab.hosts VERB --inventory DIR"""
+"""The command line for lab hosts: python -m lab.hosts VERB --inventory DIR"""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 
 def get_created_host(lab: Lab, name: str) -> Host:
-    """Return a host, which must exist: traffic to an address outside the lab would leave the lab server."""
+    """Return a lab host, which must exist: traffic to an address outside the lab would leave the lab server."""
     host = lab.host(name)
     if state.record(host) is None:
         raise LabError(f"{name} has not been created: run create.")

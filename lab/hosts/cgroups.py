@@ -91,7 +91,7 @@ def nspawn(host: Host, repository: Path) -> list[str]:
         "--link-journal=no",
         "--resolv-conf=off",
         "--timezone=off",
-        # The hosts do not outlive the lab server, so syncing every write to its disk would prove nothing.
+        # Skip syncs to the lab server's disk: a lab host need not survive a crash of the lab server.
         "--suppress-sync=yes",
         f"--bind-ro={repository}:/srv/one-repo",
         *(f"--bind={device}" for device in DEVICES),

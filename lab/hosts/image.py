@@ -167,14 +167,14 @@ def extend(
     units: Sequence[str] = (),
     files: Mapping[str, str] | None = None,
 ) -> tuple[Path, ...]:
-    """Return `lower` plus a cached overlay layer that adds these files, packages and enabled units."""
+    """Return the image layers `lower` plus a cached overlay layer that adds these files, packages and enabled units."""
     recipe = json.dumps([list(map(str, lower)), packages, units, files])
     folder = CACHE / f"{kind}-{hashlib.sha256(recipe.encode()).hexdigest()[:12]}"
     with locked(CACHE / f".{kind}.lock"):
         if not folder.exists():
             for old in CACHE.glob(f"{kind}-*"):
                 if not state.list_layer_users(old):
-                    layers.unstack(old)  # left mounted by an interrupted build
+                    layers.unstack(old)  # an interrupted build may have left its overlay mounted
                     shutil.rmtree(old)
             part = folder.with_suffix(".part")
             root = layers.stack(f"lab-{folder.name}", part, lower)
@@ -284,7 +284,7 @@ def prepare(root: Path, apt: Apt) -> None:
     (root / "etc/systemd/system/lab-cpu-groups.service").write_text(CPU_GROUPS)
     services = ("systemd-networkd.service", "ssh.service", "lab-cpu-groups.service")
     run(["chroot", root, "systemctl", "enable", "--quiet", *services])
-    # The lab needs none of these units, and they delay every boot.
+    # Disable the systemd units that the lab does not need, because they delay every boot.
     run(
         [
             "chroot",

@@ -9,7 +9,7 @@ from lab.hosts import image, qemu
 from lab.hosts.plan import BRIDGE, NFS, NODE, Host, Lab
 from lab.hosts.run import run
 
-# No DNS server knows this domain, as at many sites.
+# The hosts' domain. No DNS server knows it, as at many sites.
 DOMAIN = "lab.invalid"
 DISK_SIZE = "12G"
 EXPORT = "/export/one"
@@ -77,7 +77,7 @@ def install(lab: Lab, host: Host) -> None:
     root = host.root
     (root / "etc/fstab").write_text(FSTAB)
     (root / "etc/network/interfaces").write_text(interfaces(lab, host))
-    # The base image enables these units for containers only.
+    # Turn off the systemd units that the base image enables only for containers.
     run(["systemctl", f"--root={root}", "disable", "--quiet", "systemd-networkd.service", "lab-cpu-groups.service"])
     if NFS in host.groups:
         configure_nas(lab, root)

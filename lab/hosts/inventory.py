@@ -75,7 +75,7 @@ def _read(loader: DataLoader, inventory: Path, additions: tuple[Path, ...]) -> L
         disks[str(host.name)] = str(templar.template(known.get("lab_disks", 0)))
         networks[str(host.name)] = str(templar.template(known.get("lab_network", BRIDGED)))
         asked = os.environ.get("LAB_DEBIAN") or str(templar.template(known.get("lab_debian", "")))
-        # A host keeps the release that it was created with until it is destroyed.
+        # A host keeps the Debian release that it was created with until it is destroyed.
         debian[str(host.name)] = asked or state.debian(str(templar.template(known["lab_name"])), str(host.name))
     if not addresses:
         raise LabError(

@@ -9,8 +9,8 @@ from lab.hosts.run import locked
 
 SETTINGS = {
     Path("/proc/sys/net/ipv4/ip_forward"): 1,  # lets the hosts reach the package mirror
-    # Each systemd needs about six instances, and all hosts share root's limit. At the default of 128, the 20th host
-    # does not boot.
+    # Each host's systemd needs about six inotify instances, and all hosts share root's limit. At the default of 128,
+    # the 20th host does not boot.
     Path("/proc/sys/fs/inotify/max_user_instances"): 8192,
 }
 
@@ -20,7 +20,7 @@ def _saved_path(setting: Path) -> Path:
 
 
 def raise_settings() -> None:
-    """Raise the settings that are too low, and save their original values."""
+    """Raise the sysctls that are too low, and save their original values."""
     with locked(LOCKS / "kernel"):
         for setting, needed in SETTINGS.items():
             found = setting.read_text()
@@ -30,7 +30,7 @@ def raise_settings() -> None:
 
 
 def restore(labs_left: bool) -> None:
-    """Restore the original settings, unless other labs remain."""
+    """Restore the original sysctl values, unless other labs remain."""
     with locked(LOCKS / "kernel"):
         for setting in SETTINGS:
             if not labs_left and _saved_path(setting).exists():

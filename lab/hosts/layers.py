@@ -41,7 +41,7 @@ def stack(name: str, folder: Path, layers: Sequence[Path]) -> Path:
     if not os.path.ismount(root):
         for path in (root, upper, work):
             path.mkdir(parents=True, exist_ok=True)
-        upper.chmod(0o755)  # its mode becomes that of /
+        upper.chmod(0o755)  # the upper directory's mode becomes that of the host's /
         run(["mount", "-t", "overlay", name, "-o", overlay_options(layers, upper, work), root])
     return root
 

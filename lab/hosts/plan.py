@@ -36,7 +36,7 @@ class LabError(Exception):
 
 
 def short(text: str, limit: int) -> str:
-    """Return `text` if it fits in `limit`, or else a prefix of it with a hash of the whole."""
+    """Return `text` if it fits in `limit` characters, or else a prefix of it with a hash of the whole."""
     if len(text) <= limit:
         return text
     return f"{text[: limit - 5].rstrip('-')}-{hashlib.sha256(text.encode()).hexdigest()[:4]}"

@@ -68,7 +68,7 @@ def command(lab: Lab, host: Host) -> list[str]:
     options = KERNEL_OPTIONS
     if (factor := time_dilation(lab)) > 1:
         options += f" {clock.kernel_options(factor, CPUINFO.read_text())}"
-        # The SSH key's mtime is the lab's creation time.
+        # The slow clocks count from the lab's creation, for which the mtime of its SSH key stands.
         words += ["-rtc", f"base={clock.rtc_base(factor, lab.key.stat().st_mtime, time.time())}"]
     for index, link in enumerate(host.links):
         words += ["-netdev", f"tap,id=nic{index},ifname={link},script=no,downscript=no"]

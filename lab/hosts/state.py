@@ -16,7 +16,7 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 
 @dataclass(frozen=True)
 class Record:
-    """A host as it was created. It may since have been removed from the inventory."""
+    """The saved description of a lab host as it was created. It may since have been removed from the inventory."""
 
     host: Host
     layers: tuple[Path, ...]

@@ -21,7 +21,7 @@ COLLECTIONS = Path(".cache/collections/ansible_collections")
 
 
 def read_formats() -> dict[int, str]:
-    """Return the last commit of each format."""
+    """Return the last commit that wrote each earlier format of the files on hosts."""
     return dict(yaml.safe_load((CHECKOUT / "versions.yml").read_text())["formats"])
 
 
@@ -30,7 +30,7 @@ def selected_format() -> int:
 
 
 def checkout(number: int | None = None) -> Path:
-    """Return a directory with the files of a format's commit, and links to this checkout's other collections."""
+    """Return a directory with the files of an earlier commit, and links to this checkout's other collections."""
     commit = str(read_formats()[number or selected_format()])
     folder = CHECKOUT / ".cache" / "formats" / commit
     if folder.exists():

@@ -8,6 +8,6 @@ from lab.standin.packages import build_all
 
 
 def build(release: str, folder: Path) -> Path:
-    """Build the packages under this directory, and return the directory that contains them."""
+    """Build the test double's packages below a given directory, and return the directory that contains them."""
     build_all(folder / "packages", [release])
     return folder / "packages"

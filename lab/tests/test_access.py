@@ -19,12 +19,12 @@ def run_without_lab(*command):
     return result.stdout + result.stderr
 
 
-def test_ssh_fails_to_bind_when_the_lab_does_not_exist():
+def test_ssh_to_a_destroyed_lab_fails_before_sending_a_packet():
     lab = read_lab(INVENTORY)
     assert f"bind {lab.gateway}: Cannot assign requested address" in run_without_lab(*ssh(lab, lab.hosts[0], "true"))
 
 
-def test_ansible_fails_to_bind_when_the_lab_does_not_exist(tmp_path):
+def test_ansible_run_against_a_destroyed_lab_fails_before_sending_a_packet(tmp_path):
     lab = read_lab(INVENTORY)
     (tmp_path / "hosts.yml").write_text(
         f"all: {{hosts: {{host: {{ansible_host: {lab.hosts[0].address}, ansible_control_path_dir: {tmp_path}}}}}}}"

@@ -40,7 +40,7 @@ def test_ansible_module_is_compiled_once_and_then_run_from_the_cache(tmp_path: P
     (of_first,) = kept(tmp_path)
     assert run(tmp_path, second)[0] == "two", "a different source must not use the first one's cache entry"
     (of_second,) = set(kept(tmp_path)) - {of_first}
-    # Swapping the cache entries proves that the cached code is what runs.
+    # Swapping the entries of the bytecode cache proves that the cached code is what runs.
     of_first.write_bytes(of_second.read_bytes())
     assert run(tmp_path, first, "later.zip") == ["two", f"{tmp_path}/later.zip/module.py"]
 

@@ -11,7 +11,9 @@ from lab.hosts.plan import LabError
 from lab.molecule import earlier
 
 
-def test_missing_commit_error_suggests_unshallow_fetch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_error_for_an_earlier_releases_missing_commit_suggests_git_fetch_unshallow(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     subprocess.run(["git", "init", "--quiet", str(tmp_path)], check=True)
     (tmp_path / "versions.yml").write_text("formats: {1: 7bb42d9666ad}\n")
     monkeypatch.setattr(earlier, "CHECKOUT", tmp_path)

@@ -94,7 +94,7 @@ def test_packages_come_from_the_mirror_and_from_the_published_repository(hosts: 
     assert "Read-only" in lab("shell", hosts, "one1", "--", "sudo touch /srv/one-repo/x").stderr
 
 
-def test_base_image_apt_lists_look_outdated(hosts: Path) -> None:
+def test_new_hosts_apt_lists_are_older_than_a_day(hosts: Path) -> None:
     age = int(on(hosts, "one2", "echo $(( $(date +%s) - $(stat -c %Y /var/lib/apt/lists) ))"))
     assert age > 86400
 
@@ -105,7 +105,7 @@ def test_repeated_lab_create_does_not_restart_hosts(hosts: Path) -> None:
     assert boots == [on(hosts, host, "stat -c %Y /proc/1") for host in ("one1", "one2")]
 
 
-def test_changing_the_package_source_requires_destroy(hosts: Path) -> None:
+def test_changing_the_package_source_requires_destroying_the_lab(hosts: Path) -> None:
     environment = {**os.environ, "ONE_SOURCE": "standin"}
     command = [sys.executable, "-m", "lab.hosts", "create", "--inventory", str(hosts)]
     result = subprocess.run(command, cwd=CHECKOUT, env=environment, capture_output=True, text=True, check=False)
@@ -187,7 +187,7 @@ def test_hosts_boot_from_a_snapshot(hosts: Path, packages: Path) -> None:
     run_ok("create", hosts, "--from-snapshot", "first")
 
 
-def test_rewind_resets_only_one_host_to_the_snapshot(hosts: Path) -> None:
+def test_resetting_one_host_to_a_snapshot_leaves_the_other_unchanged(hosts: Path) -> None:
     for host in ("one1", "one2"):
         on(hosts, host, "echo since | sudo tee /etc/mark")
     made = read_lab(hosts)

@@ -18,19 +18,19 @@ def plan(kernel="own", group="nodes"):
     return make_lab("labdev", "10.213.92.0/24", ADDRESSES, groups=groups, kernels={"node1": kernel})
 
 
-def test_host_has_its_own_kernel_if_configured_or_an_nfs_server():
+def test_lab_host_gets_its_own_kernel_if_so_configured_or_if_it_is_an_nfs_server():
     assert [host.own_kernel for host in plan().hosts] == [False, True, True]
 
 
 @pytest.mark.parametrize(
     ("kernel", "group", "message"), [("True", "nodes", "shared or own"), ("own", SHARE, "container")]
 )
-def test_invalid_lab_kernel_is_refused(kernel, group, message):
+def test_invalid_value_of_lab_kernel_is_refused(kernel, group, message):
     with pytest.raises(LabError, match=message):
         plan(kernel, group)
 
 
-def test_hosts_file_maps_the_fqdn_like_debians_installer():
+def test_etc_hosts_maps_the_fqdn_like_debians_installer():
     assert "127.0.1.1 node1.lab.invalid node1\n" in machines.render_hosts_file(plan().host("node1"), {})
 
 
@@ -58,18 +58,18 @@ def test_only_emulated_hosts_get_a_slow_clock(tmp_path, monkeypatch, kvm):
 
 
 @pytest.mark.parametrize(("factor", "message"), [("0", "whole number"), ("2.5", "whole number"), ("5", "container")])
-def test_invalid_time_dilation_is_refused(factor, message):
+def test_invalid_clock_slowdown_factor_is_refused(factor, message):
     with pytest.raises(LabError, match=message):
         make_lab("labdev", "10.213.92.0/24", ADDRESSES, time_dilation=factor)
 
 
 @pytest.mark.parametrize(("given", "factor"), [("", 10), ("16", 16)])
-def test_environment_variable_sets_the_rack_scenarios_time_dilation(monkeypatch, given, factor):
+def test_environment_variable_sets_the_clock_slowdown_of_the_rack_scenario(monkeypatch, given, factor):
     monkeypatch.setenv("LAB_RACK_DILATION", given)
     assert read_lab(Path(__file__).parents[2] / "molecule/rack/inventory").time_dilation == factor
 
 
-def test_changing_lab_kernel_requires_destroy(tmp_path, monkeypatch):
+def test_changing_the_variable_lab_kernel_requires_destroying_the_lab(tmp_path, monkeypatch):
     monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
     host = plan().host("node1")
     host.folder.mkdir(parents=True)

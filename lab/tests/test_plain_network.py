@@ -1,4 +1,4 @@
-"""The inventory setting lab_network."""
+"""The inventory setting lab_network, which decides whether a node starts with a bridge."""
 
 import pytest
 
@@ -22,13 +22,13 @@ def read(directory, value):
 
 
 @pytest.mark.parametrize("render", [interfaces, render_networkd_files])
-def test_node_with_lab_network_plain_has_no_bridge(tmp_path, render):
+def test_node_has_no_bridge_if_lab_network_is_set_to_plain(tmp_path, render):
     lab = read(tmp_path, "plain")
     assert "br0" in str(render(lab, lab.host("usual")))
     assert "br0" not in str(render(lab, lab.host("bare")))
     assert "10.213.96.12/24" in str(render(lab, lab.host("bare")))
 
 
-def test_unknown_lab_network_is_refused(tmp_path):
+def test_unknown_value_of_lab_network_is_refused(tmp_path):
     with pytest.raises(LabError, match="lab_network of bare is 'flat': set it to bridged or plain"):
         read(tmp_path, "flat")

@@ -21,7 +21,7 @@ def lab() -> Lab:
     return make_lab("labdev", "10.213.92.0/24", TWO)
 
 
-def test_lab_has_ordered_hosts_and_derived_link_names(lab: Lab) -> None:
+def test_lab_keeps_the_host_order_and_derives_interface_names_from_its_own_name(lab: Lab) -> None:
     assert [host.name for host in lab.hosts] == ["one1", "one2"]
     assert lab.bridge == "br-labdev"
     assert lab.hosts[0].link == "vb-labdev-one1"
@@ -52,7 +52,7 @@ def test_invalid_inventory_gives_a_one_line_error(
     assert "\n" not in str(caught.value)
 
 
-def test_hosts_are_found_by_their_group() -> None:
+def test_lab_hosts_are_selected_by_inventory_group() -> None:
     lab = make_lab("labdev", "10.213.92.0/24", TWO, groups={"one2": ["all", "caches"]})
     assert [host.name for host in lab.of("caches")] == ["one2"]
     assert lab.of("nodes") == ()
@@ -74,7 +74,7 @@ def test_virtual_ip_must_be_a_free_address_in_the_subnet(floating: str, message:
 
 
 def test_arp_reply_yields_the_holders_mac_address() -> None:
-    """Our own request, a reply for another address and a truncated frame are ignored."""
+    """The lab's own ARP request, a reply for another address and a truncated frame are ignored."""
     wanted, other = ipaddress.IPv4Address("10.213.92.10"), ipaddress.IPv4Address("10.213.92.11")
     packet = arp.build_request(bytes(6), other, wanted)
     body = arp.ARP.pack(1, arp.ETH_P_IP, 6, 4, arp.REPLY, bytes(range(6)), wanted.packed, bytes(6), other.packed)
@@ -104,7 +104,7 @@ def test_sysctls_are_restored_when_the_last_lab_is_destroyed(tmp_path: Path, mon
 def test_only_storage_servers_get_preinstalled_packages_and_a_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Other hosts start without packages, because the scenarios test their installation by the roles."""
+    """All but the storage servers start without packages, because the scenarios test how the roles install them."""
     monkeypatch.setattr("lab.hosts.plan.STATE", tmp_path)
     monkeypatch.setattr(image, "machine_apt", lambda suite: image.Apt(suite, (), (), ()))
     monkeypatch.setattr(image, "base", lambda apt: Path(f"/{apt.suite}"))
@@ -263,7 +263,7 @@ def test_unified_cgroup_hierarchy_is_found() -> None:
     assert cgroups.parse_hierarchies(UNIFIED) == {"": Path("/sys/fs/cgroup")}
 
 
-def test_only_debian_apt_sources_are_inherited() -> None:
+def test_lab_hosts_inherit_only_debians_own_apt_sources() -> None:
     text = (
         "http://mirror.example/debian/|bookworm|main|Debian\n"
         "http://mirror.example/debian/|bookworm|contrib|Debian\n"
@@ -293,7 +293,7 @@ def test_other_debian_release_uses_the_same_mirrors() -> None:
     )
 
 
-def test_only_mirror_access_options_are_inherited_from_apt() -> None:
+def test_lab_hosts_inherit_only_the_apt_options_needed_to_reach_the_mirror() -> None:
     text = (
         'Acquire "";\nAcquire::http::Proxy "http://proxy.example:3142";\nAcquire::https::CaInfo "";\n'
         'Acquire::Check-Valid-Until "false";\nAcquire::IndexTargets::deb::Packages::Optional "0";\n'
@@ -312,7 +312,7 @@ def test_mirror_and_proxy_hostnames_are_extracted() -> None:
     )
 
 
-def test_base_image_key_depends_on_the_package_list(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_base_image_cache_key_depends_on_the_package_list(monkeypatch: pytest.MonkeyPatch) -> None:
     apt = image.Apt(suite="bookworm", sources=("deb http://mirror.example bookworm main",), options=(), names=())
     first = image.base_key(apt)
     assert image.base_key(apt) == first
@@ -327,13 +327,13 @@ def test_known_hosts_line_has_address_and_name(lab: Lab) -> None:
     )
 
 
-def test_hosts_file_lists_own_name_and_mirror(lab: Lab) -> None:
+def test_etc_hosts_lists_the_hosts_own_name_and_the_package_mirror(lab: Lab) -> None:
     text = machines.render_hosts_file(lab.hosts[0], {"mirror.example": "192.0.2.80"})
     assert "127.0.1.1 one1\n" in text
     assert text.endswith("192.0.2.80 mirror.example\n")
 
 
-def test_snapshot_key_depends_on_addresses_and_release_not_lab_name(lab: Lab) -> None:
+def test_snapshot_cache_key_depends_on_addresses_and_release_but_not_on_the_lab_name(lab: Lab) -> None:
     elsewhere = make_lab("labdev", "10.213.93.0/24", {"one1": "10.213.93.11", "one2": "10.213.93.12"})
     renamed = make_lab("other", "10.213.92.0/24", TWO)
     assert snapshots.key(lab) == snapshots.key(renamed)
@@ -356,7 +356,7 @@ def test_snapshot_is_current_until_product_code_changes(lab, tmp_path, monkeypat
     assert snapshots.is_current(lab, "zone") == current
 
 
-def test_snapshot_expires_before_its_cloud_starts_a_backup(lab, tmp_path, monkeypatch):
+def test_lab_snapshot_expires_before_the_first_scheduled_backup_of_its_cloud(lab, tmp_path, monkeypatch):
     monkeypatch.setattr(snapshots, "SNAPSHOTS", tmp_path)
     monkeypatch.setattr(snapshots, "hash_product", lambda: "same")
     record = snapshots.folder(lab, "zone") / "snapshot.json"

@@ -45,11 +45,11 @@ def refusal(lab: Lab) -> str:
     return str(caught.value)
 
 
-def test_suitable_server_passes_the_checks(lab: Lab) -> None:
+def test_suitable_server_passes_the_labs_requirement_checks(lab: Lab) -> None:
     checks.check_machine(lab)
 
 
-def test_non_root_user_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_refuses_to_run_as_a_non_root_user(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert "run it as root" in refusal(lab)
 
@@ -71,7 +71,9 @@ def test_missing_device_error_names_its_kernel_module(lab: Lab, monkeypatch: pyt
     assert "no /dev/none, which the hosts need: use a kernel with the module none" in refusal(lab)
 
 
-def test_insufficient_disk_space_is_refused(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_refuses_a_server_with_too_little_disk_space(
+    lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda path: Usage(0, 0, 2 * 1024**3))
     assert "needs 2.5 GiB" in refusal(lab)  # a front-end, a small host and the base image
     assert "2.0 GiB are free" in refusal(lab)
@@ -81,7 +83,7 @@ def test_insufficient_disk_space_is_refused(lab: Lab, tmp_path: Path, monkeypatc
     assert "needs 2.5 GiB" in refusal(newer)  # Debian 13 needs its own base image
 
 
-def test_insufficient_memory_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_refuses_a_server_with_too_little_memory(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checks, "memory_available", lambda meminfo: 649)
     assert "needs 650 MiB of memory and 649 MiB are free" in refusal(lab)
 
@@ -98,7 +100,7 @@ def test_kernel_without_nat_is_refused(lab: Lab, monkeypatch: pytest.MonkeyPatch
     assert "NAT rule" in refusal(lab)
 
 
-def test_existing_lab_in_another_subnet_is_refused(lab: Lab, tmp_path: Path) -> None:
+def test_changing_the_subnet_of_an_existing_lab_is_refused(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "state/lab"
     folder.mkdir(parents=True)
     (folder / "lab.json").write_text(json.dumps({"subnet": "10.213.99.0/24", "checkout": str(state.CHECKOUT)}))
@@ -237,7 +239,7 @@ def test_hosts_keep_the_order_of_the_inventory_file(tmp_path: Path) -> None:
     assert [host.name for host in lab.of("c")] == ["b1", "a1"]
 
 
-def test_host_is_not_contacted_if_missing_or_created_with_another_address(lab: Lab) -> None:
+def test_lab_host_is_not_contacted_if_missing_or_created_with_another_address(lab: Lab) -> None:
     """Packets for a host that does not exist, or was created at another address, would leave the lab server."""
     host = lab.host("one1")
     with pytest.raises(LabError, match="one1 has not been created: run create"):

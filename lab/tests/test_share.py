@@ -59,7 +59,7 @@ def test_glusterfs_peer_counts_only_if_connected_and_in_the_cluster() -> None:
     assert share.peers(f"<cliOutput><peerStatus>{xml}</peerStatus></cliOutput>") == {"a"}
 
 
-def test_only_volume_options_that_differ_are_set() -> None:
+def test_only_glusterfs_volume_options_that_differ_are_set() -> None:
     xml = "<option><name>a</name><value>1</value></option><option><name>b</name><value>2</value></option>"
     info = f"<cliOutput><volume><statusStr>Created</statusStr><options>{xml}</options></volume></cliOutput>"
     assert share.missing(info, {"a": "1", "b": "3", "c": "4"}) == {"b": "3", "c": "4"}
@@ -67,7 +67,7 @@ def test_only_volume_options_that_differ_are_set() -> None:
     assert share.started(info.replace("Created", "Started"))
 
 
-def test_volume_with_two_replicas_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_glusterfs_volume_with_two_replicas_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     def never(*_: object) -> None:
         raise AssertionError("no host may be created")
 
@@ -113,7 +113,7 @@ class TestMachines:
         write(hosts, "first")
         assert copies(hosts) == ["first 2"] * 3
 
-    def test_repeated_lab_create_does_not_change_the_volume(self, hosts: Path) -> None:
+    def test_repeated_lab_create_does_not_change_the_glusterfs_volume(self, hosts: Path) -> None:
         def found() -> str:
             return on(hosts, "share1", "sudo gluster volume info one; pgrep gluster")
 
@@ -127,16 +127,16 @@ class TestMachines:
         assert "glusterfs-client.list" in listed
         assert "glusterfs-server.list" not in listed
 
-    def test_volume_survives_the_loss_of_a_server(self, hosts: Path) -> None:
+    def test_glusterfs_volume_survives_the_loss_of_a_server(self, hosts: Path) -> None:
         run_ok("kill", hosts, "share1")
         assert not host_processes("share1")
         write(hosts, "without")
         run_ok("start", hosts, "share1")
-        run_ok("create", hosts)  # waits for the volume
+        run_ok("create", hosts)  # create waits until the volume is online
         assert wait(lambda: copies(hosts) == ["without 2"] * 3, 60)
 
     def test_host_writing_to_the_volume_can_be_frozen_and_killed(self, hosts: Path) -> None:
-        """The writers block on a mount whose FUSE process is frozen, and the kernel cannot freeze them there."""
+        """Processes that write to a mount block once its FUSE process is frozen, and cannot be frozen themselves."""
         loop = f"while dd if=/dev/zero of={MOUNTED}/load bs=4k count=50 status=none; do :; done"
         on(hosts, "one1", f'sudo systemd-run --quiet --unit=load --property=RuntimeMaxSec=60 sh -c "{loop}"')
         for _ in range(3):
@@ -160,7 +160,7 @@ class TestMachines:
         assert sorted(arp.holders(known, ipaddress.IPv4Address(shared), 1).values()) == ["one1", "share2"]
         run_ok("thaw", hosts, "share2")
 
-    def test_snapshot_includes_the_volume(self, hosts: Path) -> None:
+    def test_lab_snapshot_includes_the_glusterfs_volume(self, hosts: Path) -> None:
         """The hard links must survive, or GlusterFS would write to one copy of a file and read the other."""
         write(hosts, "kept")
         run_ok("snapshot", hosts, "shared", "--stay-down")

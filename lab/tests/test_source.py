@@ -72,7 +72,7 @@ def test_existing_lab_keeps_its_package_source() -> None:
     assert choose("standin", STANDIN, UPSTREAM, never) == STANDIN
 
 
-def test_changing_the_package_source_requires_destroy(folder: Path) -> None:
+def test_changing_the_package_source_requires_destroying_the_lab(folder: Path) -> None:
     with pytest.raises(LabError) as caught:
         choose(str(folder), STANDIN, UPSTREAM, never)
     assert "STAND-IN" in str(caught.value)
@@ -89,7 +89,7 @@ def test_upstream_urls_come_from_the_role_defaults() -> None:
     assert key.startswith(url)
 
 
-def test_unresponsive_server_counts_as_unreachable() -> None:
+def test_unresponsive_repository_server_counts_as_unreachable() -> None:
     with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         begun = time.monotonic()
         assert not source.is_reachable(f"http://127.0.0.1:{unresponsive.getsockname()[1]}/key", seconds=0.5)

@@ -25,7 +25,7 @@ LAB = make_lab(
 STANDIN = Choice("standin", "lab/standin", "/srv/one-repo")
 
 
-def test_phase_line_shows_number_name_and_duration(capsys: pytest.CaptureFixture[str]) -> None:
+def test_progress_line_shows_the_phases_number_name_and_duration(capsys: pytest.CaptureFixture[str]) -> None:
     ticks = itertools.count(0, 1.5)
     up.perform(
         [up.Phase("Hosts", lambda: "3 created"), up.Phase("Zone", lambda: None, waits=True)],
@@ -37,7 +37,7 @@ def test_phase_line_shows_number_name_and_duration(capsys: pytest.CaptureFixture
     assert lines[1].startswith("[2/2] Zone ....")
 
 
-def test_failed_phase_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
+def test_failed_phase_stops_the_lab_deployment(capsys: pytest.CaptureFixture[str]) -> None:
     def fail() -> str:
         raise LabError("No space.")
 
@@ -52,7 +52,7 @@ def test_failed_phase_ends_the_run(capsys: pytest.CaptureFixture[str]) -> None:
     assert "[2/2]" not in out
 
 
-def test_independent_phases_run_in_parallel(capsys: pytest.CaptureFixture[str]) -> None:
+def test_independent_deployment_phases_run_in_parallel(capsys: pytest.CaptureFixture[str]) -> None:
     both = threading.Barrier(2, timeout=30)
 
     def meet() -> str:

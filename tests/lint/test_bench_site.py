@@ -57,7 +57,7 @@ def programs(tmp_path, monkeypatch):
     return programs
 
 
-def test_both_commits_are_timed_after_the_same_preparation(programs, capsys):
+def test_site_benchmark_times_the_baseline_and_the_current_commit_after_the_same_preparation(programs, capsys):
     assert bench_site.main(["scale"]) == 0
     assert " ".join(programs.steps) == (
         "destroy@new secrets@old create@new deployment@old connect@old baseline@old "
@@ -72,7 +72,7 @@ def test_both_commits_are_timed_after_the_same_preparation(programs, capsys):
     ("failing", "resumed_at"),
     [("deployment", "deployment@old"), ("baseline", "connect@old"), ("checkout", "takeover@new")],
 )
-def test_failed_measurement_resumes_on_the_existing_lab(programs, capsys, failing, resumed_at):
+def test_failed_benchmark_resumes_on_the_existing_lab(programs, capsys, failing, resumed_at):
     programs.failing = {failing}
     with pytest.raises(SystemExit, match="ROUNDS='site scale'"):
         bench_site.main(["scale"])
@@ -84,14 +84,14 @@ def test_failed_measurement_resumes_on_the_existing_lab(programs, capsys, failin
 
 
 @pytest.mark.parametrize(("output", "error"), [(OUTPUT.format(3), "changed=3"), ("ERROR", "no recap")])
-def test_timing_is_rejected_if_the_run_changed_something_or_has_no_recap(tmp_path, output, error):
+def test_benchmark_rejects_a_playbook_run_that_changed_something_or_has_no_recap(tmp_path, output, error):
     (tmp_path / "log").write_text(output)
     with pytest.raises(LabError, match=error):
         bench_site.parse_timing(tmp_path / "log", 1.0)
 
 
 @pytest.mark.parametrize(("arguments", "error"), [(["twenty"], "no layout twenty"), (["keep"], "select one of")])
-def test_invalid_arguments_are_refused_before_any_step(programs, arguments, error):
+def test_benchmark_refuses_invalid_arguments_before_any_step(programs, arguments, error):
     with pytest.raises(SystemExit, match=error):
         bench_site.main(arguments)
     assert programs.steps == []

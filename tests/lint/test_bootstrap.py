@@ -40,7 +40,7 @@ def bootstrap(tmp_path):
     return run
 
 
-def test_selected_ansible_core_is_installed_once_and_then_reverted(bootstrap):
+def test_requested_ansible_core_is_installed_once_and_the_next_plain_run_restores_the_locked_one(bootstrap):
     assert bootstrap() == (0, [LOCKED])
     assert bootstrap("2.22.*") == (0, [LOCKED, "ansible-core==2.22.*"])
     assert bootstrap("2.22.*") == (0, [])

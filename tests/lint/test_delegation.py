@@ -11,8 +11,10 @@ SSHD_LIMIT = 10
 # Task files that always run on fewer hosts at once than the limit.
 BOUNDED = (
     "roles/frontend/tasks/steps/",  # a zone has at most nine front-ends
-    *(f"roles/maintain/tasks/{name}.yml" for name in ("leave", "return", "return_vms")),  # serial: 1
-    *(f"roles/host_network/tasks/{name}.yml" for name in ("turn", "before_turn", "after_turn")),  # queue.yml
+    *(f"roles/maintain/tasks/{name}.yml" for name in ("leave", "return", "return_vms")),  # run with serial: 1
+    *(
+        f"roles/host_network/tasks/{name}.yml" for name in ("turn", "before_turn", "after_turn")
+    ),  # run on one host at a time
 )
 CHILDREN = ("block", "rescue", "always", "pre_tasks", "tasks", "post_tasks", "handlers")
 

@@ -78,12 +78,12 @@ def test_generated_reference_page_is_current() -> None:
     assert role_docs.reference("# Reference\n").count("\n| `nebula.ha.") == page.count("\n| `nebula.ha.") > 0
 
 
-def test_documented_workarounds_match_the_table() -> None:
+def test_documented_workarounds_match_those_in_the_code() -> None:
     page = read("docs/upstream.md")
     assert page == role_docs.upstream(page), "docs/upstream.md: run make docs"
 
 
-def test_documented_sizes_match_preflight() -> None:
+def test_documented_memory_and_disk_requirements_match_those_of_preflight() -> None:
     page = read("docs/install.md")
     assert page == role_docs.sizes(page), "docs/install.md: run make docs"
     defaults = yaml.safe_load(read("roles/preflight/defaults/main.yml"))

@@ -7,12 +7,12 @@ from plugins.module_utils._health.problems import CODES
 from tools import role_docs
 
 
-def test_documented_problem_table_is_current() -> None:
+def test_documented_table_of_health_problems_is_up_to_date() -> None:
     text = role_docs.HEALTH.read_text(encoding="utf-8")
     assert text == role_docs.health(text), "docs/health.md: run make docs"
 
 
-def test_outdated_problem_table_is_detected() -> None:
+def test_outdated_table_of_health_problems_is_detected() -> None:
     text = role_docs.HEALTH.read_text(encoding="utf-8")
     for code in CODES:
         assert f"| `{code}` |" in text

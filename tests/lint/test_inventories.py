@@ -26,7 +26,8 @@ TRACKED = [name for name in LISTING.split("\0") if name and (ROOT / name).is_fil
 INVENTORIES = sorted(
     {str(Path(name).parent) for name in TRACKED if Path(name).match("inventories/*/hosts.yml")} | {"molecule/inventory"}
 )
-# The inventories that users copy and edit. They use only documentation addresses, or the study's.
+# The inventories that users copy and edit. They use only documentation addresses, or those of the 2023 study
+# "OpenNebula in high availability".
 SHIPPED = [name for name in INVENTORIES if name.startswith("inventories/") and name != "inventories/lab"]
 
 
@@ -61,7 +62,7 @@ def run_ansible(directory: Path, inventory: str, *arguments: str) -> subprocess.
     # Supply the values that a lab's inventory otherwise looks up from an existing lab.
     secrets = {"one_oneadmin_password": "kX3vR8mQ2pLw9sTn", "one_db_password": "nTs9wLp2Qm8Rv3Xk", **create_ca()}
     secrets["one_ceph_secret"] = "kX3vR8mQ2pLw9sTn" * 2
-    # An example may read the operator's public key.
+    # Provide an SSH public key, which an example inventory may read from the operator's home directory.
     (directory / ".ssh").mkdir(exist_ok=True)
     (directory / ".ssh" / "id_ed25519.pub").write_text("ssh-ed25519 AAAA operator\n")
     variables = directory / "secrets.json"
@@ -89,12 +90,12 @@ def run_preflight(directory: Path, inventory: str) -> subprocess.CompletedProces
 
 
 @pytest.mark.parametrize("inventory", INVENTORIES)
-def test_inventory_passes_preflight(inventory: str, tmp_path: Path) -> None:
+def test_every_cloud_inventory_in_the_repository_passes_preflight(inventory: str, tmp_path: Path) -> None:
     done = run_preflight(tmp_path, inventory)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_site_passes_the_syntax_check_with_the_study_inventory(tmp_path: Path) -> None:
+def test_site_playbook_passes_the_syntax_check_with_the_inventory_named_study(tmp_path: Path) -> None:
     done = run_ansible(tmp_path, "inventories/study", "--syntax-check", str(ROOT / "playbooks/site.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 

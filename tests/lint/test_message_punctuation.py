@@ -9,7 +9,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import COMMAND
 
 ROOT = Path(__file__).parents[2]
-# A semicolon may also separate two commands.
+# A semicolon after a command counts as punctuation, unless it starts another command.
 PUNCTUATED = re.compile(rf"{COMMAND}[^()`\n]*?(?:[.,](?:\s|\Z)|; (?!df |install |mariadb-admin ))")
 
 

@@ -10,7 +10,7 @@ NAMES = "|".join(path.stem for path in ROOT.glob("playbooks/*.yml"))
 FILE_NAME = re.compile(rf"(?:[ (]|playbooks/)(?:{NAMES})\.yml")
 
 
-def test_plugins_name_playbooks_as_users_type_them():
+def test_plugin_messages_name_playbooks_by_their_fully_qualified_name():
     found = []
     for path in ROOT.glob("plugins/**/*.py"):
         nodes = list(ast.walk(ast.parse(path.read_text())))
@@ -20,7 +20,7 @@ def test_plugins_name_playbooks_as_users_type_them():
     assert found == []
 
 
-def test_roles_name_playbooks_as_users_type_them():
+def test_role_messages_name_playbooks_by_their_fully_qualified_name():
     lines = [(path, line) for path in ROOT.glob("roles/**/*.yml") for line in path.read_text().splitlines()]
     text = [(path, line) for path, line in lines if not re.search(r"^\s*#|_tasks:|tasks_from:", line)]
     assert [f"{path}: {line}" for path, line in text if FILE_NAME.search(line)] == []

@@ -39,13 +39,13 @@ def find_missing_file(scenario: Path, step: str) -> str | None:
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda path: path.name)
-def test_every_step_of_a_scenario_finds_its_files(scenario: Path) -> None:
+def test_every_step_of_a_molecule_scenario_refers_to_existing_files(scenario: Path) -> None:
     assert read_sequence(scenario), f"{scenario.name} has no test_sequence of its own"
     assert [error for step in read_sequence(scenario) if (error := find_missing_file(scenario, step))] == []
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda path: path.name)
-def test_every_test_directory_is_in_the_sequence(scenario: Path) -> None:
+def test_every_test_directory_of_a_molecule_scenario_is_in_its_test_sequence(scenario: Path) -> None:
     named = {step.partition(" ")[2] or "tests" for step in read_sequence(scenario) if step.startswith("verify")}
     present = {path.relative_to(scenario).parts[0] for path in scenario.rglob("test_*.py")}
     assert present <= named

@@ -17,7 +17,7 @@ def units_by_package(series):
 
 
 @pytest.mark.parametrize("series", SERIES.values(), ids=SERIES)
-def test_every_unit_that_a_role_uses_is_in_a_named_package(series):
+def test_every_opennebula_unit_that_a_role_uses_is_in_an_explicitly_installed_package(series):
     roles = (role for role in (ROOT / "roles").iterdir() if role.name not in WEB_ROLES - {series.web})
     text = "".join(path.read_text() for role in roles for path in role.glob("tasks/**/*.yml"))
     used = set(re.findall(r"\bopennebula(?:-[a-z]+)*", text))

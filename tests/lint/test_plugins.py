@@ -114,7 +114,7 @@ def test_every_module_is_documented_with_examples_and_results() -> None:
 
 
 def test_every_module_that_calls_the_zone_is_in_the_action_group() -> None:
-    """The group lets `module_defaults` set the connection options once."""
+    """The action group lets `module_defaults` set the connection options once."""
     runtime = yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text(encoding="utf-8"))
     (group,) = runtime["action_groups"].values()
     modules = list((ROOT / "plugins" / "modules").glob("*.py"))

@@ -20,14 +20,14 @@ PUBLIC = {
 
 
 @pytest.mark.parametrize("directory", PUBLIC)
-def test_plugins_are_listed_as_public_or_extend_the_fragment_internal(directory):
+def test_every_plugin_is_listed_as_public_or_documented_as_internal(directory):
     files = (PLUGINS / directory).glob("*.py")
     unmarked = {path.stem for path in files if "\n  - nebula.ha.internal\n" not in path.read_text(encoding="utf-8")}
     assert unmarked == PUBLIC[directory]
 
 
 @pytest.mark.parametrize("directory", ["module_utils", "plugin_utils"])
-def test_shared_python_has_a_leading_underscore(directory):
+def test_shared_python_packages_are_marked_private_by_a_leading_underscore(directory):
     public = {path.relative_to(PLUGINS / directory).parts[0] for path in (PLUGINS / directory).glob("[!_]*/**/*.py")}
     assert public | {path.name for path in (PLUGINS / directory).glob("[!_]*.py")} == set()
 

@@ -18,7 +18,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 HOSTS = ("one1", "one2", "one3")
 PROGRAMS = {
-    # The example is complete, so the editor only has to find both files.
+    # The example inventory needs no edits, so the fake editor only checks that its two files exist.
     "editor": "test -f $1 && test -f $2",
     "ssh": 'echo "ssh: connect to host made-up port 22: No route to host" >&2; exit 255',
 }
@@ -80,7 +80,7 @@ def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> Non
             "HOME": str(empty.parent),
             "PATH": f"{empty.parent / 'bin'}:{os.defpath}",
             "LANG": "C.UTF-8",
-            # Without it, `make run-tools` would put the locked ansible-core back into the shared .venv.
+            # Without ANSIBLE_CORE, `make run-tools` would put the locked ansible-core back into the shared .venv.
             "ANSIBLE_CORE": os.environ.get("ANSIBLE_CORE", ""),
         },
         stdout=subprocess.PIPE,

@@ -34,7 +34,7 @@ def test_no_file_silences_a_failure_or_uses_a_fixed_wait(construct: str) -> None
         for name in TEXT
         if name != own and (name.endswith((".py", ".yml", ".sh", ".mk", ".j2")) or "." not in name)
     ]
-    # A test of the callback lets a task fail on purpose.
+    # Exempt the callback plugin's test, which lets a task fail on purpose.
     allowed = {"tests/unit/plugins/callback/test_phases.py"} if construct.startswith("ignore") else set()
     assert [name for name in code if name not in allowed and FORBIDDEN[construct].search(read(name))] == []
 

@@ -36,20 +36,20 @@ def find_undescribed_options(options: dict[str, dict[str, Any]]) -> list[str]:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_the_defaults_are_generated_from_the_spec(role: Path) -> None:
+def test_role_defaults_are_generated_from_the_argument_spec(role: Path) -> None:
     for entry_point in load_entry_points(role).values():
         assert entry_point.get("short_description")
         assert entry_point.get("description")
     options, path = role_defaults.load_variables(role), role / "defaults" / "main.yml"
     assert not find_undescribed_options(options)
-    # The former name of a renamed variable holds its default.
+    # A renamed variable's default is written under its old name, so map it to the new one.
     written = {RENAMED.get(name, name): value for name, value in load(path).items() if name not in RENAMED.values()}
     assert written == {name: option["default"] for name, option in options.items() if "default" in option}
     if options:
         assert path.read_text(encoding="utf-8") == role_defaults.render(options), f"{role.name}: run make docs"
 
 
-def test_computed_default_is_kept_and_must_be_described(tmp_path: Path) -> None:
+def test_jinja_role_default_survives_regeneration_and_must_be_described_in_the_argument_spec(tmp_path: Path) -> None:
     for directory in ("meta", "defaults"):
         (tmp_path / directory).mkdir()
     (tmp_path / "defaults" / "main.yml").write_text("x_port: '{{ y_port }}'")
@@ -72,7 +72,7 @@ def test_a_generated_default_keeps_its_value_and_type(value: Any) -> None:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_a_role_has_a_main_spec_or_is_marked_as_internal(role: Path) -> None:
+def test_role_has_a_main_argument_spec_or_is_marked_as_internal(role: Path) -> None:
     internal = role.name in INTERNAL
     assert ("main" not in load_entry_points(role)) is internal
     assert ("(internal role)" in load(role / "meta" / "main.yml")["galaxy_info"]["description"]) is internal
@@ -81,7 +81,7 @@ def test_a_role_has_a_main_spec_or_is_marked_as_internal(role: Path) -> None:
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_argument_validation_cannot_print_secrets(role: Path) -> None:
-    """A failed validation prints the spec, in which Ansible has evaluated every expression."""
+    """A failed argument validation prints the spec, in which Ansible has evaluated every expression."""
     spec = DataLoader().load_from_file(str(role / "meta" / "argument_specs.yml"), trusted_as_template=True)
     assert Templar().template(spec)["argument_specs"] == load_entry_points(role)
     assert [
@@ -90,7 +90,7 @@ def test_argument_validation_cannot_print_secrets(role: Path) -> None:
 
 
 @pytest.mark.parametrize("playbook", ["site", "preflight", "health", "passwords", "remove"])
-def test_playbooks_that_run_the_roles_of_site_leave_the_validation_to_preflight(playbook: str) -> None:
+def test_playbooks_that_reuse_the_deployment_roles_leave_argument_validation_to_preflight(playbook: str) -> None:
     for play in yaml.safe_load((ROOT / f"playbooks/{playbook}.yml").read_text(encoding="utf-8")):
         assert "roles" not in play
         for task in play.get("tasks", []):
@@ -128,7 +128,7 @@ def test_every_role_port_is_in_the_port_table(role: Path) -> None:
     assert find_unlisted_ports(role.name, load(role / "defaults" / "main.yml")) == []
 
 
-def test_unlisted_port_is_detected() -> None:
+def test_role_port_missing_from_the_port_table_is_detected() -> None:
     assert find_unlisted_ports("one", {"one_rpc_port": 2633, "one_web_port": 444}) == ["one_web_port"]
     assert find_unlisted_ports("balancer", {"balancer_admin_port": 9999, "balancer_redirect_port": 80}) == [
         "balancer_admin_port"
@@ -142,7 +142,7 @@ def test_port_table_names_only_existing_variables() -> None:
     assert {port.variable for port in of_every("ports") if port.variable} <= set(defaults)
 
 
-# Host lists that must keep leaving hosts, with the reason.
+# The host lists that must keep the hosts that are being removed, each with the reason.
 KEEP_LEAVING_HOSTS = {
     "common_hosts": "a leaving host's name must still resolve",
     "frontend_hosts": "a server's timers depend on its rank, which must not change during a removal",
@@ -154,7 +154,7 @@ KEEP_LEAVING_HOSTS = {
 
 
 def find_lists_with_leaving_hosts(defaults: dict[str, Any]) -> list[str]:
-    """Return the host lists among a role's defaults that include leaving hosts."""
+    """Return the host lists among a role's defaults that include hosts that are being removed."""
     return [
         name
         for name, value in defaults.items()
@@ -166,12 +166,12 @@ def find_lists_with_leaving_hosts(defaults: dict[str, Any]) -> list[str]:
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
-def test_host_lists_exclude_leaving_hosts(role: Path) -> None:
-    """Lists must use `'caches' | nebula.ha.staying`, or remove.yml cannot remove a host from them."""
+def test_roles_host_lists_exclude_hosts_that_are_being_removed(role: Path) -> None:
+    """A host list needs the filter nebula.ha.staying, or remove.yml cannot remove a host from it."""
     assert find_lists_with_leaving_hosts(load(role / "defaults" / "main.yml")) == []
 
 
-def test_list_that_includes_leaving_hosts_is_detected() -> None:
+def test_host_list_that_keeps_hosts_being_removed_is_detected() -> None:
     kept = {"b": "{{ 'nodes' | nebula.ha.staying }}"}
     assert find_lists_with_leaving_hosts({"a": "{{ groups['nodes'] }}", **kept}) == ["a"]
     every = {name for role in ROLES for name in load(role / "defaults" / "main.yml")}
@@ -185,7 +185,7 @@ def find_unparsed_variables(text: str) -> set[str]:
 
 
 def test_roles_read_cloud_variables_through_the_setting_filter() -> None:
-    """As in `'one_web_port' | nebula.ha.setting`. Secrets are used directly."""
+    """Roles must write, for example, `'one_web_port' | nebula.ha.setting`. Only secrets are read directly."""
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
     found = {
         str(path.relative_to(ROOT)): find_unparsed_variables(path.read_text())
@@ -256,7 +256,7 @@ def test_leader_service_ports_match_the_port_table() -> None:
     services = of_every("leader_services")
     numbers = {port.service: port.number for port in NEWEST.ports if port.role == "leader_services"}
     assert {service.name: service.port for service in NEWEST.leader_services if service.port} == numbers
-    # The program skips units that are not installed, so it lists those of every series.
+    # The leader_services daemon skips units that are not installed, so it lists those of every release series.
     assert [*(service.unit for service in services), UPLOADS] == list(STARTED)
 
 
@@ -267,7 +267,7 @@ def test_dictionary_keys_contain_no_templates() -> None:
     assert [str(path) for path in (ROOT / "roles").rglob("*.yml") if key.search(path.read_text())] == []
 
 
-def test_roles_install_packages_with_the_lock_aware_action() -> None:
+def test_roles_install_packages_with_the_action_that_waits_for_the_apt_lock() -> None:
     files = (path for role in ROLES for path in role.rglob("*.yml"))
     assert [str(path) for path in files if "ansible.builtin.apt:" in path.read_text(encoding="utf-8")] == []
 
@@ -296,7 +296,7 @@ def applied_tags(tasks: Any) -> list[Any]:
     return [tag for task in tasks for tag in applied_tags(task)] if isinstance(tasks, list) else []
 
 
-def test_applied_tags_evaluate_to_strings() -> None:
+def test_tags_that_includes_apply_evaluate_to_strings() -> None:
     """ansible-core 2.22 crashes if a template among the tags of `apply` returns a list."""
     templar = Templar(DataLoader(), {"ansible_skip_tags": []})
     tags = {tag for path in ROOT.glob("roles/*/tasks/**/*.yml") for tag in applied_tags(load(path))}

@@ -10,7 +10,7 @@ ROLES = Path(__file__).resolve().parents[2] / "roles"
 READ = re.compile(r"'(\w+)' \| nebula\.ha\.of_series")
 
 
-def test_every_series_has_the_fields_that_roles_read():
+def test_every_opennebula_release_series_defines_the_fields_that_roles_read():
     paths = [*ROLES.rglob("*.yml"), *ROLES.rglob("*.j2")]
     fields = {field for path in paths for field in READ.findall(path.read_text(encoding="utf-8"))}
     assert fields

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of steps covers every test, and runs a scenario after the one that saves its snapshot."""
+"""The test runner's steps cover every test, and a scenario runs after the one that saves its snapshot."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ def test_make_test_all_runs_every_test_that_needs_no_host_exactly_once():
     assert sorted(found) == sorted(file for name in ("tests", "lab") for file in (ROOT / name).rglob("test_*.py"))
 
 
-def test_every_test_of_a_scenario_is_in_some_step():
+def test_every_molecule_test_is_run_by_some_step_of_the_test_runner():
     files = set((ROOT / "molecule").rglob("test_*.py"))
     marked = {file for file in files if "mark.soak" in file.read_text()}
     assert files - {file for step in (*TEST_ALL, *SOAK) for file in list_files(step)} == set()
-    # The step of 6.10 repeats other scenarios' tests, and must not be the only one to run them.
+    # The step opennebula-6-10 repeats other scenarios' tests, and must not be the only one to run them.
     whole = [step for step in SOAK if f"NEBULA_MARKERS={EVERY}" in step.command and step.name != "opennebula-6-10"]
     assert marked - {file for step in whole for file in list_files(step)} == set()
 
@@ -47,7 +47,7 @@ def test_make_test_all_includes_the_tests_of_make_test():
     }
 
 
-def test_a_snapshot_is_saved_before_it_is_used():
+def test_step_that_saves_a_lab_snapshot_runs_before_the_steps_that_use_it():
     def environment(name):
         return read_settings(ROOT / "molecule" / name).get("ansible", {}).get("env", {})
 
@@ -60,16 +60,16 @@ def test_a_snapshot_is_saved_before_it_is_used():
             assert environment(step.needs).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
 
 
-def test_step_names_are_unique():
+def test_runner_step_names_are_unique():
     assert [step.name for suite in SUITES.values() for step in suite if STEPS[step.name] != step] == []
     assert not SUITES.keys() & STEPS.keys()
 
 
-def test_benchmarks_name_existing_steps():
+def test_benchmarks_refer_only_to_existing_test_runner_steps():
     assert {*bench.SCENARIOS, *bench.STEPS.values()} <= STEPS.keys()
 
 
 @pytest.mark.parametrize("name", list_scenarios())
-def test_every_scenario_is_a_step_and_listed_in_contributing_md(name):
+def test_every_molecule_scenario_has_a_runner_step_and_is_listed_in_contributing_md(name):
     assert name in STEPS
     assert re.search(rf"^\|.*`{name}`", (ROOT / "CONTRIBUTING.md").read_text(), re.MULTILINE)

@@ -81,7 +81,9 @@ def test_failed_step_fails_the_run_without_stopping_other_steps(
         ("false", "true", ["--remaining"], 2),
     ],
 )
-def test_resume_skips_only_what_passed_on_the_same_tree(tmp_path, monkeypatch, script, between, options, runs):
+def test_resumed_test_run_skips_only_steps_that_passed_on_identical_files(
+    tmp_path, monkeypatch, script, between, options, runs
+):
     subprocess.run(["sh", "-c", "git init -q; echo output > .gitignore; touch source"], cwd=tmp_path, check=True)
     monkeypatch.setattr(os, "environ", dict(os.environ))
     monkeypatch.setattr(test, "ROOT", tmp_path)
@@ -94,7 +96,7 @@ def test_resume_skips_only_what_passed_on_the_same_tree(tmp_path, monkeypatch, s
 
 
 @pytest.mark.parametrize("variable", ["HCI_IDLE_S", "KERNEL_DEPLOYED", "ONE_SOURCE"])
-def test_resume_ignores_a_pass_with_different_environment_variables(tmp_path, monkeypatch, variable):
+def test_resumed_test_run_repeats_a_step_that_passed_with_other_environment_variables(tmp_path, monkeypatch, variable):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
     passed = test.PassedSteps(tmp_path, tmp_path / "passed")
     key = passed.key(["true"])
@@ -114,17 +116,19 @@ with log.open("a", 1) as events:
 """
 
 
-def test_timing_sensitive_steps_run_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_runner_runs_timing_sensitive_steps_one_at_a_time_after_the_parallel_steps(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     log = tmp_path / "log"
 
     def command(begun: int) -> list[str]:
-        """Return a command that runs until this many have started, and briefly longer to expose an extra one."""
+        """Return a command that runs until `begun` commands have started, and a little longer to expose any more."""
         return [sys.executable, "-c", TOGETHER, str(log), str(begun)]
 
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     others = [test.Step(name, command(2)) for name in ("a", "b")]
-    # Steps that mostly wait run one more at a time than there are CPUs.
+    # Of the steps that mostly wait, the runner starts one more at once than there are CPUs.
     waits = [test.Step(name, command(5), waits=True) for name in ("c", "d", "e", "f")]
     # One low-priority step runs beside the timing-sensitive ones.
     measures = [test.Step(name, command(8), alone=True) for name in ("g", "h")]
@@ -136,14 +140,14 @@ def test_timing_sensitive_steps_run_alone(tmp_path: Path, monkeypatch: pytest.Mo
         assert max(accumulate(-1 if word == "1" else 1 for word in together)) == most
 
 
-def test_low_priority_step_runs_without_a_timing_sensitive_step(
+def test_low_priority_step_runs_even_if_no_timing_sensitive_step_is_selected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     assert list(test.run_all([test.Step("a", [sys.executable, "-c", ""], yields=True)])) == ["a"]
 
 
-def test_an_unknown_step_is_refused() -> None:
+def test_runner_refuses_an_unknown_step_name() -> None:
     with pytest.raises(SystemExit, match="no suite or step named linnt"):
         test.chosen(["linnt"])
 
@@ -218,7 +222,7 @@ def test_only_requested_collections_are_unpacked(tmp_path: Path) -> None:
         fetch_collections.unpack(path, ["missing.one"], tmp_path / "out")
 
 
-def test_private_files_in_the_artefact_are_refused(tmp_path: Path) -> None:
+def test_build_refuses_a_tarball_with_lab_code_or_a_vault(tmp_path: Path) -> None:
     for name, good in (
         ("plugins/x.py", True),
         ("lab/x.py", False),
@@ -253,7 +257,7 @@ def role(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_variable_table_is_rendered_from_the_spec(role: Path) -> None:
+def test_readme_variable_table_is_rendered_from_the_argument_spec(role: Path) -> None:
     rows: list[str] = role_docs.table(role).splitlines()[2:]
     assert rows == ['| `x_a` | `""` | Use `a\\|b`. |', "| `x_b` | - | B |"]
 
@@ -270,7 +274,7 @@ def test_readme_generation_replaces_only_the_table(role: Path, readme: str, kept
     assert role_docs.rendered(once, role) == once
 
 
-def test_drill_summary_groups_by_fault_and_ranks_unrecovered_as_max() -> None:
+def test_failover_benchmark_groups_trials_by_fault_and_counts_no_recovery_as_the_maximum() -> None:
     trial = {"profile": "fast", "fault": "link cut", "timer": 2.0, "failing": 3.0, "read_gap": 0.4, "collided": False}
     trial |= {"skipped": 0, "missing": 0, "acknowledged": 100, "impatient": 5, "patient": 0}
     trials = [

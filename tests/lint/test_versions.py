@@ -40,7 +40,7 @@ def test_changelog_and_manual_name_the_collection_version() -> None:
     assert f"nebula-ha-{version}.tar.gz" in text("docs/install.md")
 
 
-def test_ansible_core_versions_match() -> None:
+def test_ansible_core_version_is_the_same_in_all_files() -> None:
     assert load("meta/runtime.yml")["requires_ansible"] == VERSIONS["ansible_core"]
     assert f"ansible-core=={VERSIONS['ansible_core_tested']} " in text("requirements.txt")
     assert f"ansible-core>={VERSIONS['ansible_core_tested']}," in text("requirements.in")
@@ -59,7 +59,7 @@ def test_runtime_and_dev_lock_files_agree() -> None:
     assert {name: every.get(name) for name in run} == run
 
 
-def test_opennebula_versions_match() -> None:
+def test_opennebula_versions_are_the_same_in_all_files() -> None:
     assert {release.rpartition(".")[0] for release in RELEASES} == set(SERIES)
     assert f'VERSION = "{VERSIONS["standin"]}"' in text("lab/standin/packages/__init__.py")
 

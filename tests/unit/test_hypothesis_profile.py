@@ -3,8 +3,8 @@
 from hypothesis import HealthCheck, settings
 
 
-def test_per_test_settings_inherit_the_seed_and_have_no_deadline() -> None:
-    # Under CI, Hypothesis's own profile has the same values.
+def test_hypothesis_settings_of_a_test_inherit_the_fixed_seed_and_have_no_deadline() -> None:
+    # Check which profile is active: Hypothesis's built-in CI profile has the same values.
     assert settings.default is settings.get_profile("nebula")
     own = settings(max_examples=10)
     assert own.derandomize

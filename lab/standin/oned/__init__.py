@@ -6,6 +6,6 @@ import os
 from pathlib import Path
 
 _packaged = Path(__file__).with_name("version")
-# The release to emulate: set by a test, or else that of the installed package.
+# The OpenNebula release to emulate: set by a test, or else that of the installed package.
 VERSION = os.environ.get("STANDIN_VERSION") or (_packaged.read_text() if _packaged.exists() else "6.10.5")
 STANDIN = "1"

@@ -110,7 +110,7 @@ def notify(state: str) -> None:
 
 
 def quirks(disabled: str) -> Quirks:
-    """Return all recorded quirks of oned except the named ones."""
+    """Return all of the real oned's known bugs and quirks to emulate, except the named ones."""
     known = [field.name for field in fields(Quirks)]
     if unknown := sorted(set(disabled.split()) - set(known)):
         raise StartError(f"STANDIN_WITHOUT names {', '.join(unknown)}: the traps are {', '.join(known)}")
@@ -160,7 +160,7 @@ def serve(configuration: conf.Conf, paths: Paths, log: Log) -> None:
         server.start()
         threading.Thread(target=web.serve_forever, kwargs={"poll_interval": 0.2}, name="web", daemon=True).start()
         notify("READY=1")
-        # Wait with a timeout: a signal delivered to another thread does not wake this one.
+        # Wait for shutdown with a timeout: a signal delivered to another thread does not wake this one.
         while not stop.wait(1.0):
             pass
         notify("STOPPING=1")

@@ -184,7 +184,7 @@ class Group:
     template: Template
 
     def render(self, users: list[int] | None = None) -> str:
-        """Members are listed only in responses. Membership is stored with the users."""
+        """Render the group's XML. Only API responses list its members: membership is stored with the users."""
         ids = "".join(f"<ID>{uid}</ID>" for uid in users or [])
         return (
             f"<GROUP><ID>{self.oid}</ID><NAME>{escape(self.name)}</NAME><TEMPLATE>{body(self.template)}</TEMPLATE>"
@@ -364,7 +364,7 @@ def authenticate(store: Store, sessions: Sessions, session: str) -> Caller | Non
     return Caller(user.oid, user.gid, user.name, user.group)
 
 
-# Helpers of the handlers
+# Helpers of the API method handlers
 
 
 def find(request: Request, table: str, noun: str, oid: int) -> str:
@@ -394,7 +394,7 @@ def pick(template: Template, name: str) -> tuple[str, Template]:
     return (found[-1] if found else ""), [item for item in template if item[0] != name]
 
 
-# Zone
+# API methods for the zone
 
 
 def _zone(request: Request, position: int = 0) -> Zone:
@@ -432,7 +432,7 @@ def zone_add_server(request: Request) -> Scalar:
     there = [int(known["ID"]) for known in zone.servers if {**known, **server} == known]
     if there and not request.node.quirks.added_twice:
         return there[0]
-    # The highest ID is reused after its server is deleted.
+    # The highest server ID in a zone is reused after its server is deleted.
     new = max(zone.endpoints(), default=-1) + 1
     oid = _save_zone(request, replace(zone, servers=(*zone.servers, {**server, "ID": str(new)})))
     return oid if request.node.quirks.added_twice else new
@@ -499,7 +499,7 @@ def zone_fed_replicate(request: Request) -> Scalar:
     raise Refused(REPLICATION, "The stand-in has no federation")
 
 
-# Users and groups
+# API methods for users and groups
 
 
 def _user(request: Request) -> User:
@@ -636,7 +636,7 @@ def group_delete(request: Request) -> Scalar:
     return group.oid
 
 
-# Documents, which tests use for harmless writes
+# API methods for documents, which tests use for harmless writes
 
 
 def _document(request: Request) -> Document:
@@ -690,7 +690,7 @@ def document_rename(request: Request) -> Scalar:
 
 
 def document_lock(request: Request) -> Scalar:
-    """Store the lock without enforcing it: only the owner and oneadmin may write, and a lock does not stop them."""
+    """Store a document's lock without enforcing it. Only the owner and oneadmin may write, and a lock stops neither."""
     return _save_document(request, replace(_document(request), lock=request.number(1)))
 
 
@@ -704,7 +704,7 @@ def document_delete(request: Request) -> Scalar:
     return document.oid
 
 
-# System
+# API methods of one.system
 
 
 def system_version(_: Request) -> Scalar:

@@ -12,7 +12,7 @@ from .wire import Scalar
 
 
 def _usage(vms: Sequence[Guest]) -> tuple[int, int]:
-    """Return memory in KiB and CPU in hundredths of a core."""
+    """Return the memory that VMs use in KiB, and their CPU in hundredths of a core."""
     sizes = [dict(guest.template) for guest in vms]
     memory = sum(1024 * int(str(size.get("MEMORY", 0))) for size in sizes)
     return memory, sum(round(100 * float(str(size.get("CPU", 0)))) for size in sizes)

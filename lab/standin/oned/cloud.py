@@ -32,9 +32,9 @@ from .wire import Scalar
 INIT, MONITORED, ERROR, DISABLED, OFFLINE = 0, 2, 3, 4, 8
 NOTHING_MONITORED = "<MONITORING/>"
 IMAGE_DS, SYSTEM_DS = 0, 1
-# Lower IDs are reserved for the initial datastores.
+# The first ID of a user's datastore. Lower IDs are reserved for the initial datastores.
 FIRST_OWN = 100
-# The limits on image paths of a new datastore that sets neither attribute.
+# The default RESTRICTED_DIRS and SAFE_DIRS of a new datastore that sets neither.
 _IMPORT_DIRS = {"RESTRICTED_DIRS": "/", "SAFE_DIRS": "/var/tmp"}  # noqa: S108
 _TYPES = ("IMAGE_DS", "SYSTEM_DS", "FILE_DS")
 _RESERVED: Template = [("RESERVED_CPU", ""), ("RESERVED_MEM", "")]
@@ -44,7 +44,7 @@ _BAD_HOSTNAME = "Invalid HOSTNAME, HOSTNAME length should be greater than 1, but
 Drivers = Callable[[str, str], dict[str, str]]
 
 
-# Datastores
+# Datastores and their API methods
 
 
 @dataclass(frozen=True)
@@ -77,8 +77,9 @@ class Datastore:
         return cls(int(get("ID")), *names, int(get("TYPE")), template_of(root))
 
     def with_template(self, template: Template, drivers: Drivers) -> Datastore:
-        """Apply a template. The drivers determine some attributes. An omitted or empty driver or type keeps
-        its value.
+        """Return the datastore with a new template.
+
+        Its drivers determine some attributes, and an omitted or empty driver or type keeps its value.
         """
         new: dict[str, Value] = dict(template)
         kind = self.kind
@@ -156,13 +157,14 @@ def datastore_update(request: Request) -> Scalar:
     return new.oid
 
 
-# Hosts
+# Hosts and their API methods
 
 
 @dataclass(frozen=True)
 class Host:
-    """Capacity is in percent of a CPU and in kB. `disks` is total, free and used MB, and None until the first
-    update.
+    """A hypervisor host.
+
+    Its capacity is in percent of a CPU and in kB. `disks` is total, free and used MB, and None until the first update.
     """
 
     oid: int
@@ -211,7 +213,7 @@ class Host:
         )
 
     def with_template(self, template: Template) -> Host:
-        """Apply a template. An omitted or empty driver keeps its value."""
+        """Return the host with a new template. An omitted or empty driver keeps its value."""
         new: dict[str, Value] = dict(template)
         new["IM_MAD"], new["VM_MAD"] = new.get("IM_MAD") or self.im_mad, new.get("VM_MAD") or self.vm_mad
         return replace(self, im_mad=str(new["IM_MAD"]), vm_mad=str(new["VM_MAD"]), template=list(new.items()))
@@ -302,7 +304,7 @@ def host_delete(request: Request) -> Scalar:
     return host.oid
 
 
-# The cluster
+# The cluster and its API methods
 
 
 def _render_cluster(template: Template) -> str:
@@ -330,7 +332,7 @@ def clusterpool_info(request: Request) -> Scalar:
 
 
 def cluster_update(request: Request) -> Scalar:
-    """With an empty template to merge, this is a harmless write that needs no object to be created."""
+    """Handle one.cluster.update. Merging an empty template is a harmless write that needs no new object."""
     oid = request.number(0)
     old = template_of(ElementTree.fromstring(find(request, "cluster_pool", "cluster", oid)))
     request.node.write(sql_update("cluster_pool", oid, "default", _render_cluster(updated(request, old))))

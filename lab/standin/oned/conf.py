@@ -14,12 +14,12 @@ _SKIP = re.compile(r"(?:[ \t\r\n]+|#[^\n]*)*")
 
 
 class ConfError(Exception):
-    """The text cannot be parsed. The message names the line."""
+    """oned.conf cannot be parsed. The message names the line."""
 
 
 @dataclass
 class Conf:
-    """The attributes of a file, in order. A name can occur more than once."""
+    """The attributes of an oned.conf, in order. A name can occur more than once."""
 
     items: list[tuple[str, Value]] = field(default_factory=list)
 
@@ -115,7 +115,7 @@ _COMPILED_VECTORS: dict[str, dict[str, str]] = {
 }
 
 
-# Built-in drivers of oned. Those in the file take precedence.
+# Built-in drivers of oned. Those in oned.conf take precedence.
 _COMPILED_DRIVERS: tuple[tuple[str, dict[str, str]], ...] = (
     ("DS_MAD_CONF", {"NAME": "shared", "PERSISTENT_ONLY": "NO", "REQUIRED_ATTRS": ""}),
     ("DS_MAD_CONF", {"NAME": "ssh", "PERSISTENT_ONLY": "NO", "REQUIRED_ATTRS": ""}),
@@ -125,7 +125,7 @@ _COMPILED_DRIVERS: tuple[tuple[str, dict[str, str]], ...] = (
 
 
 def driver(conf: Conf, kind: str, name: str) -> dict[str, str]:
-    """Return the settings in a driver's block."""
+    """Return the settings in a driver's block of oned.conf."""
     for key, value in (*conf.items, *_COMPILED_DRIVERS):
         if key == f"{kind}_CONF" and isinstance(value, dict) and value.get("NAME") == name:
             return value

@@ -81,7 +81,7 @@ def fill(store: Datastore, path: str, source: str) -> str:
 
 
 def own(disk: Disk, folder: str) -> str:
-    """Return the file or RBD image that the VM with this directory opens."""
+    """Return the file or RBD image that a VM opens for a disk: its own clone, or the source image."""
     if not _cloned(disk):
         return disk["SOURCE"]
     number = disk["DISK_ID"]

@@ -13,7 +13,7 @@ from .template import Template, body, cdata, of_element
 
 TABLE = "vm_pool"
 SYSTEM_DS = 0
-# STATE and LCM_STATE.
+# A VM's state is the pair of OpenNebula's STATE and LCM_STATE.
 State = tuple[int, int]
 ACTIVE = 3
 HOLD, DONE, POWEROFF = (2, 0), (6, 0), (8, 0)
@@ -27,7 +27,7 @@ _HISTORY = ("HID", "HOSTNAME", "STIME", "ETIME", "RSTIME", "RETIME", "ACTION", "
 
 @dataclass(frozen=True)
 class HistoryRecord:
-    """A history record."""
+    """One entry in a VM's history: the host, the period, and the action that ended it."""
 
     host: int
     name: str
@@ -46,7 +46,7 @@ class HistoryRecord:
 
     @classmethod
     def read(cls, item: ElementTree.Element) -> HistoryRecord:
-        """Records that an earlier version of the test double wrote have no ACTION, UID or running times."""
+        """Parse a history record. Those of an earlier version of the test double lack ACTION, UID and running times."""
         host, name, began, ended, run_began, run_ended, action, user, tm_mad, seq = map(getter(item), _HISTORY)
         times = int(began), int(ended), int(run_began or 0), int(run_ended or 0)
         return cls(int(host), name, *times, int(action or 0), int(user or -1), tm_mad, int(seq))
@@ -110,7 +110,7 @@ class Guest:
         return replace(self, history=tuple(history))
 
     def on(self, host: int, name: str, tm_mad: str, now: int) -> Guest:
-        """Return the VM with a new history record."""
+        """Return the VM placed on a host, with a new history record for that placement."""
         return replace(
             self, history=(*self.history, HistoryRecord(host, name, now, tm_mad=tm_mad, seq=len(self.history)))
         )

@@ -43,8 +43,9 @@ class Manager:
         return str(answer[1])
 
     def listen(self, lines: Iterable[str]) -> None:
-        """Process events. The caller connects first, so that no hook is missed between reading the pool and
-        listening.
+        """Process oned's hook events.
+
+        The caller connects first, so that no hook is missed between reading the pool and listening.
         """
         if self._known is None:
             pool = ElementTree.fromstring(self._call("one.hookpool.info", -2, -1, -1))

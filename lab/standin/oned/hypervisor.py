@@ -33,7 +33,7 @@ class Zone(Protocol):
     def emulates(self, host: int) -> bool: ...
     def cpu_model(self) -> str: ...
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        """Apply `change` to the current VM and store the result, unless it is None."""
+        """Apply `change` to the VM as it is stored now, and store the result, unless it is None."""
 
     def datastore(self, oid: int) -> Datastore: ...
     def images(self) -> list[Resource]: ...
@@ -53,7 +53,7 @@ def shell(script: str, host: str = "", given: str = "") -> None:
 
 
 class Hypervisor:
-    """A thread for each driver action and image copy. A new leader repeats copies, but no driver action."""
+    """Runs each driver action and image copy in a thread. A new leader repeats copies, but no driver action."""
 
     def __init__(self, zone: Zone, log: Log) -> None:
         self._zone, self._log = zone, log
@@ -81,7 +81,7 @@ class Hypervisor:
                 self._log.write("VMM", "E", f"What is to be done cannot be read: {error}")
 
     def _begin(self, name: str, work: Callable[[], None]) -> None:
-        """Start the work in a thread, unless it is already running."""
+        """Start a driver action or an image copy in a thread, unless it is already running."""
 
         def whole() -> None:
             try:
@@ -152,7 +152,7 @@ class Hypervisor:
         elif guest.state == MIGRATE:
             shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.history[-2].name)
         elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
-            # Like OpenNebula's driver, this treats the domain as gone if libvirt is down.
+            # Like OpenNebula's driver, treat the VM's domain as gone if libvirt is down.
             stop = f"{LIBVIRT} destroy {guest.domain}; ! {exists}"
             if last.action == lifecycle.POWERED_OFF and not hard:
                 wait = f"timeout {SHUTDOWN_S} sh -c 'while {exists}; do sleep 1; done'"

@@ -1,4 +1,4 @@
-"""How commands, driver results and monitoring change a VM's state and history. Pure."""
+"""How commands, driver results and monitoring change a VM's state and history. No I/O."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def apply_migration(guest: Guest, host: int, name: str, live: bool, user: int, n
 
 
 def succeeded(guest: Guest, now: int) -> Guest:
-    """Apply the success of a driver action. one.vm.recover can also declare it."""
+    """Return the VM after its driver action succeeded, or after one.vm.recover declared a success."""
     state = RETRIES.get(guest.state, guest.state)
     if state in (PROLOG, PROLOG_MIGRATE_UNKNOWN):
         return replace(guest, state=BOOT).recorded(run_began=now)
@@ -107,7 +107,7 @@ def succeeded(guest: Guest, now: int) -> Guest:
 
 
 def failed(guest: Guest, now: int) -> Guest:
-    """Apply a driver's failure."""
+    """Return the VM after its driver action failed."""
     if guest.state in BOOTS:
         return replace(guest, state=BOOTS[guest.state]).recorded(run_ended=now)
     if guest.state == MIGRATE:

@@ -1,4 +1,4 @@
-"""Write oned.log in the recorded line format."""
+"""Write oned.log in the real oned's line format."""
 
 from __future__ import annotations
 

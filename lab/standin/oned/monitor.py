@@ -28,7 +28,7 @@ IDLE_S = 3600.0
 
 @dataclass(frozen=True)
 class Times:
-    """Recorded intervals, in seconds.
+    """The monitoring intervals measured on the real oned, in seconds.
 
     A node is lost after `lost` without a response, is retried `retry` after an error, and has its document renewed
     every `renew`. Between renewals only the monitoring data changes, which creates no log record.
@@ -50,11 +50,11 @@ class Zone(Protocol):
 
     def hosts(self) -> list[Host]: ...
     def change_host(self, oid: int, change: Callable[[Host], Host | None]) -> None:
-        """Apply `change` to the current host and store the result, unless it is None."""
+        """Apply `change` to the host as it is stored now, and store the result, unless it is None."""
 
     def guests(self) -> list[Guest]: ...
     def change_guest(self, oid: int, change: Change) -> Guest | None:
-        """Like change_host, for a VM."""
+        """Apply `change` to the VM as it is stored now, and store the result, unless it is None."""
 
 
 @dataclass

@@ -19,7 +19,7 @@ def ranges(template: Template) -> list[dict[str, str]]:
 
 
 def create(oid: int, template: Template) -> tuple[Template, dict[str, str]]:
-    """Return the stored template and the automatically assigned VLAN IDs."""
+    """Return a new network's stored template and its automatically assigned VLAN IDs."""
     given = {name: value for name, value in template if value and isinstance(value, str)}
     automatic = {
         name: str(_FIRST_VLAN_ID + oid)
@@ -40,19 +40,22 @@ def create(oid: int, template: Template) -> tuple[Template, dict[str, str]]:
 
 
 def update(old: Template, new: Template, automatic: dict[str, str]) -> Template:
-    """Keep the ranges and assigned IDs. Unlike creation, an update does not add security group 0."""
+    """Update a network's template, keeping its address ranges and automatic VLAN IDs.
+
+    Unlike creation, an update does not add security group 0.
+    """
     return [*without(new, "AR", "TEMPLATE_ID", *_FLAGS, *automatic), *(("AR", item) for item in ranges(old))]
 
 
 def add_range(template: Template, item: dict[str, str]) -> Template:
-    """Append a range. Like oned, this does not check for overlaps."""
+    """Append an address range. Like oned, this does not check for overlaps."""
     number = len(ranges(template))
     mac = "02:00:" + ipaddress.IPv4Address(item.get("IP", number << 24)).packed.hex(":")
     return [*template, ("AR", {**item, "AR_ID": str(number), "MAC": item.get("MAC", mac).lower()})]
 
 
 def update_range(template: Template, item: dict[str, str]) -> Template:
-    """Replace a range, except for its type and first addresses."""
+    """Replace an address range, except for its type and first addresses."""
     for old in ranges(template):
         if old["AR_ID"] == item.get("AR_ID"):
             new = item | {key: old[key] for key in ("TYPE", "IP", "IP6", "MAC") if key in old}

@@ -64,7 +64,7 @@ class NumaNode:
     memory: tuple[int, int, int]
 
     def share(self) -> str:
-        """Render the capacity, as in a host's document."""
+        """Render the NUMA node's capacity as it appears in a host's XML."""
         cores = [
             element(
                 "CORE",
@@ -132,7 +132,7 @@ class Report:
 
 
 def probe_node(name: str) -> Report:
-    """Probe a node."""
+    """Run the monitoring probe on a node over SSH."""
     try:
         done = subprocess.run(
             [*COMMAND, name, "sh -s"], input=SCRIPT, capture_output=True, text=True, timeout=TIMEOUT_S, check=False

@@ -16,12 +16,13 @@ from typing import Protocol
 
 # A no-op. A leader commits the records of older terms by committing this record of its own term after them.
 NO_OP = "DO 0"
-# The only replication error that sending an older record can fix. The response identifies it by its text alone.
+# The only replication error that a leader can fix by sending an older record. A response identifies it by its text
+# alone.
 LACKS_PREVIOUS = "Error loading previous log record"
 RETRY_S = 1.0
 LOST_RECORD_RETRY_S = 3.0
 TERMS = 2**32
-# The fraction of deposed leaders that sent a record under the newer term: 1 of 31 that resumed after a freeze.
+# How often a deposed leader sends a record in the newer term: 1 of 31 real leaders did after a freeze.
 BORROWED_TERM_RATE = 1 / 31
 
 
@@ -73,7 +74,7 @@ class Timers:
 
 @dataclass(frozen=True)
 class Quirks:
-    """Harmful quirks of the recorded servers. Each is off by default; oned enables all of them."""
+    """Raft bugs of the real oned that can be emulated. Each is off by default; the oned test double enables all."""
 
     stale_tail: bool = False
     """A heartbeat does not identify the log that its commit index refers to. A follower commits up to its own last
@@ -142,7 +143,7 @@ class Send:
 
 @dataclass(frozen=True)
 class Role:
-    """This server became leader or follower."""
+    """The notification that this server became leader or follower."""
 
     leader: bool
 
@@ -158,7 +159,7 @@ Action = VoteRequest | Send | Role | Note
 
 @dataclass(frozen=True)
 class Response:
-    """The response to a vote or replicate request. As recorded, the term is the one from before the request."""
+    """The response to a vote or replicate request. As in the real oned, it has the term from before the request."""
 
     ok: bool
     term: int
@@ -166,7 +167,7 @@ class Response:
 
 
 class NotLeader(Exception):
-    """Only a leader accepts new records."""
+    """A record was proposed to a server that is not the leader."""
 
 
 class Raft:
@@ -208,7 +209,7 @@ class Raft:
         self._heard_at = now
         self._answered: dict[int, float] = {}
 
-    # Status
+    # The Raft status that the API reports
 
     def _set_peers(self, members: Iterable[int]) -> None:
         self.members = frozenset(members)
@@ -222,7 +223,8 @@ class Raft:
             "SERVER_ID": self.me,
             "STATE": int(self.state),
             "TERM": self.disk.term,
-            # A candidate that lost reports no vote. The stored vote remains, or it could be granted twice.
+            # A candidate that lost the election reports no vote. Its stored vote remains, or it could vote twice in one
+            # term.
             "VOTEDFOR": self.disk.voted_for if asking or self.state is not State.CANDIDATE else -1,
             "COMMIT": self.commit if self.heard else 0,
             "LOG_INDEX": index if self.state is not State.SOLO else -1,
@@ -244,7 +246,7 @@ class Raft:
             return self._retry_at if self._retry_at is not None else float("inf")
         return min([self._beat_at, *self._pause.values()])
 
-    # Time
+    # Timers and timeouts
 
     def tick(self, now: float) -> None:
         if now < self.wakeup():
@@ -280,7 +282,7 @@ class Raft:
     def _has_live_leader(self, now: float) -> bool:
         return self.leader is not None and now < self._heard_at + self.timers.election
 
-    # Elections
+    # Leader elections
 
     def _start_election(self, now: float) -> None:
         self.disk.save_vote((self.disk.term + 1) % TERMS, self.me)
@@ -508,7 +510,7 @@ class Raft:
     def _may_commit(self, index: int) -> bool:
         return self.disk.term_at(index) == self.disk.term
 
-    # The follower's side
+    # The follower's side of replication
 
     def replicate(self, now: float, message: Replicate) -> Response:
         before = self.disk.term

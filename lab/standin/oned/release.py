@@ -9,11 +9,11 @@ from . import VERSION
 
 @dataclass(frozen=True)
 class Release:
-    """A release series."""
+    """An OpenNebula release series, and what is specific to it."""
 
     # The schema version in the database's versioning tables.
     schema: str
-    # The services that have an account in .one.
+    # The services that have a credentials file in oneadmin's directory .one.
     accounts: tuple[str, ...]
     # The template of the initial zone.
     endpoints: dict[str, str]
@@ -22,7 +22,7 @@ class Release:
     # The attributes that a driver sets on all datastores and on system datastores, with their defaults.
     of_datastores: dict[str, str]
     of_system_datastores: dict[str, str]
-    # The errno and the message prefix when a host is rejected.
+    # The error code and the message prefix with which oned rejects an invalid host.
     host_refused: tuple[int, str]
     # Built-in defaults that one.system.config shows, in addition to those of all releases.
     compiled: dict[str, str]

@@ -37,7 +37,8 @@ READY, LOCKED, ERROR = 1, 4, 5
 _IMAGE_TYPES = ("OS", "CDROM", "DATABLOCK", "KERNEL", "RAMDISK", "CONTEXT", "BACKUP", "FILESYSTEM")
 # The attributes that oned removes from a new image's template. PATH is kept for the copy, but rendered outside it.
 _IMAGE_PROPERTIES = ("SOURCE", "TYPE", "PERSISTENT", "SIZE", "FORMAT", "FS", "DRIVER")
-# The test double only encodes a password. What matters to clients is that the stored value differs.
+# The test double encodes a password instead of encrypting it. Clients only notice that the stored value differs from
+# what they sent.
 _ENCRYPTED = "encrypted:"
 
 

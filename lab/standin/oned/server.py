@@ -133,7 +133,7 @@ class Server:
         if urlsplit(endpoint).port != int(self._conf.single("PORT", "2633")) or not is_here(endpoint):
             raise conf.ConfError(f"SERVER_ID is {self.server_id}, which is {endpoint or 'nobody'} in the zone")
 
-    # Start and stop
+    # Starting and stopping the server
 
     def start(self) -> None:
         self._monitor.start()
@@ -295,7 +295,7 @@ class Server:
                 return Response(True, int(values[1]))
             if values[2] != api.ACTION and not self.quirks.refused_credentials:
                 raise CallError(str(values[1]))
-            # The ID field holds the term, or -1 if the response has none.
+            # The response's object ID field holds the Raft term, or -1 if there is none.
             return Response(False, int(values[3]) % raft.TERMS, str(values[1]))
         except (ValueError, IndexError, wire.Fault) as error:
             raise CallError(f"server {peer} gave an answer that cannot be read: {error}") from error
@@ -355,7 +355,7 @@ class Server:
             finally:
                 self._dispatch()
 
-    # api.Node
+    # The methods of the interface api.Node
 
     def vote(self, term: int, candidate: int, log_index: int, log_term: int) -> Response:
         return self._handle_raft_request(lambda core, now: core.vote(now, term, candidate, log_index, log_term))
@@ -363,8 +363,8 @@ class Server:
     def replicate(self, message: Replicate) -> Response:
         answer = self._handle_raft_request(lambda core, now: core.replicate(now, message))
         if answer.ok and message.heartbeat:
-            # As recorded: records that a heartbeat commits are applied before the response, and so before the next
-            # record arrives.
+            # As in the real oned, records that a heartbeat commits are applied before the response, and so before the
+            # next record arrives.
             with self._cv:
                 self._cv.wait_for(lambda: self._stopping or self._disk.applied >= self._core.commit, self._rpc_timeout)
         return answer
@@ -417,7 +417,7 @@ class Server:
             raise Refused(api.INTERNAL, refused)
 
     def _wait(self, done: Callable[[], bool]) -> None:
-        """Wait under the lock until `done` holds. If leadership is lost, fail with an empty message, as recorded."""
+        """Wait under the lock until `done` holds. If leadership is lost, fail with an empty message, like oned."""
         while True:
             if self._stopping or self._core.state is not State.LEADER or self._disk.term != self._write_term:
                 raise Refused(api.INTERNAL, "")
@@ -437,7 +437,7 @@ class Server:
                     self._wait(lambda: self._disk.applied >= self._core.ready_index)
             yield
 
-    # monitor.Zone and hypervisor.Zone
+    # The methods of the interfaces monitor.Zone and hypervisor.Zone
 
     def leading(self) -> int | None:
         with self._cv:
@@ -485,7 +485,7 @@ class Server:
             image = Resource.read(self.store.body(IMAGES.table, oid) or "")
             self.write(IMAGES.save(replace(image, state=state)))
 
-    # Client requests
+    # Handling of API requests from clients
 
     def answer(self, payload: bytes) -> bytes:
         try:

@@ -142,14 +142,14 @@ class Store:
             cursor.execute("SET sql_notes = 1")
         return not self.rows("SELECT oid FROM local_db_versioning")
 
-    # Objects
+    # Queries for stored objects
 
     def next_id(self, table: str, first: int) -> int:
         rows = self.rows(f"SELECT last_oid FROM pool_control WHERE tablename = {quote(table)}")
         return int(rows[0][0]) + 1 if rows else first
 
     def bodies(self, table: str, where: str = "TRUE") -> list[str]:
-        """Return the bodies newest first, the order in which pools are listed."""
+        """Return the objects' XML bodies newest first, the order in which pools are listed."""
         return [str(row[0]) for row in self.rows(f"SELECT body FROM {table} WHERE {where} ORDER BY oid DESC")]
 
     def body(self, table: str, oid: int) -> str | None:
@@ -163,8 +163,8 @@ class LogDisk:
     def __init__(self, store: Store) -> None:
         self._store = store
         self._may_be_applied = False
-        # As recorded, a purged record 0 is recreated at each start, so the lowest index does not show how far back the
-        # log goes.
+        # As in the real oned, a purged Raft record 0 is recreated at each start, so the lowest index does not show how
+        # far back the log goes.
         if not store.rows("SELECT log_index FROM logdb WHERE log_index = 0"):
             store.execute(
                 "INSERT INTO logdb (log_index, term, sqlcmd, timestamp, fed_index, applied) "
@@ -239,7 +239,7 @@ class LogDisk:
 
 
 def applied(store: Store) -> int:
-    """Return the highest applied index, ignoring gaps below it. Solo servers report it as COMMIT."""
+    """Return the highest applied log index, ignoring gaps below it. Solo servers report it as COMMIT."""
     rows = store.rows("SELECT MAX(log_index) FROM logdb WHERE applied = 1")
     return int(rows[0][0] or 0)
 

@@ -45,7 +45,7 @@ def vm_info(request: Request) -> Scalar:
 
 
 def vmpool_info(request: Request) -> Scalar:
-    """As recorded, a pool has only the last history record of each VM."""
+    """Handle one.vmpool.info. As in the real oned, it returns only the last history record of each VM."""
     state = request.number(3)
     found = [guest for guest in guests(request.store) if state < 0 or guest.state[0] == state]
     return f"<VM_POOL>{''.join(replace(guest, history=guest.history[-1:]).render() for guest in found)}</VM_POOL>"

@@ -1,4 +1,4 @@
-"""VM groups: their documents and calls, which are the same in 6.10 and 7.4."""
+"""VM groups: their XML and API methods, which are the same in 6.10 and 7.4."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ Role = dict[str, str]
 
 @dataclass(frozen=True)
 class VmGroup:
-    """Roles are stored outside the template; the rules between roles are in it."""
+    """A VM group. Its roles are stored outside its template, and the rules between roles inside."""
 
     oid: int
     owner: Caller

@@ -1,4 +1,4 @@
-"""The HTTP server of the API, with the recorded headers: one call and one thread per connection, up to a limit."""
+"""The HTTP server of the API, with the real oned's headers: one call and one thread per connection, up to a limit."""
 
 from __future__ import annotations
 
@@ -92,4 +92,4 @@ class _Handler(BaseHTTPRequestHandler):
             return
 
     def log_message(self, *_: object) -> None:
-        """Calls are not logged."""
+        """Suppress the HTTP server's request log."""

@@ -63,7 +63,7 @@ def parse_call(data: bytes) -> Call:
 
 
 def parse_answer(data: bytes) -> tuple[Scalar, ...]:
-    """Return the array of a response. Raise Fault for a fault, and ValueError for malformed XML."""
+    """Return the result array of an XML-RPC response. Raise Fault for a fault, and ValueError for malformed XML."""
     try:
         root = ElementTree.fromstring(data)
     except ElementTree.ParseError as error:
@@ -80,7 +80,7 @@ def _value(value: Scalar) -> str:
     if isinstance(value, I8):
         return f"<value><i8>{int(value)}</i8></value>"
     if isinstance(value, int):
-        # A term is unsigned, but is sent as a signed integer.
+        # A Raft term is unsigned, but is sent as a signed integer.
         return f"<value><i4>{value if value < 2**31 else value - 2**32}</i4></value>"
     return f"<value><string>{escape(value)}</string></value>"
 
@@ -109,7 +109,7 @@ def render_fault(fault: Fault) -> bytes:
     ).encode()
 
 
-# A signature has one letter per parameter. Parameters after "?" are optional.
+# An API method's signature has one letter per parameter. Parameters after "?" are optional.
 _KINDS: dict[str, tuple[type, str]] = {
     "s": (str, "string"),
     "i": (int, "integer"),
@@ -120,7 +120,7 @@ _KINDS: dict[str, tuple[type, str]] = {
 
 
 def check(params: Sequence[Scalar], wanted: str) -> tuple[Scalar, ...]:
-    """Check the parameter types and return the parameters. As recorded, extra parameters are ignored."""
+    """Check the parameter types and return the parameters. Like oned, ignore extra parameters."""
     must, _, may = wanted.partition("?")
     for value, letter in zip(params, must + may, strict=False):
         kind, name = _KINDS[letter]

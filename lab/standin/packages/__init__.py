@@ -14,7 +14,7 @@ from pathlib import Path
 
 VERSION = "6.10.5-1+standin1"
 RELEASE, _, BUILD = VERSION.partition("-")
-# One release of each series in oned/release.py.
+# The releases to build by default: one of each series in oned/release.py.
 RELEASES = (RELEASE, "7.4.0")
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -34,7 +34,8 @@ README = """\
 This package is a test double of {name} {release}: {summary}.
 It exists so that the Ansible collection nebula.ha can be tried where OpenNebula's packages cannot be reached.
 """
-# For packages with units. Units are neither enabled nor started, because the administrator configures them first.
+# The postinst fragment of packages with systemd units. It neither enables nor starts them, because the administrator
+# configures them first.
 RELOAD = """\
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
@@ -159,7 +160,7 @@ def postinst(package: Package, units: Collection[str] = ()) -> str:
     lines += head.read_text().splitlines() if head.exists() else []
     for entry in modes(package.name):
         if entry.owner != "root:root":
-            # The administrator may have removed a configuration file or its owner.
+            # Set the owner only if the path exists: the administrator may have removed a configuration file.
             lines += [f"if [ -e {entry.path} ]; then", f"    chown {entry.owner} {entry.path}"]
             lines += [f"    chmod {entry.mode:o} {entry.path}", "fi"]
     lines += tail.read_text().splitlines() if tail.exists() else []

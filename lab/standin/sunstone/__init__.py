@@ -1,4 +1,4 @@
-"""Test doubles of Sunstone, OneFlow and OneGate, which behave as recorded."""
+"""Test doubles of Sunstone, OneFlow and OneGate, which behave like recordings of the real services."""
 
 from pathlib import Path
 

@@ -10,14 +10,14 @@ from typing import TypeVar
 
 SECONDS = 1.0  # timeout for connecting and for each response
 FAILURES = 2  # consecutive failures that mark the server as down
-PAUSE = 0.1  # before the second attempt
+PAUSE = 0.1  # seconds to wait before the second attempt
 RETRY = 30.0  # how long a server stays marked as down
 
 T = TypeVar("T")
 
 
 class Down(Exception):
-    """The server is down."""
+    """The memcached server is down."""
 
 
 class Client:

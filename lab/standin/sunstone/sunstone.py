@@ -141,7 +141,7 @@ class Sunstone:
         return page("index.html", values)
 
     def _object(self, request: Request, user: str) -> Response:
-        """Respond with a pool, or with one of its objects."""
+        """Respond with an OpenNebula pool, such as all hosts, or with one of its objects."""
         kind, _, number = request.path[1:].partition("/")
         try:
             if number and kind in OBJECTS and number.isdigit():

@@ -1,4 +1,4 @@
-"""Shared by the three services: HTTP as recorded, Ruby-style YAML configuration, logging and calls to oned."""
+"""Code that Sunstone, OneFlow and OneGate share: HTTP, Ruby-style YAML configuration, logging and calls to oned."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def credentials(name: str) -> str:
 
 
 class Log:
-    """A log in the recorded line format."""
+    """A log file in the real services' line format."""
 
     def __init__(self, name: str) -> None:
         self._file = place("log", name).open("a", encoding="utf-8", buffering=1)

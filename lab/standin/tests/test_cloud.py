@@ -33,7 +33,7 @@ def replay(server: Oned, *names: str) -> None:
         assert masked == answer_of(recording), name
 
 
-def test_datastore_driver_updates_match_recording(solo: Oned) -> None:
+def test_datastore_driver_updates_get_the_same_responses_as_from_the_real_oned(solo: Oned) -> None:
     replay(solo, "solo.datastorepool.info", "solo.clusterpool.info", "ha3.datastore.info.0.fresh")
     replay(solo, *(f"ha3.datastore.update.{number}.tm-shared" for number in range(3)))
     replay(solo, "ha3.datastore.update.0.again-same", "ha3.datastorepool.info.shared")
@@ -49,7 +49,7 @@ def test_datastore_driver_updates_match_recording(solo: Oned) -> None:
         solo.call("one.datastore.update", 0, 'TM_MAD = "shared"', "1")
 
 
-def test_host_calls_match_recording(solo: Oned) -> None:
+def test_host_api_calls_get_the_same_responses_as_from_the_real_oned(solo: Oned) -> None:
     """The hosts use an unknown driver, so that monitoring does not change them during the test."""
     replay(solo, "solo.hostpool.info", "err.host-not-found", "err.host.allocate.no-name", "err.host.allocate.empty-im")
     replay(solo, "err.host.allocate.cluster-not-found")
@@ -104,7 +104,7 @@ def test_datastores_and_hosts_are_replicated(trio: list[Oned]) -> None:
 
 
 def test_image_with_missing_file_enters_error_state(solo: Oned) -> None:
-    """The call succeeds, because the leader copies the file afterwards."""
+    """one.image.allocate succeeds for a missing file, because the leader copies it only afterwards."""
     made = solo.call("one.image.allocate", 'NAME = "a"\nPATH = "/var/tmp/nowhere/a b"', 1, False)
     assert made[0] is True
     wait_for("the image's error", lambda: "<STATE>5</STATE>" in solo.call("one.imagepool.info", -2, -1, -1)[1])

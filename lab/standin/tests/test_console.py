@@ -47,7 +47,7 @@ def shown(line: bytes) -> bytes:
     return zlib.decompress(picture[start + 4 : start + 4 + length])
 
 
-def test_vnc_screen_is_sent_as_images() -> None:
+def test_guacd_double_sends_the_vnc_screen_as_images() -> None:
     port = free_port()
     with (
         socketserver.TCPServer(("127.0.0.1", 0), Screen) as vnc,

@@ -54,7 +54,7 @@ def test_safe_dirs_override_restricted_dirs(path: str, refused: bool) -> None:
 
 
 def test_image_import_from_a_restricted_directory_fails(solo: Oned) -> None:
-    """The call succeeds and the copy fails, in a default datastore and in a new one."""
+    """one.image.allocate succeeds and the copy fails, in a default datastore and in a new one."""
     for store in (1, solo.call("one.datastore.allocate", CEPH, -1)[1]):
         made = solo.call("one.image.allocate", f'NAME = "in-{store}"\nPATH = "/usr/lib/os-release"', store, False)
         assert made[0] is True

@@ -70,7 +70,7 @@ def fireedge(oned: Oned) -> Iterator[Callable[..., FireEdge]]:
     assert {one.stop() for one in started} == {0}
 
 
-def test_fireedge_responses_match_recording(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_double_responds_like_the_real_fireedge(oned: Oned, fireedge: Callable[..., FireEdge]) -> None:
     oned.call("one.host.allocate", "node-a", "kvm", "kvm", 0)
     wait_for("an error", lambda: "<STATE>3<" in oned.call("one.host.info", 0, False)[1])
     oned.call("one.host.status", 0, 1)
@@ -97,7 +97,7 @@ def test_fireedge_responses_match_recording(oned: Oned, fireedge: Callable[..., 
     }
 
 
-def test_api_requires_valid_login(fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_api_requires_valid_login(fireedge: Callable[..., FireEdge]) -> None:
     one = fireedge()
     cookie = one.log_in(SESSION).cookie
     payload = cookie.split(".")[1]
@@ -108,8 +108,8 @@ def test_api_requires_valid_login(fireedge: Callable[..., FireEdge]) -> None:
     assert (gone.status, gone.json) == (401, {"data": "expired"})
 
 
-def test_token_shared_by_two_logins_survives_logout(fireedge: Callable[..., FireEdge]) -> None:
-    """Like the real FireEdge: it stores the token once per login, but finds it only for the first logout."""
+def test_fireedge_token_shared_by_two_logins_stays_valid_after_both_log_out(fireedge: Callable[..., FireEdge]) -> None:
+    """The real FireEdge stores a token once per login, but finds it only for the first logout."""
     one = fireedge()
     first, second = one.log_in(SESSION).cookie, one.log_in(SESSION).cookie
     assert first == second
@@ -118,7 +118,9 @@ def test_token_shared_by_two_logins_survives_logout(fireedge: Callable[..., Fire
         assert one.api("system/version", first).status == 200
 
 
-def test_preloaded_script_shares_login_between_processes(fireedge: Callable[..., FireEdge], tmp_path: Path) -> None:
+def test_preloaded_node_js_script_shares_a_login_between_fireedge_processes(
+    fireedge: Callable[..., FireEdge], tmp_path: Path
+) -> None:
     """FireEdge processes share logins only through the preloaded script."""
     dump, load = tmp_path / "dump.js", tmp_path / "load.js"
     dump.write_text(
@@ -140,7 +142,7 @@ def test_preloaded_script_shares_login_between_processes(fireedge: Callable[...,
     assert fireedge("shared", load).api("system/version", cookie).status == 200
 
 
-def test_uploads_are_saved_as_files(fireedge: Callable[..., FireEdge]) -> None:
+def test_fireedge_saves_uploads_as_files(fireedge: Callable[..., FireEdge]) -> None:
     one = fireedge()
     cookie = one.log_in(SESSION).cookie
     image = os.urandom(300_000) + b"\r\n--xy" + b"\r\n"
@@ -167,8 +169,8 @@ def test_fireedge_calls_the_zones_endpoint_after_the_first_login(oned: Oned, fir
         oned.call("one.zone.update", 0, f'ENDPOINT="{oned.endpoint}"', 1)
 
 
-def test_fireedge_page_hangs_without_the_probes_directory(fireedge: Callable[..., FireEdge]) -> None:
-    """The directory comes with oned's package. Without it, the real FireEdge also hangs but serves other requests."""
+def test_fireedge_page_hangs_if_the_kvm_probes_directory_is_missing(fireedge: Callable[..., FireEdge]) -> None:
+    """Without kvm-probes.d, from oned's package, the real FireEdge's page hangs while other requests work."""
     one = fireedge()
     assert "NOT OpenNebula" in one.ask("GET", "/fireedge/sunstone").text
     assert 'data-inside="true"' in one.ask("GET", "/fireedge/sunstone", one.log_in(SESSION).cookie).text

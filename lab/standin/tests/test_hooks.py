@@ -46,13 +46,13 @@ def document(server: Oned) -> None:
     assert server.call("one.document.allocate", 'NAME = "x"', 4200)[0] is True
 
 
-def test_hook_creation_matches_recording(solo: Oned) -> None:
+def test_hook_creation_gets_the_same_responses_as_from_the_real_oned(solo: Oned) -> None:
     replay(solo, "solo.hookpool.info", "ha3.hook.allocate.host-state", "ha3.hook.allocate.vm-state")
     replay(solo, "ha3.hook.allocate.api", "err.hook.allocate.duplicate", "err.hook.allocate.no-type")
     replay(solo, "ha3.hook.info", "ha3.hookpool.info")
 
 
-def test_hook_updates_match_recording(solo: Oned) -> None:
+def test_hook_updates_get_the_same_responses_as_from_the_real_oned(solo: Oned) -> None:
     replay(solo, "ha3.hook.allocate.probe", "ha3.hook.info.probe")
     replay(solo, "ha3.hook.update.merge", "ha3.hook.info.probe-updated")
     replay(solo, "ha3.hook.update.replace", "ha3.hook.info.probe-replaced")
@@ -96,7 +96,7 @@ def test_hook_manager_runs_existing_and_new_hooks(solo: Oned) -> None:
         assert solo.call("one.hook.delete", made)[0] is True
         solo.call("one.document.info", 0, False)
         assert solo.call("one.document.allocate", "NAME=", 1, session="oneadmin:wrong")[0] is False
-        # The manager reconnects after oned restarts, and keeps its list of hooks.
+        # The hook manager reconnects after oned restarts, and keeps its list of hooks.
         assert solo.stop() == 0
         solo.start()
 
@@ -124,7 +124,7 @@ def test_hook_created_under_another_leader_runs_only_after_a_hook_manager_restar
         assert "made" in second.call("one.hookpool.info", -2, -1, -1)[1]
         wait_for("another hook", lambda: second.call("one.hook.allocate", hook("marker"))[0])
         document(second)
-        # The new leader's manager receives the event, but does not know the first hook.
+        # The new leader's hook manager receives the event, but does not know the first hook.
         wait_for("the marker", lambda: "marker" in second.hooks())
         assert "made" not in second.hooks()
     with manager(second):

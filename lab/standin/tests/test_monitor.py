@@ -72,8 +72,10 @@ def test_probe_fails_on_a_node_without_lspci_or_virsh(tmp_path: Path, missing: s
     assert (done.returncode, done.stderr) == (1, f"{missing} is not there\n")
 
 
-def test_ssh_rejects_unknown_host_keys_and_never_prompts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Check the effective options of a real ssh, with a user configuration that would allow both."""
+def test_monitoring_ssh_rejects_unknown_host_keys_and_never_prompts(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Check a real ssh's effective options, with a user configuration that allows prompts and unknown host keys."""
     config = tmp_path / "config"
     config.write_text("Host *\n  StrictHostKeyChecking no\n  BatchMode no\n  ControlMaster auto\n")
     command = [*probe.COMMAND[:1], "-F", str(config), "-G", *probe.COMMAND[1:], "kvm1"]
@@ -85,7 +87,7 @@ def test_ssh_rejects_unknown_host_keys_and_never_prompts(tmp_path: Path, monkeyp
 
 
 def test_probe_timeout_equals_that_of_opennebulas_driver():
-    """A shorter timeout would fail a slow node that OpenNebula can monitor."""
+    """A shorter probe timeout would fail a slow node that OpenNebula can monitor."""
     config = Path(__file__).parents[1] / "packages/payload/opennebula/etc/one/monitord.conf"
     assert {float(seconds) for seconds in re.findall(r"-w (\d+)", config.read_text())} == {probe.TIMEOUT_S}
 
@@ -138,7 +140,7 @@ class Cloud:
         end = self.clock + seconds
         while self.clock < end:
             self.monitor.round()
-            # The first round rescheduled the probes, so only a second one returns the right delay.
+            # The first monitoring round rescheduled the probes, so only a second one returns the time to the next.
             self.clock = min(end, self.clock + self.monitor.round())
 
     def state(self) -> int:
@@ -183,7 +185,7 @@ def test_unresponsive_node_enters_error_state_after_timeout(cloud: Cloud) -> Non
     assert cloud.state() == ERROR
 
 
-def test_monitoring_keeps_disabled_and_offline_states(cloud: Cloud) -> None:
+def test_monitoring_leaves_disabled_and_offline_hosts_in_their_state(cloud: Cloud) -> None:
     cloud.run(1)
     cloud.known[4] = cloud.known[4].set_status(1)
     cloud.run(2 * RENEW)

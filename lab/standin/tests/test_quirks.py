@@ -1,4 +1,4 @@
-"""Each quirk in raft.Quirks, enabled as recorded and disabled.
+"""Each emulated bug of the real oned (raft.Quirks), tested both enabled and disabled.
 
 Raft's own quirks are tested in the simulated network, and the others with oned and its database. Stale tails are
 covered in test_raft.py and simulated/, and colliding elections in simulated/.
@@ -46,8 +46,8 @@ def test_leader_without_quorum_stays_leader(quirks: Quirks, state: State) -> Non
 
 
 @pytest.mark.parametrize(("quirks", "least", "most"), [(RECORDED, 5, 50), (without("deleted_servers"), 0, 0)])
-def test_server_deleted_from_the_zone_keeps_raising_the_term(quirks: Quirks, least: int, most: int) -> None:
-    """On the real oned, the term rose from 53 to 66 in 27 s."""
+def test_server_deleted_from_the_zone_keeps_raising_the_raft_term(quirks: Quirks, least: int, most: int) -> None:
+    """On a real oned that was deleted from its zone, the term rose from 53 to 66 in 27 s."""
     network, leader = zone_with_leader(partial(Raft, quirks=quirks), TIMERS)
     deleted = next(me for me in network.members if me != leader)
     for me, server in enumerate(network.servers):
@@ -70,7 +70,7 @@ def test_duplicate_server_id_elects_leader_without_quorum() -> None:
     assert found.count("leader completeness") > 5
 
 
-def test_wrong_server_id_prevents_startup_if_the_quirk_is_disabled(trio: list[Oned]) -> None:
+def test_oned_double_starts_with_a_wrong_server_id_only_when_it_emulates_that_bug(trio: list[Oned]) -> None:
     victim = next(server for server in trio if server is not leader_of(trio))
     victim.kill()
     victim.configure((trio.index(victim) + 1) % 3)
@@ -127,7 +127,7 @@ def indexes(maria: Database, server: Oned) -> list[int]:
     return [index for (index,) in maria.query("SELECT log_index FROM logdb ORDER BY log_index", server.name)]
 
 
-def test_log_is_purged_even_if_follower_lags(trio: list[Oned], maria: Database) -> None:
+def test_raft_log_is_purged_even_if_a_follower_lags(trio: list[Oned], maria: Database) -> None:
     leader = leader_of(trio)
     assert leader is not None
     stale = next(server for server in trio if server is not leader)
@@ -178,7 +178,7 @@ def test_peer_that_rejects_the_password_raises_the_term_to_the_maximum(trio: lis
     wait_for("the highest term", lambda: old.raft()["TERM"] == 2**32 - 1)
 
 
-def test_unknown_quirk_name_prevents_startup(maria: Database, tmp_path: Path) -> None:
+def test_oned_double_does_not_start_if_told_to_disable_an_unknown_quirk(maria: Database, tmp_path: Path) -> None:
     server = Oned(tmp_path, f"none{next(NUMBERS)}", maria)
     server.without = "nonsense"
     server.spawn()

@@ -1,4 +1,4 @@
-"""Single steps of the Raft core: the recorded behaviour, and where the safe core differs from it."""
+"""Single steps of the Raft state machine: the real oned's behaviour, and how it differs without oned's bugs."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def heartbeat(term: int, commit: int, commit_term: int) -> Replicate:
     return Replicate(1, commit, term, 0, 0, commit, commit_term, "")
 
 
-def test_first_election_comes_after_warm_up_and_timeout() -> None:
+def test_first_election_starts_after_the_startup_delay_plus_the_election_timeout() -> None:
     raft = server()
     assert raft.wakeup() == 120.0
     raft.tick(119.9)
@@ -113,18 +113,18 @@ def test_outdated_candidate_gets_no_vote_but_deposes_leader(index: int, term: in
     assert raft.vote(121.0, 9, 1, index, term) == Response(False, 3, "Candidate's log is outdated")
     assert (raft.state, raft.disk.term, raft.disk.voted_for) == (State.FOLLOWER, 9, -1)
     assert Role(leader=False) in raft.take()
-    # The deposed leader waits a whole timeout.
+    # The deposed leader waits a whole election timeout before it becomes a candidate.
     assert raft.wakeup() == 126.0
 
 
-def test_single_server_commits_alone() -> None:
+def test_single_server_zone_commits_records_without_peers() -> None:
     raft = server(members=[0])
     raft.tick(120.0)
     assert raft.state is State.LEADER
     assert raft.propose(120.0, "sql") == raft.commit == 1
 
 
-def test_new_leader_appends_no_op_only_for_uncommitted_tail() -> None:
+def test_new_leader_appends_a_no_op_only_if_its_log_ends_in_uncommitted_records() -> None:
     committed = server(records=[1, 1], applied=2)
     elect(committed)
     assert (committed.disk.last(), committed.commit, committed.ready_index) == ((2, 1), 2, 2)
@@ -169,7 +169,7 @@ def test_leader_backtracks_one_record_per_request_for_a_lagging_follower() -> No
     assert raft.commit == 4
 
 
-def test_rejected_record_is_retried_after_delay() -> None:
+def test_leader_resends_a_rejected_record_after_a_delay() -> None:
     raft = server(records=[1, 1], applied=2)
     elect(raft)
     raft.take()
@@ -181,7 +181,7 @@ def test_rejected_record_is_retried_after_delay() -> None:
     assert send in sent(raft, Send)
 
 
-def test_lost_record_is_resent_when_follower_responds() -> None:
+def test_record_that_timed_out_is_resent_once_the_follower_responds_to_a_heartbeat() -> None:
     raft = server(applied=0)
     elect(raft)
     beat = next(s for s in sent(raft, Send) if isinstance(s, Send) and s.peer == 1)
@@ -193,7 +193,7 @@ def test_lost_record_is_resent_when_follower_responds() -> None:
     assert [s.message.index for s in sent(raft, Send) if isinstance(s, Send)] == [1]
 
 
-def test_server_reset_restarts_replication_after_the_last_record() -> None:
+def test_server_reset_makes_replication_to_that_peer_continue_after_the_leaders_last_record() -> None:
     raft = server(records=[1, 1], applied=2)
     elect(raft)
     raft.propose(121.0, "a")
@@ -221,7 +221,7 @@ def test_heartbeat_advances_the_commit_index_only_if_the_logs_match() -> None:
     assert raft.commit == 0
     raft.replicate(101.0, heartbeat(2, 1, 1))
     assert raft.commit == 1
-    # The recorded heartbeat has zeros in prev_*, which do not identify a log.
+    # The real oned's heartbeat has 0 as its previous index and term, which do not identify a log.
     raft.replicate(101.0, Replicate(1, 2, 2, 0, 0, 0, 0, ""))
     assert raft.commit == 1
 
@@ -239,14 +239,14 @@ def test_outdated_leader_is_rejected_with_current_term() -> None:
     assert raft.leader is None
 
 
-def test_record_with_known_index_and_term_is_ignored() -> None:
+def test_follower_ignores_a_record_whose_index_and_term_it_already_has() -> None:
     raft = server(records=[1], applied=1)
     assert raft.replicate(101.0, Replicate(1, 1, 1, 2, 1, 1, 1, "by hand")).ok
     assert raft.replicate(101.0, Replicate(1, 1, 1, 2, 1, 1, 1, "the leader's")).ok
     assert raft.disk.record(2) == Record(2, 1, "by hand")
 
 
-def test_only_leader_can_propose_and_it_can_resign() -> None:
+def test_only_the_leader_accepts_new_records_and_it_can_step_down() -> None:
     raft = server()
     with pytest.raises(NotLeader):
         raft.propose(101.0, "sql")
@@ -337,7 +337,8 @@ def rejoin(quirks: Quirks, heartbeat_first: bool) -> list[tuple[int, int, int]]:
     assert row.rows() == [*OLD, (4, 16, 0)]
     beat = Replicate(1, 11, 17, 0, 0, 0, 0, "") if quirks.stale_tail else heartbeat(17, 11, 17)
     records = [Replicate(1, 11, 17, index, 17, index - 1, 16 if index == 4 else 17, "new") for index, _ in NEW]
-    # The new leader's last record is too far ahead, so it steps back to the first one that fits.
+    # The former leader rejects the new leader's last record as too far ahead, so replication steps back to the first
+    # one that fits.
     assert not row.receive(records[-1])
     if heartbeat_first:
         assert row.receive(beat)
@@ -359,8 +360,11 @@ def test_former_leader_skips_a_record_if_a_heartbeat_arrives_first() -> None:
     assert rejoin(SAFE_TAIL, heartbeat_first=True) == rejoin(SAFE_TAIL, heartbeat_first=False) == whole
 
 
-def test_resumed_leader_sends_record_under_newer_term() -> None:
-    """A follower that accepts the record drops the records committed since. Observed on 1 of 31 frozen leaders."""
+def test_leader_deposed_during_a_freeze_may_send_its_pending_record_in_the_newer_term() -> None:
+    """Observed on 1 of 31 frozen real leaders.
+
+    A follower that accepts the stale record drops those committed since the freeze.
+    """
     resumed = server(records=[1, 1], applied=2)
     resumed.quirks = RECORDED
     elect(resumed)

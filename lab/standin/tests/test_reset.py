@@ -48,7 +48,7 @@ def test_oned_survives_a_client_that_connects_and_closes(solo: Oned) -> None:
 
 
 def test_oned_exits_when_it_accepts_a_connection_that_was_reset_in_the_backlog(solo: Oned) -> None:
-    """While all connection slots are in use, oned accepts nothing. It exits when it later accepts the reset one."""
+    """With all slots in use, oned accepts no connection. It exits when it later accepts one that was reset."""
     with contextlib.ExitStack() as ends:
         held = [ends.enter_context(connect(solo)) for _ in range(15)]
         for connection in held:

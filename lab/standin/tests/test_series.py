@@ -15,7 +15,7 @@ from tests.contract.recording import call, load
 
 RECORDED = load(REPOSITORY / "tests/contract/recordings/7.4.0.jsonl")
 SESSION = "oneadmin:throwaway-oneadmin"
-# Followers respond as in 6.10. The code is the same, and is compared with more recordings of that release.
+# Skip the recordings of followers: they respond as in 6.10, whose tests compare the same code with more recordings.
 FOLLOWERS = {name for name in RECORDED if "raftstatus.follower" in name}
 
 
@@ -39,7 +39,7 @@ class Replay:
         self.server, self.left = server, set(RECORDED)
 
     def __call__(self, *names: str) -> None:
-        # Values that differ from the recorded configuration.
+        # Map ports, names and addresses of the recorded oned.conf to those of the test's server.
         own = {"2633": self.server.port, "2101": self.server.events, "opennebula": self.server.name}
         own |= {"oneadmin": "root", "0.0.0.0": "127.0.0.1"}  # noqa: S104 - only a string to compare
         for name in names:
@@ -68,14 +68,14 @@ def start(server: Oned, server_id: int) -> None:
     server.start()
 
 
-def test_responses_match_7_4_recordings(server: Oned) -> None:
+def test_oned_double_responds_like_the_real_opennebula_7_4(server: Oned) -> None:
     replay = Replay(server)
     start(server, -1)
     replay(*(name for name in RECORDED if name.startswith("solo.")))
     replay("err.bad-auth", "err.unknown-method", "err.zone-not-found", "err.zone.addserver.wrong-zone")
     made = {path.name for path in (server.root / "var/.one").iterdir()}
     assert {"oneflow_auth", "onegate_auth", "oneform_auth", "oneks_auth", "sunstone_auth"} <= made
-    # A single server has a quorum, and its log grows.
+    # Restart in HA mode: a single server is its own quorum, so writes now go through its Raft log.
     server.stop()
     start(server, 0)
     wait_for("a leader", lambda: server.raft(SESSION)["STATE"] == 3)

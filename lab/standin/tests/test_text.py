@@ -52,7 +52,7 @@ def test_oned_conf_rejects_a_non_numeric_timeout() -> None:
         conf.Timers.of(conf.parse("RAFT = [ ELECTION_TIMEOUT_MS = soon ]"))
 
 
-def test_running_configuration_is_sorted_and_complete() -> None:
+def test_oneds_running_configuration_is_sorted_and_includes_built_in_defaults() -> None:
     items = conf.running(conf.parse(CONF), "key")
     names = [name for name, _ in items]
     assert names == sorted(names)
@@ -74,19 +74,19 @@ def test_running_configuration_is_sorted_and_complete() -> None:
         ("", []),
     ],
 )
-def test_template_is_parsed(text: str, expected: template.Template) -> None:
+def test_opennebula_template_text_is_parsed_into_attributes(text: str, expected: template.Template) -> None:
     assert template.parse(text) == expected
 
 
 @pytest.mark.parametrize(
     "text", ["no equals sign", "<A><B></A>", "V=[A=1", "V=[A=1 B=2]", "A=two words", 'A="]]>"', 'A="b\\"\nC="d e"']
 )
-def test_invalid_template_is_rejected(text: str) -> None:
+def test_invalid_opennebula_template_text_is_rejected(text: str) -> None:
     with pytest.raises(template.TemplateError):
         template.parse(text)
 
 
-def test_template_is_rendered_in_order_and_merged_by_name() -> None:
+def test_template_attributes_are_merged_by_name_and_rendered_sorted() -> None:
     merged = template.merge([("B", "1"), ("A", "x")], [("B", "2"), ("V", {"Z": "1", "Y": "]]>"})])
     text = "<A><![CDATA[x]]></A><B><![CDATA[2]]></B><V><Y><![CDATA[]]]]><![CDATA[>]]></Y><Z><![CDATA[1]]></Z></V>"
     assert template.body(merged) == text

@@ -73,7 +73,7 @@ def log_in(oned):
 
 
 def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
-    """The error message is that of a real 6.10.5."""
+    """The error for an image that is in use is that of a real OpenNebula 6.10.5."""
     image = oned.call("one.image.allocate", 'NAME = "a"\nPATH = "/a"', 1, False)[1]
     wait_for("the end of the copy", lambda: "<STATE>5</STATE>" in oned.call("one.image.info", image)[1])
     assert oned.call("one.vm.allocate", f"CPU = 1\nMEMORY = 96\nDISK = [ IMAGE_ID = {image} ]", True)[:2] == [True, 0]
@@ -84,7 +84,7 @@ def test_an_image_can_be_deleted_once_no_vm_uses_it(oned):
     assert oned.call("one.image.info", image)[0] is False
 
 
-def test_vm_history_the_caller_for_poweroff_but_the_owner_for_resume(oned, tmp_path):
+def test_vm_history_records_the_caller_for_poweroff_but_the_owner_for_resume(oned, tmp_path):
     start(oned)
     session = log_in(oned)
     oned.call("one.vm.action", "poweroff", 0, session=session)
@@ -151,7 +151,7 @@ def test_monitoring_ignores_a_vm_that_has_just_started():
     assert (found.state, len(found.history)) == (RUNNING, 2)
 
 
-def test_migrating_a_vm_in_unknown_state_sets_the_action_in_both_history():
+def test_migrating_a_vm_in_unknown_state_sets_the_action_in_both_history_records():
     moved = lifecycle.apply_migration(replace(VM, state=UNKNOWN), 1, "kvm2", False, 2, 200)
     stuck = lifecycle.failed(lifecycle.succeeded(moved, 201), 202)
     assert (stuck.state, [(record.action, record.user) for record in stuck.history]) == (
@@ -169,7 +169,7 @@ def test_live_migration_reserves_both_hosts_and_returns_to_the_source_on_failure
     assert [(record.host, record.ended) for record in back.history] == [(0, 201), (1, 201), (0, 0)]
 
 
-def test_qcow2_is_detected_and_the_context_is_a_read_only_cd(tmp_path):
+def test_qcow2_image_is_detected_and_the_context_disk_is_a_read_only_cd_rom(tmp_path):
     (tmp_path / "image").write_bytes(b"QFI\xfb")
     assert disks.image_format(Datastore(1, "", "", "fs", "shared", IMAGE_DS, []), str(tmp_path / "image")) == "qcow2"
     disk = {"DISK_ID": "0", "SOURCE": "/s", "DRIVER": "qcow2"}

@@ -213,7 +213,7 @@ def test_followers_accept_old_password_until_new_one_is_used(trio: list[Oned]) -
     assert followers[0].call("one.document.allocate", 'NAME = "after"', 4200, **new)[0] is True
 
 
-def test_empty_cluster_update_changes_nothing(solo: Oned, maria: Database) -> None:
+def test_cluster_update_with_an_empty_template_changes_nothing(solo: Oned, maria: Database) -> None:
     before = solo.call("one.clusterpool.info")
     assert solo.call("one.cluster.update", 0, "", 1) == [True, 0, 0]
     assert solo.call("one.clusterpool.info") == before
@@ -283,7 +283,7 @@ def restart_leader_with_pending_writes(trio: list[Oned], maria: Database, name: 
 
 
 def test_former_leader_with_pending_writes_skips_record(trio: list[Oned], maria: Database) -> None:
-    """The recorded bug: the server looks healthy, and only its own log shows the gap.
+    """As with the real oned, a server that skipped a record looks healthy, and only its own log shows the gap.
 
     The leader is killed so that, as in a partition, nothing reaches it. A frozen one would find the records in its
     sockets before any heartbeat that commits them.
@@ -322,7 +322,7 @@ def test_call_forwarded_to_frozen_leader_times_out(trio: list[Oned]) -> None:
     wait_for("a write", lambda: document(other, "y")[0])
 
 
-def test_lost_leadership_fails_pending_write_with_empty_message(trio: list[Oned]) -> None:
+def test_pending_write_fails_with_an_empty_message_when_the_leader_loses_leadership(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     for server in trio:
@@ -350,7 +350,7 @@ def test_lost_leadership_fails_pending_write_with_empty_message(trio: list[Oned]
     assert leader.call("one.user.info", -1, False)[0] is True
 
 
-def test_deleted_server_can_be_added_again(trio: list[Oned]) -> None:
+def test_server_deleted_from_the_zone_can_be_added_again(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     victim = trio[2]
@@ -378,7 +378,7 @@ def test_follower_cannot_catch_up_if_the_leader_purged_records_it_lacks(trio: li
     assert names(maria, stale) == []
 
 
-def test_leader_steps_down_on_stop(trio: list[Oned]) -> None:
+def test_leader_steps_down_when_oned_is_stopped(trio: list[Oned]) -> None:
     leader = leader_of(trio)
     assert leader is not None
     assert leader.stop() == 0
@@ -429,7 +429,7 @@ def test_oned_listens_only_on_listen_address(solo: Oned) -> None:
 
 
 def test_connections_are_limited_by_max_conn(solo: Oned) -> None:
-    """Any further client waits until a connection closes."""
+    """A client beyond MAX_CONN waits until another connection closes."""
     with contextlib.ExitStack() as ends:
         held = [socket.create_connection(("127.0.0.1", solo.port)) for _ in range(15)]
         for connection in held:

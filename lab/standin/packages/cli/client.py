@@ -1,4 +1,4 @@
-"""The CLI's calls to oned and its table layouts, as recorded."""
+"""The CLI's calls to oned, and the table layouts of the real CLI."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""onezone: list, show, server-add, server-del, server-reset, in the recorded tables and exit codes."""
+"""onezone: list, show, server-add, server-del, server-reset, with the real CLI's tables and exit codes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ ERROR = 255
 
 
 class Parser(argparse.ArgumentParser):
-    """Exits with 255 on a usage error, as recorded."""
+    """An argument parser that exits with 255 on a usage error, like the real CLI."""
 
     def error(self, message: str) -> NoReturn:
         self.print_usage(sys.stderr)

@@ -1,4 +1,4 @@
-"""onehost list, onehost show and onedatastore list."""
+"""Test doubles of the commands onehost list, onehost show and onedatastore list."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The test double's CLI prints the recorded tables and exits with the recorded status."""
+"""The test double's CLI prints the same tables and exits with the same status as the real one."""
 
 from __future__ import annotations
 
@@ -89,13 +89,17 @@ def test_onezone_list_matches_recorded_table(zone: Zone, endpoint: str, capsys: 
     )
 
 
-def test_unreachable_server_is_shown_as_error(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onezone_show_lists_an_unreachable_server_in_state_error(
+    zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     zone.xml = zone.xml.replace("http://10.98.0.", "http://127.0.0.1:9/")
     assert onezone.main(["show", "0", "--endpoint", endpoint]) == 0
     assert " 0 ob1             error      -          -          -          -     -\n" in capsys.readouterr().out
 
 
-def test_server_add_sends_the_recorded_template(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onezone_server_add_sends_the_same_template_as_the_real_cli(
+    zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     call = ["server-add", "0", "-n", "ob2", "-r", "http://10.98.0.2:2633/RPC2", "--endpoint", endpoint]
     assert onezone.main(call) == 0
     template = 'SERVER=[NAME="ob2",ENDPOINT="http://10.98.0.2:2633/RPC2"]'
@@ -116,20 +120,20 @@ def test_onezone_server_del_and_server_reset_call_the_api(zone: Zone, endpoint: 
         (["server-add", "0", "-n", "x", "-r", "10.0.0.1"], "Wrong protocol specified. Only http or https allowed!\n"),
     ],
 )
-def test_invalid_arguments_exit_255(
+def test_onezone_exits_255_on_invalid_arguments(
     endpoint: str, capsys: pytest.CaptureFixture[str], arguments: list[str], said: str
 ) -> None:
     assert onezone.main([*arguments, "--endpoint", endpoint]) == 255
     assert capsys.readouterr().out == said
 
 
-def test_api_error_is_printed_and_exits_255(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_cli_prints_an_api_error_and_exits_255(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     zone.refuse = "[one.zone.delserver] SERVER not found in zone"
     assert onezone.main(["server-del", "0", "9", "--endpoint", endpoint]) == 255
     assert capsys.readouterr().out == zone.refuse + "\n"
 
 
-def test_missing_credentials_are_reported(
+def test_onezone_reports_a_missing_one_auth_file(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setenv("ONE_AUTH", str(tmp_path / "none"))
@@ -137,20 +141,22 @@ def test_missing_credentials_are_reported(
     assert capsys.readouterr().out == "ONE_AUTH file not present\n"
 
 
-def test_missing_parameter_exits_255() -> None:
+def test_onezone_exits_255_on_a_missing_argument() -> None:
     with pytest.raises(SystemExit) as ended:
         onezone.main(["server-del", "0"])
     assert ended.value.code == 255
 
 
-def test_host_list_matches_recorded_table_and_xml(endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onehost_list_prints_the_same_table_and_xml_as_the_real_cli(
+    endpoint: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert pools.main("onehost", ["list", "--endpoint", endpoint]) == 0
     assert [line.rstrip() for line in capsys.readouterr().out.splitlines()] == HOST_TABLE.splitlines()
     assert pools.main("onehost", ["list", "-x", "--endpoint", endpoint]) == 0
     assert capsys.readouterr().out == HOST_XML
 
 
-def test_host_show_looks_up_host_by_name(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onehost_show_finds_a_host_by_name(zone: Zone, endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert pools.main("onehost", ["show", "node-b", "-x", "--endpoint", endpoint]) == 0
     assert zone.calls[-1] == ("one.host.info", "oneadmin:secret", 1, False)
     assert capsys.readouterr().out.startswith("<HOST>\n  <ID>1</ID>\n")
@@ -158,6 +164,6 @@ def test_host_show_looks_up_host_by_name(zone: Zone, endpoint: str, capsys: pyte
     assert capsys.readouterr().out == "HOST named node-x not found.\n"
 
 
-def test_datastores_are_shown_as_xml(endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_onedatastore_lists_datastores_as_xml(endpoint: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert pools.main("onedatastore", ["list", "-x", "--endpoint", endpoint]) == 0
     assert capsys.readouterr().out == "<DATASTORE_POOL/>\n"

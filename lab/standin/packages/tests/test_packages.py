@@ -26,7 +26,7 @@ OURS = (
     re.compile(r"/usr/share/doc(/opennebula[^/]*(/README\.stand-in)?)?"),
     re.compile(r"/etc/default(/opennebula-standin)?"),
     re.compile(r"/lib/systemd/system/opennebula\.service\.d(/standin\.conf)?"),
-    # The recording has a symlink here (merged /usr). dpkg follows it if a package ships a directory.
+    # On the recorded host, /lib is a symlink (merged /usr). dpkg follows it if a package ships a directory.
     re.compile(r"/lib"),
 )
 
@@ -66,7 +66,7 @@ def script(deb: Path, name: str) -> str:
 
 
 @EACH
-def test_shipped_paths_have_recorded_owner_and_mode(built: list[Path], series: str) -> None:
+def test_packaged_files_have_the_owner_and_mode_of_the_real_packages(built: list[Path], series: str) -> None:
     table = {(row[0], row[3]): (int(row[1], 8), row[2]) for row in recorded(series, "package-files.tsv")}
     wrong = []
     for deb in of(series, built):
@@ -119,7 +119,7 @@ def test_systemd_units_match_the_real_packages(series: str) -> None:
 
 
 def test_package_removal_stops_its_units(built: list[Path]) -> None:
-    """Enabled units would leave symlinks behind, and naming a missing unit would abort the removal."""
+    """Removal must disable a package's units, or their symlinks remain. Naming a missing unit would abort it."""
     for series, release in SERIES.items():
         debs = {name_of(deb): deb for deb in of(series, built)}
         for package in packages([release]):
@@ -165,7 +165,7 @@ def test_default_web_service_configuration_matches_recording(path: Path, tmp_pat
     assert plain(yaml.safe_load(found.read_text())) == json.loads(path.read_text())
 
 
-def test_builds_are_reproducible(built: list[Path], tmp_path: Path) -> None:
+def test_package_builds_are_reproducible(built: list[Path], tmp_path: Path) -> None:
     def digests(debs: list[Path]) -> dict[str, str]:
         return {deb.name: hashlib.sha256(deb.read_bytes()).hexdigest() for deb in debs}
 
@@ -192,7 +192,7 @@ def test_every_file_under_etc_is_a_conffile(built: list[Path]) -> None:
 
 
 def test_packages_can_be_built_for_another_release_of_a_series(tmp_path: Path) -> None:
-    """Upgrade tests install such a release on a running cloud."""
+    """Upgrade tests need packages with a higher release number to install on a running cloud."""
     built = build_all(tmp_path, ["7.4.9"])
     assert {deb.name.split("_")[1] for deb in built} == {"7.4.9-1+standin1"}
     assert "opennebula-fireedge" in {name_of(deb) for deb in built}
@@ -203,6 +203,6 @@ def test_packages_can_be_built_for_another_release_of_a_series(tmp_path: Path) -
     assert said.startswith("oned 7.4.9 ")
 
 
-def test_unknown_series_is_rejected(tmp_path: Path) -> None:
+def test_package_build_rejects_an_unknown_release_series(tmp_path: Path) -> None:
     with pytest.raises(BuildError, match=r"no stand-in of OpenNebula 8\.0\.1: choose a release of 6\.10 or 7\.4"):
         build_all(tmp_path, ["8.0.1"])

@@ -1,4 +1,4 @@
-"""The memcached client times out and reconnects as recorded, and Sunstone returns no 5xx without its cache."""
+"""The memcached client times out and reconnects like the real one. Sunstone returns no 5xx without its cache."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def seconds_to_fail(client: Client) -> float:
     return time.monotonic() - began
 
 
-def test_client_gets_adds_sets_and_deletes_values(client: Client) -> None:
+def test_memcached_client_gets_adds_sets_and_deletes_values(client: Client) -> None:
     assert client.get("key") is None
     assert client.store("add", "key", b"one\r\nEND\r\n", 0)
     assert not client.store("add", "key", b"two", 0)
@@ -78,7 +78,7 @@ def test_client_gets_adds_sets_and_deletes_values(client: Client) -> None:
     assert client.get("key") is None
 
 
-def test_client_reconnects_immediately_after_a_cache_restart(client: Client, cache: Cache) -> None:
+def test_memcached_client_reconnects_immediately_after_a_server_restart(client: Client, cache: Cache) -> None:
     for _ in range(2):  # the failure count restarts after each reconnect
         assert client.store("set", "key", b"one", 0)
         cache.stop()
@@ -122,7 +122,7 @@ def test_frozen_cache_times_out_then_is_skipped_for_30_seconds(
     assert client.get("key") is None
 
 
-def test_unresponsive_listener_counts_as_down() -> None:
+def test_memcached_server_that_accepts_but_never_responds_counts_as_down() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         client = Client("127.0.0.1", listener.getsockname()[1])
         assert seconds_to_fail(client) > 0.9
@@ -153,7 +153,7 @@ def test_login_works_again_30_seconds_after_cache_failure(web: Browser, cache: C
     assert web.token(web.login())
 
 
-def test_session_survives_frozen_cache(web: Browser, cache: Cache, clock: Clock) -> None:
+def test_sunstone_session_survives_a_memcached_freeze(web: Browser, cache: Cache, clock: Clock) -> None:
     cookie = web.login()
     token = web.token(cookie)
     cache.freeze()

@@ -40,7 +40,7 @@ def test_configuration_values_may_have_quotes_and_comments(location: Path) -> No
 
 
 @pytest.mark.parametrize("text", ["sessions: memcache\n", ":sessions memcache\n", "{}\n"])
-def test_invalid_configuration_line_prevents_startup(location: Path, text: str) -> None:
+def test_invalid_configuration_line_prevents_service_startup(location: Path, text: str) -> None:
     write(location, ":host: 127.0.0.1\n" + text)
     with pytest.raises(StartError, match="line 2") as caught:
         settings("sunstone-server.conf")
@@ -55,7 +55,7 @@ def test_unsupported_session_store_is_rejected(sessions: str, status: int) -> No
 
 
 @pytest.mark.parametrize("account", [None, "", "\n"])
-def test_missing_credentials_prevent_startup(
+def test_service_does_not_start_without_its_credentials_file(
     location: Path, account: str | None, capsys: pytest.CaptureFixture[str]
 ) -> None:
     write(location, ":host: 127.0.0.1\n:port: 1\n")
@@ -75,7 +75,7 @@ def test_invalid_listen_address_prevents_startup(location: Path, text: str, caps
     assert "keeps it from listening" in capsys.readouterr().err
 
 
-def test_service_runs_as_a_process_and_exits_on_sigterm(location: Path) -> None:
+def test_sunstone_runs_as_a_process_and_exits_on_sigterm(location: Path) -> None:
     port = free_port()
     write(location, f":host: 127.0.0.1\n:port: {port}\n:sessions: memory\n:one_xmlrpc: http://127.0.0.1:1/RPC2\n")
     (location / "var/.one/sunstone_auth").write_text("serveradmin:x\n")
@@ -119,7 +119,7 @@ def test_onegate_rejects_all_requests(log: Log) -> None:
         assert "X-Frame-Options" not in reply.headers
 
 
-def test_xml_converts_to_recorded_json() -> None:
+def test_oned_xml_is_converted_to_the_same_json_as_in_the_real_services() -> None:
     found = tree("<P><A><ID>1</ID><E></E></A><A><ID>2</ID><T><![CDATA[<x>]]></T></A><N><ID>3</ID></N></P>")
     assert short(found) == '{"P":{"A":[{"ID":"1","E":{}},{"ID":"2","T":"<x>"}],"N":{"ID":"3"}}}'
     assert pretty(tree("<P><E></E><T>{}</T></P>")) == '{\n  "P": {\n    "E": {\n    },\n    "T": "{}"\n  }\n}'

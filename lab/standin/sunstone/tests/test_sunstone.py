@@ -106,13 +106,13 @@ def test_pool_request_requires_csrf_token_and_pool_filter(web: Browser) -> None:
     assert missing.body == '{\n  "error": {\n    "message": "Error: nothing resource not supported"\n  }\n}'
 
 
-def test_single_object_is_returned_as_indented_json(web: Browser) -> None:
+def test_sunstone_returns_a_single_object_as_indented_json(web: Browser) -> None:
     cookie = web.login()
     body = web.ask("GET", f"/user/0?csrftoken={web.token(cookie)}", cookie).body
     assert body == '{\n  "USER": {\n    "ID": "0",\n    "NAME": "oneadmin",\n    "TEMPLATE": {\n    }\n  }\n}'
 
 
-def test_pages_and_calls_fail_without_oned(web: Browser, oned: Oned) -> None:
+def test_sunstone_pages_and_api_calls_fail_while_oned_is_down(web: Browser, oned: Oned) -> None:
     cookie = web.login()
     token = web.token(cookie)
     oned.stop()
@@ -135,7 +135,7 @@ def test_logout_requires_csrf_token_and_ends_session(cached: Browser, cache: Cac
     assert not {f"{NAMESPACE}:{cookie.partition('=')[2]}"} & set(cache.keys())
 
 
-def test_memcached_key_is_namespace_and_cookie(cached: Browser, cache: Cache) -> None:
+def test_sessions_memcached_key_consists_of_the_namespace_and_the_cookie(cached: Browser, cache: Cache) -> None:
     cookie = cached.login()
     name, _, value = cookie.partition("=")
     assert name == "rack.session"
@@ -148,7 +148,7 @@ def test_memcached_session_is_shared_between_servers(cached: Browser, cache: Cac
         assert other.token(cookie) == cached.token(cookie) != ""
 
 
-def test_memory_session_is_not_shared_between_servers(web: Browser, oned: Oned, log: Log) -> None:
+def test_in_memory_session_is_not_shared_between_servers(web: Browser, oned: Oned, log: Log) -> None:
     cookie = web.login()
     assert cookie.startswith("sunstone=")
     with listening(sunstone(conf(oned), log), log) as other:
@@ -212,7 +212,7 @@ def test_session_is_bound_to_forwarded_client_address(web: Browser, hops: str, s
     assert reply.status == (200 if same else 401)
 
 
-def test_first_forwarded_address_is_the_client_if_all_are_private(web: Browser) -> None:
+def test_first_x_forwarded_for_address_is_the_client_if_all_addresses_are_private(web: Browser) -> None:
     headers = {"X-Forwarded-For": "10.213.91.1, 10.213.91.31"}
     cookie = web.login(**headers)
     assert web.token(cookie, **{"X-Forwarded-For": "10.213.91.1"})
@@ -225,7 +225,7 @@ def test_cookie_is_secure_behind_tls_proxy(web: Browser) -> None:
     assert "secure" not in web.ask("POST", "/login", user=RIGHT).cookie
 
 
-def test_log_has_recorded_format(web: Browser, location: Path) -> None:
+def test_sunstone_log_has_the_format_of_the_real_one(web: Browser, location: Path) -> None:
     web.ask("GET", "/version", headers={"X-Forwarded-For": CLIENT})
     web.ask("POST", "/login", user=WRONG)
     path = location / "var/sunstone.log"

@@ -1,4 +1,4 @@
-"""The simulated network with a host around each server: power, an agent, and the guard that runs before each start.
+"""The Raft simulation with each server's host: its power, its health agent and oned's start guard.
 
 The guard, the agent and the fence use the collection's own decision code. Relative to the Raft timers, an agent's data
 is as old as in a real zone.
@@ -44,7 +44,7 @@ def facts(disk: MemoryDisk) -> LogFacts:
 
 
 class Machines(Network):
-    """Servers with the recorded bug: a heartbeat applies a stale log tail."""
+    """Simulated servers with the real oned's bug: a heartbeat makes them apply stale, uncommitted records."""
 
     def __init__(
         self,
@@ -55,7 +55,7 @@ class Machines(Network):
         fenced: bool = True,
     ) -> None:
         self._judge, self._outlived, self._rough, self._fenced = judge, outlived, rough, fenced
-        # Powered-off hosts; running guards with their start times; paused oneds with their resume times.
+        # Powered-off hosts; running start guards with their start times; paused oneds with their resume times.
         self._off: set[int] = set()
         self._guards: dict[int, float] = {}
         self._paused: dict[int, float] = {}
@@ -80,7 +80,7 @@ class Machines(Network):
             self._read(me)
             self.at(self.random.uniform(0, POLL_S), partial(self._agent, me))
 
-    # Agents
+    # The simulated health agents
 
     def _read(self, me: int) -> None:
         self._logs[me] = facts(self.disks[me])
@@ -153,7 +153,7 @@ class Machines(Network):
         self._awake(me)
         self._guards.pop(me, None)
 
-    # Starts
+    # Starting oned, and its start guard
 
     def start(self, me: int) -> None:
         self._awake(me)
@@ -192,7 +192,7 @@ class Machines(Network):
             self.at(POLL_S, partial(self._guard, me, since))
 
     def _remove(self, me: int, last: int) -> None:
-        """Remove a log tail, and check that it has no record that this server helped to commit."""
+        """Truncate a server's log, and check that it loses no record that the server helped to commit."""
         self.counts["removed"] += 1
         disk = self.disks[me]
         for index in range(last + 1, disk.last()[0] + 1):
@@ -200,7 +200,7 @@ class Machines(Network):
                 raise Violation("commit forgotten", f"server {me} removes record {index}, which is committed")
         disk.cut(last + 1)
 
-    # Applied records
+    # Tracking of applied Raft records
 
     def _apply(self, me: int, server: Raft) -> None:
         disk = self.disks[me]
@@ -225,7 +225,7 @@ class Machines(Network):
         disk = self.disks[me]
         return [index for index in range(1, disk.applied) if self._applied.get((me, index)) != disk.term_at(index)]
 
-    # Faults
+    # Fault injection
 
     def _fault(self) -> None:
         if not self._faults:
@@ -237,7 +237,7 @@ class Machines(Network):
             for me in self.members:
                 self._end(me)
                 self._off.add(me)
-                # One host in five boots late.
+                # After a power cut, one host in five takes four times as long to boot.
                 self.at(
                     self.random.uniform(0.05, 0.6) * self.random.choice((1, 1, 1, 1, 4)), partial(self._restart, me)
                 )
@@ -290,7 +290,7 @@ class Machines(Network):
 
 
 class FrozenLeaders(Machines):
-    """The only fault: each leader's host in turn is frozen for longer than an election takes."""
+    """A simulation with one fault: each leader's host in turn is frozen for longer than an election takes."""
 
     def _fault(self) -> None:
         leader = self.leader()

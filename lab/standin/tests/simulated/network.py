@@ -56,7 +56,7 @@ class MemoryDisk:
 
 
 class Violation(Exception):
-    """A check failed; the first argument is its name."""
+    """A Raft invariant was violated; the first argument is its name."""
 
 
 @dataclass
@@ -109,7 +109,8 @@ class Network:
         self.members = range(len(timers) or self.random.choice((3, 3, 3, 5)))
         self.loss = 0.0 if timers else self.random.choice((0.0, 0.02, 0.1))
         self.late = 0.0 if timers else self.random.choice((0.0, 0.05, 0.2))
-        # The timeouts differ, as in a real zone. With five servers, two are equal, so that elections sometimes collide.
+        # The servers' election timeouts differ, as in a real zone. With five servers, two are equal, so that elections
+        # sometimes collide.
         self._times = timers or [Timers(ELECTION + 0.12 * (me % 4), BROADCAST, 0.0) for me in self.members]
         self._call_timeout = call_timeout
         # The one-way latency. Without random faults it matches the real zone, where a vote takes 5 ms.
@@ -137,12 +138,12 @@ class Network:
         heapq.heappush(self._queue, (self.now + delay, self._sequence, event))
 
     def run(self, seconds: float) -> None:
-        """Run until this time, or until the first violation."""
+        """Run the simulation until the given time, or until an invariant is violated."""
         while self._queue and self._queue[0][0] <= seconds:
             self.now, _, event = heapq.heappop(self._queue)
             event()
 
-    # Servers
+    # Starting servers and delivering their events
 
     def start(self, me: int) -> None:
         server = self.core(me, self.members, self._times[me], self.disks[me], self.now, self.random.random)
@@ -196,7 +197,7 @@ class Network:
             self.checks.apply(me, record)
             disk.applied += 1
 
-    # Calls
+    # Requests between servers
 
     def _reaches(self, one: int, other: int) -> bool:
         return self.groups.get(one, 0) == self.groups.get(other, 0) and self.random.random() >= self.loss

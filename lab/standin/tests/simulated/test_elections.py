@@ -63,6 +63,6 @@ def test_distinct_election_timeouts_avoid_split_votes(fault: str, timeouts: tupl
 
 
 def test_election_timeouts_closer_than_the_rpc_timeout_cause_split_votes() -> None:
-    """Preflight rejects this: the second timeout expires while the first candidate waits for the failed server."""
+    """Preflight rejects such timers: the second timeout expires while the first candidate awaits the dead server."""
     found = [lose_the_leader(seed, (4.0, 5.0, 6.0), 1.0, "cut") for seed in range(RUNS)]
     assert sum(election.terms > 1 for election in found) >= RUNS // 4

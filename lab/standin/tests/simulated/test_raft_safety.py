@@ -43,7 +43,7 @@ SAFE_QUIRKS = replace(RECORDED, stale_tail=False, borrowed_term=False)
 
 
 def test_raft_safety_holds_under_random_faults() -> None:
-    """Tested without quirks, and with the recorded quirks that cost time but lose no writes."""
+    """Safety is tested for plain Raft, and with those quirks of the real oned that cost time but lose no writes."""
     cores = [partial(Raft, quirks=quirks) for quirks in (Quirks(), SAFE_QUIRKS)]
     results = [result for core in cores for result in run_many(partial(simulate, core=core), RUNS // 2)]
     broken = [result for result in results if result.violation]
@@ -68,7 +68,7 @@ def test_raft_safety_holds_under_random_faults() -> None:
         (partial(Raft, quirks=replace(SAFE_QUIRKS, stale_tail=True)), "state-machine safety"),
     ],
 )
-def test_each_safety_check_catches_a_faulty_server(core: Core, check: str) -> None:
+def test_each_raft_safety_check_catches_a_deliberately_broken_server(core: Core, check: str) -> None:
     found = Counter(
         result.violation for result in run_many(partial(simulate, core=core), MUTANT_RUNS) if result.violation
     )
@@ -76,7 +76,9 @@ def test_each_safety_check_catches_a_faulty_server(core: Core, check: str) -> No
     assert found[check] >= MUTANT_RUNS // 30
 
 
-def test_record_sent_under_a_newer_term_breaks_log_matching(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deposed_leader_that_sends_a_record_in_the_newer_term_violates_raft_log_matching(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(raft, "BORROWED_TERM_RATE", 1.0)
     core = partial(Raft, quirks=replace(SAFE_QUIRKS, borrowed_term=True))
     found = Counter(result.violation for result in run_many(partial(simulate, core=core), 4 * MUTANT_RUNS))

@@ -1,4 +1,4 @@
-"""Servers that rejoin, in the simulated network with the recorded bug: a heartbeat applies a stale log tail.
+"""Simulated rejoining servers with the real oned's bug: a heartbeat makes them apply stale, uncommitted records.
 
 Two measures make it rare for a server to apply an uncommitted record: the guard before each start, and stopping a
 leader that has lost its quorum. With repeated crashes, pauses, partitions and power losses it happens in 3 of 400 runs,
@@ -24,7 +24,7 @@ from lab.standin.oned.raft import State
 from lab.standin.tests.simulated.machines import FrozenLeaders, Machines
 from lab.standin.tests.simulated.network import Result, assert_enough_faults, outcome, run_many
 
-# These runs take five times as long as those of Raft alone.
+# Simulations with hosts take five times as long as those of Raft alone, so run a fifth as many.
 RUNS = int(os.environ.get("STANDIN_RUNS", "2000")) // 5
 FEW = 200
 # At most one in RARE runs may end with a diverged server. More do without the start guard or without self-fencing.
@@ -48,7 +48,7 @@ def faulty_guard(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
     return decide(own, peers, waited)
 
 
-def test_rejoining_servers_rarely_diverge() -> None:
+def test_databases_of_rejoining_servers_rarely_diverge_under_random_faults() -> None:
     results = run_many(partial(simulate, options={}), RUNS)
     broken = [result for result in results if result.violation]
     assert {result.violation for result in broken} <= {"state-machine safety"}, (
@@ -76,7 +76,7 @@ def test_rejoining_servers_rarely_diverge() -> None:
     ],
     ids=["no guard", "a leader without quorum keeps running", "a guard that removes too much"],
 )
-def test_safety_is_violated_if_a_safeguard_is_missing_or_faulty(
+def test_raft_safety_is_violated_if_a_safeguard_for_rejoining_servers_is_missing_or_faulty(
     options: dict[str, Any], check: str, at_least: int
 ) -> None:
     found = Counter(
@@ -86,7 +86,7 @@ def test_safety_is_violated_if_a_safeguard_is_missing_or_faulty(
 
 
 def test_frozen_leader_rejoins_safely() -> None:
-    """The leader may also resume during the election of its successor."""
+    """The frozen leader may also resume during the election of its successor."""
     results = run_many(partial(freeze, fenced=True), RUNS // 10)
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {len(results)} runs broke a check; the first: {broken[0]}"
@@ -97,7 +97,7 @@ def test_frozen_leader_rejoins_safely() -> None:
 
 @pytest.mark.parametrize("seed", range(40))
 def test_all_servers_rejoin_after_faults_stop(seed: int) -> None:
-    """Guards do not deadlock, even if requests are lost and a server has skipped a record."""
+    """The start guards do not deadlock, even if requests are lost and a server has skipped a record."""
     network = Machines(seed, rough=True)
     network.run(4.0)
     network.calm(8.0)
@@ -107,7 +107,7 @@ def test_all_servers_rejoin_after_faults_stop(seed: int) -> None:
     assert len({disk.last() for disk in network.disks}) == 1
 
 
-def test_skipped_record_is_visible_in_log() -> None:
+def test_record_that_a_server_skipped_shows_as_unapplied_in_its_raft_log() -> None:
     """With lost and delayed requests, a server that skips a record keeps running, and its agent can see the gap."""
     skipped = 0
     for seed in range(FEW):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The action waits for the apt lock, and does not wait on other errors."""
+"""The packages action waits for the apt lock, and does not wait on other errors."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ BUSY = {"failed": True, "stderr": f"E: {ARCHIVES}\nE: Unable to lock directory /
         ({}, ""),
     ],
 )
-def test_lock_message_is_extracted(response: dict[str, Any], expected: str) -> None:
+def test_apt_lock_message_is_extracted_from_the_error_output(response: dict[str, Any], expected: str) -> None:
     assert find_lock_message(response) == expected
 
 
@@ -66,14 +66,14 @@ def test_apt_lock_is_awaited_with_one_warning(monkeypatch: pytest.MonkeyPatch) -
     assert warnings == [f"one1 is waiting up to 15 minutes for the apt lock: {ARCHIVES}"]
 
 
-def test_lock_timeout_names_the_holder(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_lock_timeout_names_the_process_that_holds_the_lock(monkeypatch: pytest.MonkeyPatch) -> None:
     result, _warnings, attempts = run(monkeypatch, BUSY)
     assert result["failed"]
     assert ARCHIVES in result["msg"]
     assert attempts > 100
 
 
-def test_other_failures_are_not_retried(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_failures_other_than_a_held_lock_are_not_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     result, warnings, attempts = run(monkeypatch, {"failed": True, "msg": "No space left on device"})
     assert (result["msg"], warnings, attempts) == ("No space left on device", [], 1)
 
@@ -87,7 +87,7 @@ def test_other_failures_are_not_retried(monkeypatch: pytest.MonkeyPatch) -> None
     ],
 )
 def test_missing_or_outdated_package_lists_are_updated_once(monkeypatch: pytest.MonkeyPatch, message: str) -> None:
-    """An image that has all common packages may have no package lists, or very old ones."""
+    """An OS image that has all common packages may have no package lists, or very old ones."""
     old = {"failed": True, "msg": message}
     assert run(monkeypatch, old, {"changed": True})[::2] == ({"changed": True}, 2)
     result, _warnings, attempts = run(monkeypatch, old)
@@ -107,7 +107,9 @@ def test_installed_packages_are_added_to_the_facts(monkeypatch: pytest.MonkeyPat
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
-def test_policy_rc_d_applies_only_to_this_apt_run(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
+def test_temporary_policy_rc_d_applies_only_to_the_actions_own_apt_run(
+    monkeypatch: pytest.MonkeyPatch, check_mode: bool
+) -> None:
     proxy = [{"http_proxy": "http://proxy.example.com"}]
     calls = []
 

@@ -203,7 +203,7 @@ def create_hosts(directory: Path, **release: str) -> dict[str, dict[str, Any]]:
     return hosts
 
 
-def test_valid_hosts_pass_and_missing_facts_fail(play: Play) -> None:
+def test_preflight_passes_valid_hosts_and_fails_for_a_host_without_facts(play: Play) -> None:
     play.inventory(create_hosts(play.directory), one_subnet="192.0.2.0/24", **SECRETS)
     never = {"nebula.ha.preflight_machines": {"found": {"fe1": None}}, "run_once": True}
     _code, text, found = play.run("frontends", FACTS, CHECK_HOSTS, never)
@@ -251,7 +251,7 @@ def test_failed_fact_gathering_is_an_error(play: Play) -> None:
     assert reported == [("facts", "fe3"), ("system", "fe2")], text
 
 
-def test_valid_inventory_still_gets_warnings(play: Play) -> None:
+def test_preflight_passes_but_warns_if_nodes_have_no_shared_storage(play: Play) -> None:
     play.inventory(three_frontends(), one_subnet="192.0.2.0/24", **SECRETS)
     content = yaml.safe_load((play.directory / "hosts.yml").read_text())
     content["all"]["children"]["nodes"] = {"hosts": {"node1": {"ansible_host": "192.0.2.21"}}}
@@ -282,7 +282,7 @@ def test_limit_without_a_front_end_is_reported_with_other_errors(play: Play) -> 
 
 
 def test_play_may_exclude_a_front_end_that_is_being_removed(play: Play) -> None:
-    """The playbook remove checks only the remaining hosts."""
+    """The playbook nebula.ha.remove checks only the remaining hosts."""
     play.inventory(three_frontends(), one_subnet="none", **SECRETS)
     (play.directory / "hosts.yml").open("a").write("leaving: {hosts: {fe2: }}\n")
     hosts = "frontends:!leaving"

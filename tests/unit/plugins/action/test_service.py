@@ -36,7 +36,7 @@ def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str,
 
 @pytest.mark.parametrize("changed", [False, True])
 def test_apt_decides_whether_a_pinned_package_changed(monkeypatch: pytest.MonkeyPatch, changed: bool) -> None:
-    """Dpkg lists no package of that name. The service must still be configured and started."""
+    """dpkg lists no package under a name with a version pin. The service must still be configured and started."""
     result = run(monkeypatch, changed, "all")
     assert (result["started"], result["missing"], result["changed"]) == (["haproxy"], [PINNED], changed)
 
@@ -62,7 +62,7 @@ def test_install_tag_alone_starts_and_restarts_no_unit(monkeypatch: pytest.Monke
         (["install", "configure", "service"], set()),
     ],
 )
-def test_a_skipped_tag_empties_only_its_own_options(skipped: list[str], left: set[str]) -> None:
+def test_skipping_a_tag_disables_only_the_service_options_that_belong_to_it(skipped: list[str], left: set[str]) -> None:
     arguments = {
         "packages": ["haproxy"],
         "files": {"/etc/a": "text"},

@@ -59,13 +59,13 @@ def run_on_terminal(directory: Path, plays: list[dict[str, object]]) -> str:
     return received.decode()
 
 
-def test_phase_line_shows_number_name_duration_and_changes() -> None:
+def test_progress_line_shows_the_phases_number_name_duration_and_changes() -> None:
     outcome = phases.outcome_text(12.34, 9, {"ob1", "ob2", "ob3"}, set())
     line = phases.phase_line(2, 6, "Database", outcome)
     assert re.fullmatch(r"\[2/6\] Database \.{20,} +12\.3 s  changed 9 on 3 hosts", line)
 
 
-def test_outcome_text_shows_predicted_changes_and_failed_hosts() -> None:
+def test_phase_result_shows_check_mode_changes_and_failed_hosts() -> None:
     assert phases.outcome_text(1, 2, {"ob1"}, set(), check_mode=True).endswith("would change 2 on 1 host")
     assert phases.outcome_text(1, 0, set(), {"ob3", "ob1"}).endswith("nothing changed, failed on ob1, ob3")
 
@@ -160,7 +160,7 @@ def test_unreachable_hosts_are_named(tmp_path: Path) -> None:
     remote = {**play("Hosts", {"name": "Ping", "ansible.builtin.ping": {}}), "connection": "ssh"}
     status, text = run(tmp_path, [remote], "--extra-vars", '{"ansible_host": "127.0.0.1", "ansible_port": 1}')
     assert status == 4
-    # The rest of the message varies, because ssh may exit before printing it.
+    # The rest of the SSH error varies, because ssh may exit before printing it.
     assert re.search(r"^ob1 could not be reached: .*127\.0\.0\.1", text, re.MULTILINE)
 
 

@@ -79,7 +79,7 @@ def test_filters_are_loaded_once_for_all_tasks_of_all_hosts(tmp_path: Path, filt
     assert len((directory / "loads").read_text()) == loads
 
 
-def test_the_compiled_option_is_accepted_and_modules_are_sent_as_source(tmp_path: Path) -> None:
+def test_modules_are_sent_as_source_even_if_the_callback_option_compiled_is_set(tmp_path: Path) -> None:
     plugins = tmp_path / "ansible_collections/scratch/it/plugins"
     for path, text in {"modules/say.py": MODULE, "module_utils/word.py": "WORD = 'first'"}.items():
         (plugins / path).parent.mkdir(parents=True)
@@ -88,7 +88,7 @@ def test_the_compiled_option_is_accepted_and_modules_are_sent_as_source(tmp_path
     assert not (tmp_path / "home/nebula.ha").exists()
 
 
-def test_workers_inherit_preloaded_lookups_and_the_gc_threshold(tmp_path):
+def test_ansible_workers_inherit_preloaded_lookups_and_the_gc_threshold(tmp_path):
     directory = tmp_path / "ansible_collections/scratch/it/plugins/filter"
     directory.mkdir(parents=True)
     loaded = "'ansible_collections.nebula.ha.plugins.lookup.program' in sys.modules"

@@ -27,7 +27,7 @@ def build_context(groups: dict[str, list[str]] | None = None, **given: Any) -> A
     return Environment(autoescape=True).from_string("").new_context({**common, "groups": groups, "hostvars": hostvars})
 
 
-def test_keyring_contains_the_derived_key() -> None:
+def test_ceph_keyring_contains_the_key_derived_from_the_secret() -> None:
     assert ceph_keyring("client.admin", "secret") == f"[client.admin]\n\tkey = {derive_key('secret', 'client.admin')}\n"
 
 
@@ -39,18 +39,18 @@ def test_ceph_layout_is_derived_from_the_inventory() -> None:
 
 
 @pytest.mark.parametrize(("name", "reserved"), [("one1", 1024 + 1536 + 3072 + 2400), ("one4", 3424), ("node", 1024)])
-def test_each_host_reserves_memory_for_its_own_daemons(name: str, reserved: int) -> None:
+def test_each_host_reserves_memory_for_the_daemons_that_it_runs(name: str, reserved: int) -> None:
     assert ceph_layout(build_context(one_ceph_osd_memory_mb="1000"), name)["reserved_memory_mb"] == reserved
 
 
-def test_monitor_of_a_removed_host_moves_to_the_next_hosts_storage_address() -> None:
+def test_next_host_replaces_a_removed_host_as_ceph_monitor_on_its_storage_address() -> None:
     variables = build_context(one_leaving=["one2"], one_storage_subnet="10.0.0.0/24")
     layout, addresses = ceph_layout(variables, "one1"), ["10.0.0.11", "10.0.0.13", "10.0.0.14"]
     assert (layout["subnet"], list(layout["monitors"].values())) == ("10.0.0.0/24", addresses)
     assert setting(variables, "one_ceph_monitors") == addresses
 
 
-def test_own_ceph_cluster_implies_the_datastore_settings() -> None:
+def test_datastore_settings_are_derived_from_the_managed_ceph_cluster() -> None:
     found = [setting(build_context(one_ceph_user="client.cloud"), name) for name in IMPLIED[1:]]
     assert found == [derive_key("secret", "client.cloud"), "default", "CephFS", "fuse.ceph-fuse"]
     with_nfs = build_context(one_datastore_source="nas:/one")
@@ -58,7 +58,7 @@ def test_own_ceph_cluster_implies_the_datastore_settings() -> None:
 
 
 @pytest.mark.parametrize("groups", [{}, {"ceph_hosts": []}])
-def test_a_cloud_without_ceph_hosts_keeps_its_settings(groups: dict[str, list[str]]) -> None:
+def test_cloud_without_ceph_hosts_keeps_its_declared_storage_settings(groups: dict[str, list[str]]) -> None:
     variables = build_context(groups, one_ceph_monitors="192.0.2.71", one_ceph_key="given")
     assert [setting(variables, name) for name in IMPLIED] == [["192.0.2.71"], "given", "", "", "nfs"]
     assert ceph_layout(variables, "one1") == {}

@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_repo
 from tests.unit.plugins.module_utils._health.reports.samples import CLOUDS
 
 
-def test_json_report_contains_the_state() -> None:
+def test_json_health_report_contains_the_clouds_state() -> None:
     for path in ("/x/y.json", ".json"):
         assert json.loads(cloud_report(CLOUDS["healthy"], path))["state"] == "healthy"
 

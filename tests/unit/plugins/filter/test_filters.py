@@ -44,8 +44,8 @@ def test_host_address_falls_back_to_ansible_host_and_name() -> None:
         ("", []),
     ],
 )
-def test_members_expands_hosts_and_groups(named: Any, found: list[str]) -> None:
-    """An unknown name is kept, so that it can be rejected later."""
+def test_members_filter_expands_host_and_group_names_to_hosts(named: Any, found: list[str]) -> None:
+    """An unknown host or group name is kept, so that it can be rejected later."""
     groups = {"all": ["fe1", "node1", "node2"], "nodes": ["node1", "node2"], "empty": []}
     assert members(named, groups) == found
 
@@ -58,14 +58,14 @@ def test_zone_endpoints_use_host_addresses_and_the_port() -> None:
     ]
 
 
-def test_zone_plan_requires_zone_member_results() -> None:
+def test_zone_plan_filter_requires_the_results_of_the_zone_member_module() -> None:
     with pytest.raises(AnsibleFilterError, match="empty"):
         zone_plan([])
     with pytest.raises(AnsibleFilterError, match="zone_member"):
         zone_plan([{"name": "fe1"}])
 
 
-def test_zone_plan_returns_plain_values() -> None:
+def test_zone_plan_filter_returns_only_plain_data_types() -> None:
     found = [
         {
             "name": f"fe{n}",
@@ -90,7 +90,7 @@ def test_host_name_in_a_string_is_not_matched_as_a_substring() -> None:
     assert [item["name"] for item in zone_plan(found, "fe10, fe3")["join"]] == ["fe10", "fe3"]
 
 
-def test_zone_plan_ignores_empty_arguments() -> None:
+def test_zone_plan_filter_treats_empty_arguments_as_omitted() -> None:
     found = [healthy(rank) for rank in range(3)]
     assert zone_plan(found, None, None, None, "", None) == zone_plan(found)
     assert zone_plan(found, zone_name="Lisbon", zone_endpoint=None)["steps"][0]["endpoint"] == ""
@@ -107,7 +107,7 @@ last: 'x"'
 """
 
 
-def test_yaml_values_preserves_the_rest_of_the_vault() -> None:
+def test_yaml_values_filter_preserves_the_rest_of_the_vault() -> None:
     changed = yaml_values(VAULT, {"one_db_password": 'n"w', "one_db_password_before": "old"})
     assert changed == VAULT.replace("'old'", '"n\\"w"') + 'one_db_password_before: "old"\n'
     assert yaml.safe_load(changed) == {
@@ -118,14 +118,14 @@ def test_yaml_values_preserves_the_rest_of_the_vault() -> None:
 
 
 @pytest.mark.parametrize("name", ["one_db_password", "one_ca_key", "other", "last", "none"])
-def test_yaml_values_removes_or_replaces_only_the_named_key(name: str) -> None:
+def test_yaml_values_filter_removes_or_replaces_only_the_named_key(name: str) -> None:
     rest = {key: value for key, value in yaml.safe_load(VAULT).items() if key != name}
     assert yaml.safe_load(yaml_values(VAULT, {name: None})) == rest
     assert yaml.safe_load(yaml_values(VAULT, {name: "new"})) == {**rest, name: "new"}
     assert yaml.safe_load(yaml_values(VAULT.rstrip(), {name: None, "new": "1"})) == {**rest, "new": "1"}
 
 
-def test_yaml_values_adds_a_value_to_an_empty_vault() -> None:
+def test_yaml_values_filter_adds_a_value_to_an_empty_vault() -> None:
     assert yaml_values("", {"a": "b", "c": None}) == 'a: "b"\n'
 
 
@@ -143,7 +143,7 @@ def build_context(release: str = "", version: str = "") -> Any:
     return Environment(autoescape=True).from_string("").new_context(variables)
 
 
-def test_of_series_prefers_the_release_that_preflight_chose() -> None:
+def test_of_series_filter_prefers_the_release_that_preflight_chose() -> None:
     assert of_series(build_context("7.4.0", "6.10"), "web") == "fireedge"
     assert of_series(build_context("6.10.5-1+standin1"), "web") == "sunstone"
     assert of_series(build_context("", "7.4"), "name") == "7.4"
@@ -153,7 +153,7 @@ def test_of_series_prefers_the_release_that_preflight_chose() -> None:
         of_series(build_context(), "x")
 
 
-def test_unknown_series_gives_only_fields_that_all_series_share() -> None:
+def test_of_series_filter_returns_only_fields_common_to_all_releases_while_none_is_chosen() -> None:
     assert of_series(build_context(), "leader_services")[0]["unit"] == "opennebula-flow.service"
     with pytest.raises(AnsibleFilterError, match="set one_version"):
         of_series(build_context(), "web_packages")
@@ -174,7 +174,7 @@ def test_workaround_is_enabled_unless_listed_as_off() -> None:
         works_around(context_with(one_workarounds_off="partin"), "parting")
 
 
-def test_ssh_blocks_renders_known_hosts_and_authorized_keys() -> None:
+def test_ssh_blocks_filter_renders_known_hosts_and_authorized_keys() -> None:
     keys = {"ssh_host_key_rsa_public": "AAAr", "ssh_host_key_rsa_public_keytype": "ssh-rsa"}
     keys |= {"ssh_host_key_ed25519_public": "AAAe", "ssh_host_key_ed25519_public_keytype": "ssh-ed25519"}
     pair = {"public_key": "ssh-rsa AAAo root@somewhere"}

@@ -24,7 +24,7 @@ ENTRIES = {
     "leader_services": ["reconcile", "lost_uploads"],
     "vm_logs": ["forwarder"],
 }
-# These programs have no role of the same name.
+# Add the daemons that have no role of the same name.
 ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor"]}
 
 
@@ -59,7 +59,7 @@ def test_program_includes_only_the_modules_that_it_imports() -> None:
     assert not names & {"writer.py", "scheduler.py", "ceph_blocklist.py", "bmc.py", "ipmitool"}
 
 
-def test_the_ipmitool_wrapper_keeps_its_path() -> None:
+def test_ipmitool_wrapper_is_installed_outside_the_versioned_library_directory() -> None:
     assert program_files("vm_failover", "/opt", {"/opt/run": "cli"})["/opt/ipmitool"].startswith("#!/bin/sh")
 
 
@@ -69,7 +69,9 @@ def test_unknown_program_or_launcher_is_rejected(name: str, launchers: dict[str,
         program_files(name, "/opt", launchers)
 
 
-def test_an_interrupted_update_runs_the_previous_version(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_program_runs_its_previous_version_after_an_interrupted_update(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(program, "PLUGINS", tmp_path / "plugins")
     package, host = tmp_path / "plugins/daemons/demo", tmp_path / "host"
 
@@ -87,7 +89,7 @@ def test_an_interrupted_update_runs_the_previous_version(tmp_path: Path, monkeyp
 
 
 def test_roles_remove_only_earlier_versions_of_their_programs(tmp_path: Path) -> None:
-    """Run each role's own variables and patterns on a copy of the earlier layout."""
+    """Apply each role's cleanup patterns to a copy of the directories that an earlier release installed."""
     host = tmp_path / "host"
     directories = ("health-agent", "vm-failover", "leader-services", "vm-logs")
     stale = ["health-agent/health_agent", "health-agent/zone", "vm-failover/vm_failover", "vm-failover/zone"]

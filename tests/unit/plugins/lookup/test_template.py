@@ -33,7 +33,7 @@ def test_template_lookup_renders_like_the_builtin_lookup(tmp_path):
     assert (rendered["nebula.ha"][-1], rendered["leaked"]) == ("{{ 6 * 7 }}\n", False)
 
 
-def test_nested_and_later_templates_get_their_own_variables(tmp_path):
+def test_template_vars_do_not_leak_between_nested_or_successive_lookups(tmp_path):
     (tmp_path / "templates").mkdir()
     (tmp_path / "templates/inner.j2").write_text("{{ extra | default('none') }}")
     nested = "lookup('nebula.ha.template', 'inner.j2', template_vars={'extra': 'inner'})"

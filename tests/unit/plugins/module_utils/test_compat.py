@@ -84,7 +84,7 @@ def test_every_released_name_can_be_imported(kind, run_plugin):
     ],
     ids=["name", "module of a package", "full path", "controller's module", "wildcard", "method"],
 )
-def test_each_form_of_import_works_on_its_own(run_plugin, source, expected):
+def test_released_import_paths_work_in_each_form_of_import_statement(run_plugin, source, expected):
     assert run_plugin(source) == expected
 
 
@@ -104,7 +104,7 @@ FOUND = {
         assert without_table == with_table
 
 
-def test_removed_probes_keep_their_arguments(run_plugin, tmp_path):
+def test_released_probe_functions_still_accept_their_old_arguments(run_plugin, tmp_path):
     source = f"""
 from MODULE_UTILS.cloud import looks
 FOUND = {{"mounted": looks.share("{tmp_path}", ".sentinel", "cloud", 0)["mounted"], **looks.services([], 1)}}
@@ -117,8 +117,8 @@ except looks.LookError as error:
     assert run_plugin(source) == expected
 
 
-def test_routing_packs_the_module_to_which_a_former_path_forwards():
-    """One import of all paths would hide a wrong entry, because the other entries pack nearly everything."""
+def test_runtime_yml_makes_ansible_ship_the_module_behind_each_old_import_path():
+    """Check each redirect alone: importing all paths at once ships nearly every module, and hides a wrong one."""
     source = (ROOT / "plugins/module_utils/_compat/names.py").read_text(encoding="utf-8")
     tables = {}
     exec(source, tables)  # noqa: S102  # Importing the package would register the former paths in this process.

@@ -32,7 +32,7 @@ def run(
         warnings: list[str] = []
         monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text, **_more: warnings.append(text))
         if hasattr(module, "connection_spec"):
-            # The default is too short for a fake oned on a busy host.
+            # The module's default timeout is too short for a fake oned on a busy host.
             arguments.setdefault("timeout", TIMEOUT_S)
         given = {
             **arguments,

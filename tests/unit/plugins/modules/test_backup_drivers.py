@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The module backup_drivers installs the patches into each copy of the backup drivers, and loads them."""
+"""The module backup_drivers installs patches into each copy of the backup drivers, which load them."""
 
 import grp
 import os
@@ -33,7 +33,7 @@ def edit(**changes):
         ("new\na\r\nnew\r\n", {"present": False}, "a\r\n"),
     ],
 )
-def test_edit_line_places_the_line_like_lineinfile(text, changes, expected):
+def test_edit_line_function_places_the_line_like_lineinfile(text, changes, expected):
     assert edit_line(text, edit(**changes)) == expected
 
 
@@ -76,20 +76,20 @@ def test_backup_driver_patch_is_written_before_the_line_that_loads_it(patch_driv
     assert not patch_drivers(*lines)["changed"]
 
 
-def test_changed_patch_mode_and_reverted_driver_are_repaired(patch_drivers, tmp_path):
+def test_patch_file_with_a_wrong_mode_and_a_backup_driver_reset_to_the_original_are_repaired(patch_drivers, tmp_path):
     patch_drivers(LOAD)
     (tmp_path / "tm/lib/fix.rb").chmod(0o666)
     (tmp_path / DRIVER).write_bytes(ORIGINAL)
     assert len(patch_drivers(LOAD)["written"]) == 2
 
 
-def test_disabled_workaround_restores_the_driver(patch_drivers, tmp_path):
+def test_disabling_the_workaround_restores_the_original_backup_driver(patch_drivers, tmp_path):
     patch_drivers(LOAD)
     assert not patch_drivers({**LOAD, "files": ["missing", DRIVER], "present": False})["failed"]
     assert (tmp_path / DRIVER).read_bytes() == ORIGINAL
 
 
-def test_missing_driver_is_an_error(patch_drivers, tmp_path):
+def test_missing_backup_driver_is_an_error(patch_drivers, tmp_path):
     assert patch_drivers({**LOAD, "files": ["missing"]})["msg"].startswith(f"{tmp_path}/missing is missing")
 
 

@@ -45,7 +45,7 @@ def inspect(run, tmp_path):
 
 
 @pytest.mark.parametrize(("mode", "exposed"), [(0o600, False), (0o640, True)])
-def test_matching_certificate_is_current(inspect, mode, exposed):
+def test_certificate_that_matches_its_key_ca_and_names_needs_no_renewal(inspect, mode, exposed):
     result = inspect(sign(), encode(KEY), mode)
     assert (result["current"], result["key_exposed"], result["changed"]) == (True, exposed, False)
 
@@ -78,7 +78,7 @@ def test_missing_damaged_or_unsupported_key_is_reported_as_unusable(inspect, key
     assert (result["current"], result["key_usable"], result["key_exposed"]) == (False, False, False)
 
 
-def test_certificate_is_not_current_without_a_ca(inspect):
+def test_certificate_is_not_reported_as_up_to_date_without_a_ca(inspect):
     assert inspect(sign(), encode(KEY), ca="")["current"] is False
 
 

@@ -54,7 +54,7 @@ def list_running_daemons(ceph: FakeCeph) -> list[str]:
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_missing_cluster_resources_are_created(run: Run, ceph: FakeCeph, check: bool) -> None:
+def test_missing_ceph_cluster_resources_are_created(run: Run, ceph: FakeCeph, check: bool) -> None:
     users = {"client.one": {"mon": "allow r"}}
     result = run("ceph_cluster", check=check, settings={"mon_lease": 5}, secret=SECRET, users=users)
     assert result["commands"] == ["ceph config set global mon_lease 5", "ceph auth import -i - # client.one"]
@@ -64,7 +64,7 @@ def test_missing_cluster_resources_are_created(run: Run, ceph: FakeCeph, check: 
     assert check or key in (ceph.directory / "stdin").read_text()
 
 
-def test_existing_pools_are_unchanged_but_must_be_active(run: Run, ceph: FakeCeph) -> None:
+def test_existing_ceph_pools_are_unchanged_but_must_be_active(run: Run, ceph: FakeCeph) -> None:
     pools = {"one": {"application": "rbd", "placement_groups": 32}}
     assert run("ceph_cluster", pools=pools)["changed"] is False
     ceph.responses["status"]["pgmap"]["pgs_by_state"][0]["state_name"] = "peering"
@@ -72,7 +72,7 @@ def test_existing_pools_are_unchanged_but_must_be_active(run: Run, ceph: FakeCep
     assert "145 placement groups are not active" in run("ceph_cluster", pools=pools, wait=0)["msg"]
 
 
-def test_ceph_users_cannot_be_created_without_the_secret(run: Run, ceph: FakeCeph) -> None:
+def test_ceph_users_cannot_be_created_without_the_secret_that_their_keys_derive_from(run: Run, ceph: FakeCeph) -> None:
     assert run("ceph_cluster", users={"client.one": {}})["failed"]
     assert ceph.changes == []
 
@@ -167,7 +167,7 @@ def mon(ceph: FakeCeph, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iter
         yield peer
 
 
-def test_the_first_monitor_is_created_once(run: Run, ceph: FakeCeph, mon: socket.socket) -> None:
+def test_first_ceph_monitor_is_created_once(run: Run, ceph: FakeCeph, mon: socket.socket) -> None:
     arguments = {"name": "one1", "secret": SECRET, "members": {"one1": "192.0.2.11"}}
     assert run("ceph_monitor", check=True, **arguments)["changed"] and not monitor.DATA.exists()
     assert [run("ceph_monitor", **arguments)["changed"] for _time in range(2)] == [True, False]

@@ -44,7 +44,7 @@ def virsh(tmp_path, monkeypatch):
     return path
 
 
-def test_usable_model_that_fails_libvirts_start_check_is_dropped(run, virsh):
+def test_cpu_model_listed_as_usable_is_dropped_if_libvirt_would_not_start_a_vm_with_it(run, virsh):
     virsh.with_name("kvm").touch()
     result = run("cpu_model_info")
     models = ["Westmere", "Westmere-v1", "Haswell-noTSX", "host-passthrough"]
@@ -52,7 +52,7 @@ def test_usable_model_that_fails_libvirts_start_check_is_dropped(run, virsh):
 
 
 @pytest.mark.usefixtures("virsh")
-def test_emulated_node_has_no_vendor_and_no_start_check(run):
+def test_node_without_kvm_reports_no_cpu_vendor_and_all_usable_models(run):
     result = run("cpu_model_info")
     models = ["Westmere", "Westmere-v1", "Haswell-noTSX", "Icelake-Server-noTSX"]
     assert (result["virt_type"], result["cpu"]) == ("qemu", {"vendor": "", "models": models, "error": ""})
@@ -72,7 +72,7 @@ def test_libvirt_failure_is_returned_without_failing_the_module(run, virsh, monk
 
 
 @given(st.dictionaries(st.text("ABab12-_", min_size=1), st.sampled_from(["yes", "no", "unknown"])), st.integers(0, 400))
-def test_parser_returns_the_usable_models_or_rejects_truncated_output(models, length):
+def test_parser_returns_the_usable_cpu_models_or_rejects_truncated_output(models, length):
     elements = "".join(f"<model usable='{usable}'>{name}</model>" for name, usable in models.items())
     text = CAPABILITIES.format(passthrough="no", models=elements)
     expected = ("Intel", [name for name, usable in models.items() if usable == "yes"])

@@ -127,13 +127,15 @@ def test_database_of_a_running_oned_is_not_replaced(run: Run, servers: tuple[Ser
 
 
 @needs_mariadb
-def test_check_mode_does_not_contact_the_peer(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
+def test_database_clone_in_check_mode_does_not_contact_the_peer(
+    run: Run, servers: tuple[Server, Server], machine: Machine
+) -> None:
     result = run("database_clone", check=True, **machine.arguments(servers[1]))
     assert (result["failed"], result["changed"]) == (False, True)
     assert not machine.seen.exists()
 
 
-def test_defaults_file_quotes_values_and_omits_port_0() -> None:
+def test_mariadb_option_file_quotes_values_and_omits_port_0() -> None:
     values = {"USER": "u", "PASSWD": "p #1", "SERVER": "localhost", "PORT": "0"}
     assert defaults_file(values) == '[client]\nuser="u"\npassword="p #1"\nhost="localhost"\n'
     assert defaults_file({**values, "PORT": "3307"}).endswith("\nport=3307\n")
@@ -155,7 +157,7 @@ def test_oned_conf_without_database_settings_is_rejected(tmp_path: Path, text: s
 
 
 @pytest.mark.parametrize("source", ["-oProxyCommand=x", "fe1;id", ""])
-def test_invalid_source_host_is_rejected(run: Run, tmp_path: Path, source: str) -> None:
+def test_database_clone_rejects_an_invalid_source_host(run: Run, tmp_path: Path, source: str) -> None:
     config = tmp_path / "oned.conf"
     config.write_text('DB = [ USER = "a", PASSWD = "b", DB_NAME = "c" ]\n')
     result = run("database_clone", source=source, config=str(config))

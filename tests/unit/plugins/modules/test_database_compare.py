@@ -25,7 +25,7 @@ def log_write_sql(index: int, oid: int, body: str, packed: bool = True) -> str:
     return f"INSERT INTO logdb VALUES ({index}, 2, 1, x'{literal}'); {sql};"
 
 
-# The data on both servers: one document older than the log, and others written through it.
+# The data on both database servers: one document that predates the Raft log, and others written through the log.
 SHARED = (
     ZONE_SCHEMA
     + "INSERT INTO document_pool VALUES (0, 'd0', 'older than the log');"
@@ -38,7 +38,7 @@ SHARED = (
 
 @pytest.fixture
 def zone(servers: tuple[Server, Server]) -> Iterator[Server]:
-    """Yield the peer, whose zone has further changes."""
+    """Yield the peer's database server, which has changes that the local one lacks."""
     peer = servers[0]
     peer.sql(
         f"DROP DATABASE opennebula; {SHARED}"
@@ -51,7 +51,7 @@ def zone(servers: tuple[Server, Server]) -> Iterator[Server]:
     peer.sql(f"DROP DATABASE opennebula; {SCHEMA}")
 
 
-def test_lagging_copy_has_no_local_changes(
+def test_database_that_only_lags_behind_the_zone_has_no_local_changes(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
     servers[1].sql(SHARED)
@@ -60,10 +60,10 @@ def test_lagging_copy_has_no_local_changes(
     assert PASSWORD not in machine.seen.read_text()
 
 
-def test_rows_written_outside_the_log_are_local_changes(
+def test_rows_written_outside_the_raft_log_are_reported_as_local_changes(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
-    """Covers a document whose ID the zone reused, a new and a changed document, a node and a user."""
+    """The local changes: a document whose ID the zone reused, a new and a changed document, a node and a user."""
     servers[1].sql(
         f"{SHARED} INSERT INTO document_pool VALUES (3, 'd3', 'solo'), (4, 'd4', 'solo, too');"
         "UPDATE document_pool SET body = 'changed alone' WHERE oid = 1;"
@@ -78,10 +78,10 @@ def test_rows_written_outside_the_log_are_local_changes(
     assert not result["apart"]
 
 
-def test_records_missing_from_the_zone_are_reported(
+def test_local_raft_records_that_the_zone_lacks_are_reported(
     run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
 ) -> None:
-    """The server wrote the records as a member, and the zone then continued without it."""
+    """The server wrote Raft records as a member, and the zone then continued without the server and its records."""
     servers[1].sql(SHARED + log_write_sql(3, 9, "acknowledged").replace("(3, 2, 1", "(3, 1, 1"))
     result = run("database_compare", **machine.places(servers[1]))
     assert result.get("own") == [{"table": "document_pool", "count": 1, "keys": ["9"]}], result
@@ -105,7 +105,9 @@ def test_monitoring_writes_are_distinguished_from_user_actions(
     assert (result["own"], result["apart"], result["acted"]) == ([], True, acted), result
 
 
-def test_unreadable_peer_is_reported(run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server) -> None:
+def test_unreadable_peer_database_is_reported(
+    run: Run, servers: tuple[Server, Server], machine: Machine, zone: Server
+) -> None:
     servers[1].sql(SHARED)
     machine.program("ssh", "echo Permission denied >&2; exit 255")
     result = run("database_compare", **machine.places(servers[1]))

@@ -28,7 +28,7 @@ def run_module(run: Run, port: int, auth: str, **arguments: Any) -> dict[str, An
     return run("datastore", **{**given, **arguments})
 
 
-def test_only_changed_attributes_are_written(run: Run, auth: str) -> None:
+def test_only_changed_datastore_attributes_are_written(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH), 1: dict(SSH)}) as oned:
         result = run_module(run, oned.port, auth, id=1, template={"TM_MAD": "shared", "DS_MAD": "fs"})
         assert (result["failed"], result["changed"]) == (False, True), result
@@ -56,7 +56,7 @@ def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, auth: str) -> No
         assert oned.writes == []
 
 
-def test_update_that_oned_ignores_fails(run: Run, auth: str) -> None:
+def test_datastore_update_that_oned_ignores_fails(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}, deaf=("TM_MAD",)) as oned:
         result = run_module(run, oned.port, auth, id=0, wait=0.6)
         assert result["failed"] and "Datastore ds0 still does not have TM_MAD shared after 0.6 s" in result["msg"]
@@ -99,6 +99,8 @@ def test_unreachable_oned_is_an_error_except_in_check_mode(run: Run, auth: str) 
         ({"id": 0, "template": {"X": {"Y": "Z"}}}, "X in template is a list or dictionary"),
     ],
 )
-def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], message: str) -> None:
+def test_datastore_module_rejects_invalid_parameters(
+    run: Run, auth: str, arguments: dict[str, Any], message: str
+) -> None:
     result = run_module(run, free_port(), auth, **arguments)
     assert result["failed"] and message in result["msg"]

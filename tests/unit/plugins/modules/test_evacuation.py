@@ -25,7 +25,7 @@ class Guest:
     id: int
     states: list[tuple[int, int]]
     template: str = ""
-    # The previous node. Only one.vm.info returns that history record and its end time.
+    # The node on which the VM ran before. Only one.vm.info returns that history record and its end time.
     previous_node: str = ""
     user_template: str = ""
     vm_state: int = 3
@@ -54,7 +54,7 @@ class Cloud(Pools):
     guests: list[Guest] = field(default_factory=list)
     migration_succeeds: bool = True
     groups: str = ""
-    # The attribute NEBULA_HA_RETURN of kvm1.
+    # The VMs to move back to the node kvm1, as its attribute NEBULA_HA_RETURN lists them.
     return_list: str = ""
 
     def _hostpool_info(self) -> str:
@@ -140,7 +140,7 @@ def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
         assert cloud.calls.count("vm.migrate") == 1
 
 
-def test_unknown_node_is_reported(run: Run, auth: str) -> None:
+def test_evacuating_an_unknown_node_is_an_error(run: Run, auth: str) -> None:
     with Cloud() as cloud:
         assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in run_module(run, cloud, auth, name="kvm9")["msg"]
 

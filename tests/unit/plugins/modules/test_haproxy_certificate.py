@@ -22,7 +22,7 @@ from tests.unit.roles.balancer.proxy import HAPROXY, ROOT
 
 OWN, KEY = make_key_pair("cloud.example.org")
 OTHER, OTHER_KEY = make_key_pair()
-# The certificate file, and what preflight reports about it
+# Each case is a certificate file, and what preflight reports about it.
 FILES = {
     "chain": (OWN + OTHER, ""),
     "Windows": (b"\xef\xbb\xbf" + (OWN + OTHER).replace(b"\n", b"\r\n").rstrip(), ""),
@@ -77,7 +77,7 @@ def test_preflight_agrees_with_haproxy_and_a_rejected_file_replaces_nothing(run,
     assert read_files(installed) == ([OTHER, OTHER_KEY] if message else [content, KEY])
 
 
-def test_a_weak_key_is_rejected(run, installed, tmp_path):
+def test_weak_tls_key_is_rejected(run, installed, tmp_path):
     weak = read_files(create_self_signed(tmp_path, 1024))
     assert "key too small" in preflight(*weak, now=None)
     assert "HAProxy rejects" in install(run, installed, *weak)["msg"]
@@ -92,7 +92,7 @@ def test_certificate_and_key_are_installed_once_with_mode_0600(run, installed):
 
 @settings(max_examples=40)
 @given(st.integers(28, len(OTHER) - 2))
-def test_truncated_chain_is_diagnosed(length):
+def test_truncated_certificate_chain_is_diagnosed(length):
     """HAProxy 2.6 would load the truncated file, and silently leave out the issuer."""
     assert "no END marker" in preflight(OWN + OTHER[:length], KEY)
 

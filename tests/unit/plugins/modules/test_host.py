@@ -47,7 +47,7 @@ def test_host_that_stays_in_init_times_out(run: Run, auth: str) -> None:
 
 
 @pytest.mark.parametrize("state", [ERROR, INIT])
-def test_unmonitored_host_is_probed_again_immediately(run: Run, auth: str, state: int) -> None:
+def test_unmonitored_host_is_set_offline_and_enabled_to_force_a_new_probe(run: Run, auth: str, state: int) -> None:
     with Pools(nodes=[Node(0, "kvm1", probes=[state])]) as oned:
         result = run_module(run, oned.port, auth)
         assert (result["failed"], result["changed"], result["host"]["state"]) == (False, True, "MONITORED"), result
@@ -168,7 +168,7 @@ def test_offline_host_satisfies_state_disabled(run: Run, auth: str) -> None:
         assert oned.writes == ["host.status"]
 
 
-def test_memory_is_reserved_once_and_only_on_request(run: Run, auth: str) -> None:
+def test_hosts_reserved_memory_is_set_once_and_only_on_request(run: Run, auth: str) -> None:
     with Pools(nodes=[Node(0, "kvm1", reserved_mem="5")]) as oned:
         assert run_module(run, oned.port, auth)["changed"] is False
         assert run_module(run, oned.port, auth, check=True, name="new", reserved_memory_mb=2)["changed"]
@@ -199,7 +199,7 @@ def test_batch_of_hosts_is_registered_before_waiting_with_errors_per_host(run: R
         assert (again["changed"], again["errors"]) == (False, {})
 
 
-def test_only_the_first_lost_write_waits_for_the_full_timeout(run: Run, auth: str) -> None:
+def test_only_the_first_unanswered_host_registration_waits_for_the_full_timeout(run: Run, auth: str) -> None:
     with Pools(trouble={"host.allocate": "lose"}) as oned:
         hosts = [{"name": "kvm1"}, {"name": "kvm2"}]
         errors = run("host", host="127.0.0.1", port=oned.port, auth_file=auth, hosts=hosts, wait=1)["errors"]

@@ -9,7 +9,9 @@ import pytest
 from ansible_collections.nebula.ha.plugins.modules import host_network
 
 
-def test_first_netdev_of_a_name_is_read_with_its_drop_ins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_first_netdev_file_for_an_interface_name_is_read_with_its_drop_ins(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     files = {
         "run/05-masked.netdev": "[NetDev]\nName=br0",
         "etc/05-masked.netdev": "",

@@ -141,7 +141,7 @@ def test_curlrc_symlink_to_a_root_owned_file_is_refused(configure, root):
     assert (root / CURLRC).is_symlink()
 
 
-def test_only_apt_is_configured_before_the_user_exists(configure, root, proxy):
+def test_only_apt_gets_proxy_settings_while_the_service_user_does_not_exist(configure, root, proxy):
     assert configure(proxy=proxy.bare, user="not-created-yet")["written"] == [str(root / APT_CONF)]
     assert (root / APT_CONF).stat().st_mode & 0o777 == 0o644
 

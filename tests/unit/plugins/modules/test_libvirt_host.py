@@ -48,7 +48,7 @@ def test_settings_are_prepended_and_restart_libvirt_even_after_an_interrupted_ru
     assert not apply(settings=settings)["changed"]
 
 
-def test_existing_block_is_replaced_in_place_through_a_link(apply, tmp_path):
+def test_managed_block_in_a_symlinked_file_is_replaced_in_place(apply, tmp_path):
     (tmp_path / "real").write_text("first\n" + BLOCK.format("old") + "last\n")
     (tmp_path / "link").symlink_to("real")
     apply(settings={str(tmp_path / "link"): {"block": "new", "mode": "0644"}})
@@ -62,7 +62,7 @@ def test_missing_configuration_fails_except_in_check_mode(apply, tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
-def test_hook_restarts_libvirt_and_apparmor_rules_do_not(apply, host, tmp_path):
+def test_changed_hook_restarts_libvirt_but_changed_apparmor_rules_do_not(apply, host, tmp_path):
     rules, hook = tmp_path / "abstractions/rules", tmp_path / "qemu.d/hook"
     apply(apparmor={str(rules): "/dev/vhost-net rw,\n"})
     assert (rules.read_text(), host.calls) == (
@@ -73,7 +73,7 @@ def test_hook_restarts_libvirt_and_apparmor_rules_do_not(apply, host, tmp_path):
     assert (stat.S_IMODE(hook.stat().st_mode), host.calls) == (0o755, ["restart libvirtd.service"])
 
 
-def test_fallback_links_are_created_only_for_missing_paths(apply, tmp_path):
+def test_fallback_symlinks_are_created_only_for_missing_paths(apply, tmp_path):
     for name in ("target", "packaged"):
         (tmp_path / name).write_text(name)
     apply(fallback_links={str(tmp_path / name): "target" for name in ("packaged", "missing")})
@@ -81,7 +81,7 @@ def test_fallback_links_are_created_only_for_missing_paths(apply, tmp_path):
     assert "absent does not exist" in apply(fallback_links={str(tmp_path / "other"): "absent"})["msg"]
 
 
-def test_user_joins_missing_groups(apply, host):
+def test_user_is_added_to_the_libvirt_group_if_not_a_member(apply, host):
     assert (apply(check=True, user="outsider")["changed"], host.calls) == (True, [])
     apply(user="outsider")
     assert host.calls == ["usermod --append --groups libvirt outsider"]

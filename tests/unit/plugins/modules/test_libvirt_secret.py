@@ -30,7 +30,7 @@ def libvirt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_secret_is_set_once_and_never_on_a_command_line(run: Run, libvirt: Path) -> None:
+def test_libvirt_secret_is_set_once_and_never_appears_on_a_command_line(run: Run, libvirt: Path) -> None:
     given = {"uuid": UUID, "usage": "client.one & others", "value": KEY}
     assert run("libvirt_secret", check=True, **given)["changed"] is True
     assert not (libvirt / UUID).exists()

@@ -57,7 +57,7 @@ def test_each_host_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatc
     assert result["looks"]["login"]["step"] == "login"
 
 
-def test_web_host_skips_probes_without_a_port(run: Run) -> None:
+def test_web_host_skips_the_probes_whose_port_is_not_given(run: Run) -> None:
     result = run("machine_info", timeout=TIMEOUT_S, sunstone={"address": "127.0.0.1", "port": 1})
     assert set(result["looks"]) == {"addresses", "web_interface", "web"}
 
@@ -71,7 +71,7 @@ def test_probe_receives_global_settings_and_the_options_of_its_role(run: Run, mo
     assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 99, "failure": None}}
 
 
-def test_zero_timeout_is_rejected(run: Run) -> None:
+def test_zero_probe_timeout_is_rejected(run: Run) -> None:
     assert run("machine_info", timeout=0)["msg"] == "timeout is 0: use a number of seconds above 0."
 
 
@@ -109,7 +109,7 @@ def is_repeated(run: Run, directory: Path, name: str, timeout: float) -> bool:
     return not served.exception() and not re.search("timed out|no response", failure)
 
 
-def test_confirm_timeout_retries_a_timeout_once_and_other_errors_never() -> None:
+def test_probe_is_retried_once_after_a_timeout_and_never_after_other_errors() -> None:
     for error, attempts in ((TimeoutError(), 2), (probes.ProbeError("timed out"), 2), (ConnectionRefusedError(), 1)):
         probe = Mock(side_effect=error)
         with pytest.raises(type(error)):

@@ -12,7 +12,7 @@ import pytest
 
 from .conftest import Run
 
-# A separate table for each test run on this host.
+# A separate nftables table for each test run on this host.
 TABLE = f"nebula_ha_unit_test_{os.getpid()}"
 RULES = """
 table inet {table} {{
@@ -92,8 +92,8 @@ def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, kernel: Path) ->
     assert not (kernel / "etc").exists()
 
 
-def test_current_reports_whether_the_loaded_table_matches(run: Run, kernel: Path) -> None:
-    assert run_module(run, kernel)["current"] is False  # no table
+def test_result_says_whether_the_loaded_nftables_table_matches_the_rules(run: Run, kernel: Path) -> None:
+    assert run_module(run, kernel)["current"] is False  # the table is not loaded
     (kernel / "here" / "one").write_text("RULES\n")
     assert run_module(run, kernel)["current"] is True
     # The file is unchanged, but the loaded table differs.
@@ -115,8 +115,10 @@ def test_unit_is_not_ready_if_inactive_disabled_or_outdated(run: Run, kernel: Pa
 
 
 @pytest.mark.parametrize(("loaded_rules", "verb"), [("RULES\n", "start"), ("", "reload-or-restart")])
-def test_load_enables_and_starts_the_unit(run: Run, kernel: Path, loaded_rules: str, verb: str) -> None:
-    """Nothing is loaded in check mode, or if the rules are current."""
+def test_loading_nftables_rules_enables_and_starts_their_unit(
+    run: Run, kernel: Path, loaded_rules: str, verb: str
+) -> None:
+    """No rules are loaded in check mode, or if the loaded ones are up to date."""
     (kernel / "here" / "one").write_text(loaded_rules)
     (kernel / "unit").write_text("ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n")
     run_module(run, kernel)
@@ -136,7 +138,7 @@ def test_rules_that_were_flushed_are_loaded_again(run: Run, kernel: Path) -> Non
     assert (kernel / "commands").read_text().splitlines() == ["daemon-reload", "reload-or-restart one"]
 
 
-def test_table_is_not_ready_while_another_unit_needs_a_daemon_reload(run: Run, kernel: Path) -> None:
+def test_nftables_table_is_not_ready_while_another_unit_needs_a_daemon_reload(run: Run, kernel: Path) -> None:
     files = {str(kernel / "nftables.service.d" / "one.conf"): "[Service]\n"}
     assert run_module(run, kernel, unit_files=files)["ready"] is True
     (kernel / "nftables").write_text("NeedDaemonReload=yes\n")
@@ -149,15 +151,17 @@ def test_rules_that_nft_refuses_are_not_written(run: Run, kernel: Path) -> None:
     assert not (kernel / "etc").exists()
 
 
-def test_missing_namespace_support_is_reported(run: Run, kernel: Path) -> None:
+def test_failure_to_create_a_network_namespace_is_reported(run: Run, kernel: Path) -> None:
     (kernel / "here" / "one").write_text("RULES\n")
     result = run_module(run, kernel, "forbidden\n")
     assert result["failed"] and "not permitted. Try 'unshare" in result["msg"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nftables")
-def test_table_is_compared_with_the_real_kernel(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The table briefly exists in this host's own namespace, but its chain has no hook."""
+def test_rules_are_compared_with_an_nftables_table_in_the_real_kernel(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The test's nftables table briefly exists in this host's own namespace, but its chain has no hook."""
 
     monkeypatch.setattr(
         "ansible_collections.nebula.ha.plugins.modules.nft_table.is_unit_ready", lambda *_arguments: True

@@ -34,7 +34,7 @@ def conf(tmp_path: Path) -> Path:
     return path
 
 
-def test_edit_is_idempotent_and_keeps_the_mode(run: Run, conf: Path) -> None:
+def test_oned_conf_edit_is_idempotent_and_keeps_the_file_mode(run: Run, conf: Path) -> None:
     if os.geteuid() == 0:
         os.chown(conf, 0, 12345)
     result = run("oned_conf", path=str(conf), settings=WANTED)
@@ -139,7 +139,7 @@ def test_missing_file_is_accepted_only_in_check_mode(run: Run, tmp_path: Path) -
 
 
 def test_secrets_appear_neither_in_verbose_output_nor_in_syslog(conf: Path, tmp_path: Path) -> None:
-    """Run through Ansible at the verbosity that shows arguments, with syslog redirected to a file."""
+    """Run the module through Ansible at the verbosity that shows arguments, with syslog redirected to a file."""
     log = tmp_path / "log"
     site = tmp_path / "site"
     site.mkdir()
@@ -200,7 +200,7 @@ def test_secrets_appear_neither_in_verbose_output_nor_in_syslog(conf: Path, tmp_
         ("", "PRIORITY=-5\n"),
     ],
 )
-def test_shell_variable_is_set_once(run: Run, conf: Path, before: str, after: str) -> None:
+def test_variable_in_a_shell_syntax_file_is_set_idempotently(run: Run, conf: Path, before: str, after: str) -> None:
     conf.write_text(before)
     files = [{"path": str(conf), "variables": {"PRIORITY": -5}}]
     assert run("oned_conf", files=files, check=True)["diff"][0]["after"] == after

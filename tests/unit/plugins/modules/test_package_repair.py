@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import was_
 
 POLICY = service_policy.PATH
 DEPENDS = {"base": "", "lib": "base (= {})", "app": "lib (= {})"}
-# Each package records whether the policy allowed it to start a service.
+# Each package records whether policy-rc.d allowed it to start a service.
 POSTINST = f'#!/bin/sh\n"$DPKG_ROOT/{POLICY}" x start; echo $? >"$DPKG_ROOT/policy-of-$DPKG_MAINTSCRIPT_PACKAGE"\n'
 PRERM = '#!/bin/sh\n[ -z "$KILL_REMOVAL" ] || kill -KILL $PPID\n'
 
@@ -166,7 +166,7 @@ def test_no_package_is_removed_for_an_unavailable_dependency(run, root, archives
 
 
 def test_failed_repair_is_resumed_by_the_next_run(run, root, archives):
-    """The failed repair leaves only configured packages, whose versions do not match."""
+    """After the failed repair, dpkg lists all packages as configured, but their versions do not match."""
     dpkg(archives, "--install", "base1.deb", "lib1.deb")
     kill_unpacking(root, archives, "base2", "lib2", option="--control")
     sources = (root / "etc/apt/sources.list").read_text()
@@ -197,7 +197,7 @@ def test_edited_leftover_policy_rc_d_does_not_let_services_start(run, root, arch
     assert (root / "policy-of-base").read_text() == "101\n"
 
 
-def test_a_package_is_unpacked_again_in_its_recorded_version(run, root, archives):
+def test_half_installed_package_is_unpacked_again_in_the_version_that_dpkg_recorded(run, root, archives):
     with (root / "etc/apt/sources.list").open("a") as sources:
         sources.write(f"deb [trusted=yes] file:{archives} old/\n")
     dpkg(archives, "--install", "base1.deb", "lib1.deb")

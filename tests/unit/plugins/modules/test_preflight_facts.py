@@ -94,7 +94,7 @@ def test_sqlite_zone_is_detected(run: Run, root: Path) -> None:
     assert facts["opennebula"]["sqlite"] is True and facts["opennebula"]["db_password_fits"] is None
 
 
-def test_standin_packages_are_detected_in_a_local_repository(run: Run, root: Path) -> None:
+def test_packages_of_the_test_double_are_detected_in_a_local_repository(run: Run, root: Path) -> None:
     write_file(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1+standin1\n")
     assert run_module(run, root, source=str(root / "repo"))["source_is_standin"] is True
     write_file(root, "repo/Packages", "Package: opennebula\nVersion: 6.10.5-1\nDescription: no standin\n")
@@ -333,7 +333,7 @@ def test_unkillable_storage_check_is_abandoned(tmp_path, monkeypatch, storage_ch
     assert {str(Path(f"/proc/{process.pid}/fd/{number}").readlink()) for number in range(3)} == {os.devnull}
 
 
-def test_only_the_collections_services_are_listed(run: Run, root: Path) -> None:
+def test_unit_facts_list_only_the_services_that_this_collection_installs(run: Run, root: Path) -> None:
     units = root / "etc/systemd/system"
     units.mkdir(parents=True, exist_ok=True)
     for name in ("nebula-probes.service", "nebula-backup.service", "opennebula.service"):
@@ -342,14 +342,14 @@ def test_only_the_collections_services_are_listed(run: Run, root: Path) -> None:
     assert facts["own_units"] == ["nebula-backup.service", "nebula-probes.service"]
 
 
-def test_marker_of_an_interrupted_update_sets_onecfg_due(run: Run, root: Path) -> None:
+def test_marker_file_of_an_interrupted_update_reports_onecfg_upgrade_as_pending(run: Run, root: Path) -> None:
     assert not run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
     (root / "var/lib").mkdir(parents=True, exist_ok=True)
     (root / "var/lib/nebula-ha-onecfg").touch()
     assert run("preflight_facts", root=str(root))["ansible_facts"]["onecfg_due"]
 
 
-def test_loopback_names_are_listed(run, root):
+def test_names_of_127_0_1_1_in_etc_hosts_are_listed(run, root):
     write_file(
         root, "etc/hosts", " 127.0.1.1\tFE1.example.org FE1 # fe2\r\n#127.0.1.1 fe3\n\n127.0.1.10 fe4\n127.0.1.1 fe5"
     )

@@ -11,7 +11,7 @@ from .test_resources_convergence import maria, server, values, zone  # noqa: F40
 PACKAGED = Path(__file__).parents[4] / "lab/standin/packages/payload"
 
 
-def test_rebalancing_policy_is_applied_unless_the_operator_configured_one_drs(zone):  # noqa: F811
+def test_rebalancing_policy_is_applied_unless_the_operator_configured_opennebulas_drs(zone):  # noqa: F811
     def apply(policy, **options):
         connection = {"host": zone.host, "port": zone.port, "auth_file": str(zone.auth)}
         result = zone.run("rebalancing", policy=policy, hosts=["node1"], **connection, **options)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The module queries a repository with upstream's layout, using the real apt."""
+"""The module repository_offer queries a repository with upstream's layout, using the real apt."""
 
 from __future__ import annotations
 
@@ -44,14 +44,14 @@ def query(run: Run, site: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     return run_query
 
 
-def test_series_directory_offers_all_its_releases(query: Any, site: str) -> None:
+def test_repository_directory_of_a_series_offers_all_its_releases(query: Any, site: str) -> None:
     offer = query()
     assert offer["address"] == f"{site}/repo/6.10/Debian/12"
     assert sorted(offer["versions"]) == ["6.10.0.1-1", "6.10.4-1", "6.10.5-1"]
     assert (offer["others"], offer["problem"], offer["key_problem"]) == ([], "", "")
 
 
-def test_release_directory_offers_its_release_and_lists_the_series_as_alternatives(query: Any) -> None:
+def test_repository_directory_of_a_release_offers_only_it_and_lists_the_rest_of_the_series(query: Any) -> None:
     offer = query(folders=["6.10.4", "6.10"])
     assert (offer["versions"], len(offer["others"]), offer["problem"]) == (["6.10.4-1"], 3, "")
     offer = query(folders=["6.10.9", "6.10"])
@@ -69,7 +69,7 @@ def test_token_is_sent_only_to_its_repository(query: Any, site: str) -> None:
         assert (offer["versions"], offer["problem"][:3]) == ([], "401")
 
 
-def test_wrong_missing_or_binary_key_is_reported(query: Any, site: str, tmp_path: Path) -> None:
+def test_wrong_missing_or_binary_signing_key_is_reported(query: Any, site: str, tmp_path: Path) -> None:
     with signing_key(tmp_path):
         pass
     assert "NO_PUBKEY" in query(key=str(tmp_path / "repo2.key"))["problem"]

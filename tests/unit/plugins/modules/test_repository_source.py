@@ -67,7 +67,7 @@ def test_apt_is_pinned_to_the_chosen_release(run: Run, tmp_path: Path) -> None:
         assert query_candidate(tmp_path / "apt", tmp_path / "state") == "6.10.4-1"
 
 
-def test_auth_file_is_root_only_and_removed_with_the_token(run: Run, tmp_path: Path) -> None:
+def test_apt_auth_file_is_root_only_and_removed_when_the_token_is_unset(run: Run, tmp_path: Path) -> None:
     given = {**render_files("https://repo.example.com", "6.10.5", ""), "key": "/unread", "key_text": KEY}
     given.update(folder=str(tmp_path), token_for="https://repo.example.com")
     login = tmp_path / "auth.conf.d/nebula-ha.conf"
@@ -84,7 +84,9 @@ def test_auth_file_is_root_only_and_removed_with_the_token(run: Run, tmp_path: P
     assert not login.exists()
 
 
-def test_a_key_is_fetched_when_the_source_changes(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_signing_key_is_fetched_when_the_apt_source_changes(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     fetched: list[str] = []
 
     def fetch(url: str, *_token: str) -> tuple[str, str]:

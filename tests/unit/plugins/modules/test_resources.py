@@ -133,7 +133,7 @@ class Zone(ApiDispatcher):
         return number
 
     def _datastorepool_info(self) -> str:
-        """Unlike the other pools, this call takes no filter arguments."""
+        """Handle one.datastorepool.info, which unlike the other pool calls takes no filter arguments."""
         first = "<DATASTORE><ID>1</ID><UID>0</UID><NAME>default</NAME><TEMPLATE/></DATASTORE>"
         return self._pool("datastore").replace("<DATASTORE_POOL>", f"<DATASTORE_POOL>{first}")
 
@@ -196,7 +196,7 @@ def test_only_changed_attributes_are_updated(run: Run, auth: str) -> None:
 
 
 def test_nic_is_compared_by_its_declared_keys(run: Run, auth: str) -> None:
-    """Keys that OpenNebula has added are not a difference."""
+    """Keys that OpenNebula has added to a template's NIC do not count as a difference."""
     with Zone() as zone:
         small = {"NIC": {"NETWORK": "lan"}}
         run_module(run, zone, auth, templates={"small": {"NIC": {"NETWORK": "lan", "NETWORK_ID": 0}}})
@@ -316,7 +316,7 @@ def test_rejected_image_skips_only_the_templates_that_use_it(run: Run, auth: str
         assert (result["failed"], result["made"]) == (False, ["image debian", "template vm"])
 
 
-def test_failed_image_does_not_stop_the_next_image(run: Run, auth: str) -> None:
+def test_failure_to_create_one_image_does_not_prevent_the_next(run: Run, auth: str) -> None:
     with Zone() as zone:
         result = run_module(run, zone, auth, images={"first": {"DATASTORE": "fast"}, "second": {"PATH": "/d"}})
         assert result["made"] == ["image second"]

@@ -10,7 +10,7 @@ from .test_resources_convergence import maria, server, values, zone  # noqa: F40
 APP = {"NAME": "app", "POLICY": "ANTI_AFFINED"}
 
 
-def test_group_is_created_with_host_ids_and_extended(zone):  # noqa: F811
+def test_vm_group_is_created_with_host_names_resolved_to_ids_and_can_be_extended(zone):  # noqa: F811
     assert zone.call("vmgrouppool.info", -2, -1, -1) == "<VM_GROUP_POOL></VM_GROUP_POOL>"
     group = {"ROLE": [APP, {"NAME": "db", "HOST_AFFINED": ["node1", 77]}], "NEBULA_HA_STRICT": True}
     assert zone.declare("vm_groups", group, check=True)["changed"]
@@ -26,7 +26,7 @@ def test_group_is_created_with_host_ids_and_extended(zone):  # noqa: F811
     assert values(stored, "TEMPLATE/ANTI_AFFINED") + values(stored, "PERMISSIONS/OTHER_U") == ["app, cache", "1"]
 
 
-def test_policies_and_rules_change_in_an_order_that_oned_accepts(zone):  # noqa: F811
+def test_vm_group_policies_and_rules_change_in_an_order_that_oned_accepts(zone):  # noqa: F811
     zone.converge("vm_groups", {"ROLE": [APP, "db", "cache"], "AFFINED": "db, cache"})
     roles = [{**APP, "POLICY": "NONE"}, {**APP, "NAME": "db"}, "cache"]
     stored = zone.converge("vm_groups", {"ROLE": roles, "AFFINED": "app, cache"})
@@ -47,7 +47,7 @@ def test_vm_group_role_lists_its_member_vms(zone):  # noqa: F811
     assert values(zone.read("vm_groups"), "ROLES/ROLE/VMS") == [f"{first},{second}"]
 
 
-def test_group_with_vms_gets_only_the_changes_that_oned_accepts():
+def test_vm_group_with_vms_gets_only_the_changes_that_oned_accepts():
     roles = "<ROLE><ID>0</ID><NAME>app</NAME><VMS>4,7</VMS></ROLE><ROLE><ID>1</ID><NAME>db</NAME></ROLE>"
     found = parse_one(KINDS["vm_groups"], f"<VM_GROUP><ROLES>{roles}</ROLES><TEMPLATE/></VM_GROUP>")
     wanted = {"ROLE": [APP, {"NAME": "db", "POLICY": "AFFINED"}, "cache"], "NEBULA_HA_STRICT": True}

@@ -75,7 +75,7 @@ def test_configured_and_running_service_is_unchanged(run: Run, host: FakeHost, t
 
 
 def test_files_are_written_before_packages_are_installed(run: Run, host: FakeHost, tmp_path: Path) -> None:
-    """Only files that a program from those packages must validate are written afterwards."""
+    """A file is written after the installation only if a program from the packages must validate it."""
     early, late = tmp_path / "early", tmp_path / "late"
     wanted = {
         "packages": ["haproxy", "memcached"],
@@ -100,7 +100,7 @@ def test_held_package_counts_as_installed(run: Run, host: FakeHost) -> None:
 
 
 def test_package_with_version_or_architecture_is_left_to_apt(run: Run, host: FakeHost) -> None:
-    """Check mode does not run apt, so it accepts the installed package."""
+    """Check mode does not run apt, so it accepts any installed version of a pinned package."""
     pinned = {"packages": ["memcached=1.6.*", "memcached:amd64"]}
     assert run("service", **pinned)["missing"] == pinned["packages"]
     assert run("service", check=True, **pinned)["missing"] == []
@@ -127,7 +127,9 @@ def test_units_older_than_their_files_need_a_restart_or_reload(run: Run, host: F
 
 
 @pytest.mark.parametrize("verb", ["restart", "reload"])
-def test_at_once_restarts_or_reloads_the_unit_immediately(verb: str, run: Run, host: FakeHost, tmp_path: Path) -> None:
+def test_option_at_once_restarts_or_reloads_the_unit_immediately(
+    verb: str, run: Run, host: FakeHost, tmp_path: Path
+) -> None:
     conf = tmp_path / "conf"
     host.add_unit("one")
     host.add_unit("two")
@@ -158,7 +160,7 @@ def test_externally_started_unit_is_disabled_but_not_stopped(run: Run, host: Fak
     assert (result["started"], host.calls) == (["flow"], ["disable flow"])
 
 
-def test_activating_unit_is_not_awaited_without_wait(run: Run, host: FakeHost) -> None:
+def test_activating_unit_is_not_awaited_if_wait_is_false(run: Run, host: FakeHost) -> None:
     """For a mount whose server is off, the run continues, and the next run changes nothing."""
     wanted = {"units": {"mount@a.service": {"wait": False}}}
     host.add_unit("mount@a.service", ActiveState="inactive")
@@ -168,7 +170,7 @@ def test_activating_unit_is_not_awaited_without_wait(run: Run, host: FakeHost) -
     assert host.calls == ["start --no-block mount@a.service"]
 
 
-def test_stop_pattern_does_not_stop_declared_units(run: Run, host: FakeHost) -> None:
+def test_wildcard_of_units_to_stop_spares_units_declared_to_run(run: Run, host: FakeHost) -> None:
     host.add_unit("mount@a.service")
     host.add_unit("mount@b.service")
     result = run("service", units={"mount@b.service": {}}, stopped=["mount@*.service", "haproxy"])
@@ -178,7 +180,7 @@ def test_stop_pattern_does_not_stop_declared_units(run: Run, host: FakeHost) -> 
 def test_changed_unit_files_trigger_daemon_reload(
     run: Run, host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The reload also covers units that another role manages, and files that an interrupted run wrote."""
+    """The daemon reload also covers units that another role manages, and files that an interrupted run wrote."""
     monkeypatch.setattr(service, "UNITS", f"{tmp_path}/")
     files = {f"{tmp_path}/{name}": "x\n" for name in ("oned.service.d/guard.conf", "own.path", "mount@.service")}
     host.add_unit("oned.service")
@@ -224,7 +226,7 @@ def drop_in(tmp_path, monkeypatch):
     return str(path)
 
 
-def test_first_drop_in_triggers_daemon_reload_although_systemd_reports_no_need(run, host, drop_in):
+def test_units_first_drop_in_triggers_daemon_reload_although_systemd_reports_no_need(run, host, drop_in):
     host.add_unit("chrony", Id="chrony.service", NeedDaemonReload="no", DropInPaths="")
     wanted = {"files": {drop_in: "x\n"}, "units": {"chrony": {"restart": [drop_in], "at_once": True}}}
     assert run("service", check=True, **wanted)["changed"]
@@ -242,7 +244,7 @@ def test_loaded_drop_in_needs_no_reload(run, host, drop_in):
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_obsolete_directories_are_removed_once_replaced(run, host, tmp_path, check):
+def test_obsolete_directories_are_removed_only_when_their_replacement_is_written(run, host, tmp_path, check):
     old, new, other = (tmp_path / name for name in ("lib-1", "lib-12", "data"))
     for directory in (old, new, other):
         directory.mkdir()
@@ -255,7 +257,7 @@ def test_obsolete_directories_are_removed_once_replaced(run, host, tmp_path, che
 
 
 @pytest.mark.parametrize("check", [True, False])
-def test_mode_change_alone_needs_no_restart(run, host, tmp_path, check):
+def test_file_mode_change_alone_needs_no_restart(run, host, tmp_path, check):
     conf = tmp_path / "conf"
     conf.write_text("x\n")
     conf.chmod(0o644)

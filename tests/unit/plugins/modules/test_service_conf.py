@@ -7,7 +7,7 @@ from pathlib import Path
 from .conftest import Run
 
 
-def test_the_file_is_edited_once_and_keeps_its_mode(run: Run, tmp_path: Path) -> None:
+def test_service_configuration_file_is_edited_idempotently_and_keeps_its_mode(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "sunstone-server.conf"
     path.write_text("# mine\n:sessions: memory\n")
     path.chmod(0o640)
@@ -19,7 +19,7 @@ def test_the_file_is_edited_once_and_keeps_its_mode(run: Run, tmp_path: Path) ->
     assert not run("service_conf", path=str(path), settings={"sessions": "memcache"})["changed"]
 
 
-def test_list_item_is_added_once(run: Run, tmp_path: Path) -> None:
+def test_item_is_added_to_a_configuration_list_only_once(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "sunstone-server.conf"
     path.write_text(":routes:\n    - oneflow\n")
     result = run("service_conf", path=str(path), settings={}, items={"routes": ["mine"]})

@@ -20,7 +20,7 @@ def query_policy(policy, *arguments, **environment):
     return subprocess.run([policy, *arguments], env=environment, check=False).returncode
 
 
-def test_temporary_policy_gives_other_processes_debians_default_behavior(run, policy):
+def test_temporary_policy_rc_d_gives_other_processes_debians_default_behavior(run, policy):
     assert run("service_policy", state="present", check=True)["changed"]
     assert not policy.exists()
     assert [run("service_policy", state="present")["changed"] for _ in range(2)] == [True, False]
@@ -32,7 +32,7 @@ def test_temporary_policy_gives_other_processes_debians_default_behavior(run, po
 
 
 @pytest.mark.parametrize("link", [False, True], ids=["file", "link of update-alternatives"])
-def test_administrators_policy_applies_to_other_processes_and_is_restored(run, policy, tmp_path, link):
+def test_administrators_policy_rc_d_applies_to_other_processes_and_is_restored(run, policy, tmp_path, link):
     own = tmp_path / "own" if link else policy
     own.write_text(OWN)
     own.chmod(0o755)
@@ -49,7 +49,7 @@ def test_administrators_policy_applies_to_other_processes_and_is_restored(run, p
 
 
 @pytest.mark.parametrize("state", ["present", "absent"])
-def test_edited_temporary_policies_are_backed_up_and_the_original_is_restored(run, policy, state):
+def test_edited_temporary_policy_rc_d_is_backed_up_and_the_original_is_restored(run, policy, state):
     policy.write_text(OWN)
     copies = {}
     for rule in ("# One rule\n", "# Another rule\n"):
@@ -65,7 +65,7 @@ def test_edited_temporary_policies_are_backed_up_and_the_original_is_restored(ru
     assert {path: path.read_text() for path in policy.parent.iterdir()} == {policy: OWN, **copies}
 
 
-def test_policy_deleted_by_the_administrator_is_not_restored(run, policy):
+def test_policy_rc_d_deleted_by_the_administrator_is_not_restored(run, policy):
     policy.write_text(OWN)
     run("service_policy", state="present")
     policy.unlink()

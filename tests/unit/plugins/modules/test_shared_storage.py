@@ -115,7 +115,7 @@ def test_root_squash_export_with_the_wrong_owner_is_rejected_with_a_chown_hint(h
         (".meta/graphs/active/vms-write-behind", "gluster volume set vms performance.write-behind off"),
     ],
 )
-def test_rejected_storage_is_left_unchanged(host, file, message):
+def test_shared_storage_with_foreign_contents_or_write_behind_is_rejected_and_left_unchanged(host, file, message):
     create(host.export / file, "other")
     before = read_tree(host.export)
     result = host.storage()
@@ -136,7 +136,7 @@ def test_gluster_write_behind_on_initialized_storage_only_warns(host):
     assert "write-behind off" in str(host.storage("verified")["warnings"])
 
 
-def test_verification_fails_without_the_sentinel_file(host):
+def test_shared_storage_verification_fails_without_the_sentinel_file(host):
     assert ".nebula-share is missing" in host.storage("verified")["msg"]
 
 
@@ -146,7 +146,7 @@ def test_unmounted_mount_point_is_never_initialized(host):
 
 
 @pytest.mark.parametrize("mounted", [False, True])
-def test_the_mount_point_is_protected_without_touching_the_storage(host, mounted):
+def test_directory_under_the_mount_is_made_read_only_without_touching_the_shared_storage(host, mounted):
     create(host.local / "1/.monitor")
     create(host.export / "1/image")
     local, export = read_tree(host.local), read_tree(host.export)
@@ -157,7 +157,7 @@ def test_the_mount_point_is_protected_without_touching_the_storage(host, mounted
     assert (read_tree(host.local), read_tree(host.export)) == ({".": (0, 0o555)}, export)
 
 
-def test_local_images_are_reported_and_kept(host):
+def test_local_images_that_the_mount_would_hide_are_reported_and_kept(host):
     create(host.local / "1/image", "data")
     assert "1/image, which the shared storage would hide" in host.protect(mounted=False)["msg"]
     assert "1/image" in str(host.protect()["warnings"])

@@ -51,7 +51,7 @@ def test_blocks_are_replaced_added_and_removed_and_the_rest_stays(run: Run, tmp_
     assert run("text_blocks", **arguments)["changed"] is False
 
 
-def test_missing_file_is_created(run: Run, tmp_path: Path) -> None:
+def test_missing_file_is_created_for_a_managed_block(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
     arguments = {"path": str(path), "author": AUTHOR, "mode": "0600", "blocks": {"a": "one"}}
     assert run("text_blocks", **arguments, check=True)["changed"] is True
@@ -61,7 +61,7 @@ def test_missing_file_is_created(run: Run, tmp_path: Path) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_wrong_mode_is_corrected(run: Run, tmp_path: Path) -> None:
+def test_wrong_mode_of_a_file_with_managed_blocks_is_corrected(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "keys"
     path.write_text(format_block("a", "one"))
     path.chmod(0o666)
@@ -71,7 +71,7 @@ def test_wrong_mode_is_corrected(run: Run, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("marker", ["BEGIN", "END"])
-def test_unpaired_marker_is_not_a_block(run: Run, tmp_path: Path, marker: str) -> None:
+def test_unpaired_marker_line_is_not_treated_as_a_managed_block(run: Run, tmp_path: Path, marker: str) -> None:
     path = tmp_path / "keys"
     path.write_text(f"# {marker} a, written by {AUTHOR}\nsomebody's\n")
     for changed in (True, False):

@@ -63,7 +63,7 @@ def read_access(path):
 
 
 @as_root
-def test_directories_and_files_converge(run, tmp_path):
+def test_declared_directories_and_files_are_written_as_check_mode_predicts(run, tmp_path):
     home, conf, key = (tmp_path / name for name in ("a/home", "a/home/conf", "a/home/key"))
     wanted = {
         "directories": {str(home): {**NOBODY, "mode": "2750"}},
@@ -112,7 +112,7 @@ def test_secret_file_is_neither_returned_nor_logged_and_the_result_is_not_masked
         {"content": "hunter2", "owner": "no-such-user"},
     ],
 )
-def test_invalid_entry_is_reported_by_path_only(run, tmp_path, value):
+def test_error_for_an_invalid_file_entry_names_its_path_but_not_its_content(run, tmp_path, value):
     result = run("text_files", secret_files={str(tmp_path / "key"): value})
     assert result["failed"] and str(tmp_path / "key") in result["msg"]
     assert "hunter2" not in str(result) and not list(tmp_path.iterdir())

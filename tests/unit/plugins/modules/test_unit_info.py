@@ -58,7 +58,7 @@ def test_unit_is_stale_if_a_file_is_newer_than_its_process(
     assert query_unit(run, old, other, tmp_path / "missing") == ("active", seconds > 0, False)
 
 
-def test_unit_reloaded_after_a_file_change_is_stale_but_not_behind(
+def test_unit_reloaded_after_a_file_change_needs_a_restart_but_no_further_reload(
     run: Run, systemd: dict[str, str], tmp_path: Path
 ) -> None:
     path = tmp_path / "conf"
@@ -90,7 +90,7 @@ def test_systemctl_failure_is_reported(run: Run, systemd: dict[str, str], monkey
     )
 
 
-def test_units_listed_in_beside_are_included_in_the_result(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_additionally_requested_units_are_included_in_the_result(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     properties = {
         "one": "ActiveState=active\nUnitFileState=disabled\nNeedDaemonReload=no\n",
         "two": "ActiveState=inactive\nUnitFileState=enabled\nNeedDaemonReload=yes\n",
@@ -117,7 +117,7 @@ def test_masked_units_are_listed(run: Run, systemd: dict[str, str]) -> None:
         ("ActiveState=activating\nUnitFileState=enabled\nNeedDaemonReload=no\n", False),
     ],
 )
-def test_ready_requires_all_units_active_enabled_and_loaded(
+def test_units_are_reported_ready_only_if_all_are_active_enabled_and_loaded(
     run: Run, monkeypatch: pytest.MonkeyPatch, other: str, ready: bool
 ) -> None:
     properties = {"one": "ActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\n", "two": other}

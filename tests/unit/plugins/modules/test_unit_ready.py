@@ -46,7 +46,7 @@ def closed_port():
 
 
 @pytest.mark.parametrize(("state", "crashing"), [("active", True), ("activating", True), ("failed", False)])
-def test_crash_is_reported_before_the_timeout(run, systemd, closed_port, state, crashing):
+def test_service_crash_is_reported_without_waiting_for_the_timeout(run, systemd, closed_port, state, crashing):
     systemd(state, crashing)
     result = run("unit_ready", units=["flow"], url=f"http://127.0.0.1:{closed_port}/", timeout=90)
     assert result["msg"].startswith("flow crashes at start.")
@@ -66,7 +66,7 @@ def test_crash_of_fireedge_is_reported_with_its_error_log(run, systemd, closed_p
 
 
 def test_crash_of_oned_is_reported_with_its_log(run, systemd, closed_port, monkeypatch):
-    """The first line is from a real 7.4.0, whose journal had only the exit status."""
+    """The driver error is from the log of a real oned 7.4.0, whose journal had only the exit status."""
     error = "[Z0][DrM][E]: Unable to start driver 'hook_exe': Driver initialization failed"
     logs = {"/var/log/one/oned.log": f"{error}\n[Z0][ONE][E]: SQL command was: '<PASSWORD>s3cret</PASSWORD>'\n"}
     monkeypatch.setattr(units, "read_tail", logs.get)
@@ -97,7 +97,7 @@ def test_readiness_requires_the_expected_http_status_and_ignores_the_proxy(run, 
     assert "HTTP 501 instead of 200" in unexpected["msg"]
 
 
-def test_every_url_must_respond(run, systemd, closed_port):
+def test_service_is_ready_only_if_every_url_responds(run, systemd, closed_port):
     systemd("active")
     with HTTPServer(("127.0.0.1", 0), BaseHTTPRequestHandler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

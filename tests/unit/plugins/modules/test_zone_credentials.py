@@ -52,7 +52,7 @@ def test_only_credential_files_are_copied_with_their_modes(run: Run, homes: tupl
     assert not write(run, target, read(run, source))["changed"]
 
 
-def test_wrong_mode_is_corrected(run: Run, homes: tuple[Path, Path]) -> None:
+def test_wrong_mode_of_a_credential_file_is_corrected(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
     write(run, target, read(run, source))
     (target / ".one" / "one_key").chmod(0o644)
@@ -68,7 +68,7 @@ def test_check_mode_names_the_files_and_writes_none(run: Run, homes: tuple[Path,
     assert not (target / ".one").exists()
 
 
-def test_write_result_contains_no_secret(run: Run, homes: tuple[Path, Path]) -> None:
+def test_result_of_writing_credentials_contains_no_secret(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
     assert SECRET not in str(write(run, target, read(run, source)))
 
@@ -81,7 +81,7 @@ def test_path_outside_the_credentials_directory_is_refused(run: Run, homes: tupl
     assert [path.name for path in homes[1].iterdir()] == [".ssh"]
 
 
-def test_invalid_base64_is_refused(run: Run, homes: tuple[Path, Path]) -> None:
+def test_credential_file_with_invalid_base64_content_is_refused(run: Run, homes: tuple[Path, Path]) -> None:
     result = write(run, homes[1], {".one/one_key": {"content": "not base64!", "mode": "0600"}})
     assert result["failed"]
     assert "no valid content and mode" in result["msg"]
@@ -93,12 +93,12 @@ def test_missing_user_is_reported_with_a_fix(run: Run, homes: tuple[Path, Path])
     assert "Install OpenNebula first" in result["msg"]
 
 
-def test_only_named_files_are_read(run: Run, homes: tuple[Path, Path]) -> None:
+def test_only_the_requested_credential_files_are_read(run: Run, homes: tuple[Path, Path]) -> None:
     result = run("zone_credentials", home=str(homes[0]), names=[".one/one_key"])
     assert list(result["files"]) == [".one/one_key"]
 
 
-def test_missing_named_file_fails(run: Run, homes: tuple[Path, Path]) -> None:
+def test_reading_a_missing_credential_file_fails(run: Run, homes: tuple[Path, Path]) -> None:
     result = run("zone_credentials", home=str(homes[0]), names=[".one/one_key", ".one/oneflow_auth"])
     assert result["failed"]
     assert result["msg"].startswith(f".one/oneflow_auth not found in {homes[0]}. ")

@@ -21,7 +21,9 @@ ZONE = (
 WANTED = {"fe1": "http://198.51.100.11:2633/RPC2", "fe2": "http://198.51.100.12:2633/RPC2"}
 
 
-def test_each_server_gets_its_endpoint_once(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_server_endpoints_are_rewritten_idempotently_while_oned_is_stopped(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
     state = {"ActiveState": "active"}
     body = [ZONE]
 

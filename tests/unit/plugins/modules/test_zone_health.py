@@ -99,7 +99,7 @@ def test_other_servers_are_queried_if_the_local_one_is_down(run: Run, auth: str)
     assert result["healthy"], result["sentence"]
 
 
-def test_unhealthy_zone_does_not_fail_without_wait(run: Run, auth: str) -> None:
+def test_unhealthy_zone_fails_the_module_only_with_the_wait_option(run: Run, auth: str) -> None:
     result = run_module(run, auth, free_port())
     assert (result["failed"], result["state"], result["codes"]) == (
         False,
@@ -108,7 +108,7 @@ def test_unhealthy_zone_does_not_fail_without_wait(run: Run, auth: str) -> None:
     )
 
 
-def test_wait_fails_with_the_reasons_and_the_next_steps(run: Run, auth: str) -> None:
+def test_wait_for_a_healthy_zone_times_out_with_the_reasons_and_the_next_steps(run: Run, auth: str) -> None:
     with ThreeServerZone() as cluster:
         cluster.servers[0].state = 1
         start = time.monotonic()
@@ -132,7 +132,7 @@ def test_wait_ends_when_the_zone_becomes_healthy(run: Run, auth: str) -> None:
     assert "is out of service" in result["history"][0] and "is healthy" in result["history"][1]
 
 
-def test_until_leader_accepts_a_degraded_zone(run: Run, auth: str) -> None:
+def test_waiting_only_for_a_leader_accepts_a_degraded_zone(run: Run, auth: str) -> None:
     with ThreeServerZone() as cluster:
         cluster.servers[2].__exit__()
         cluster.servers[2].__exit__ = lambda *_arguments: None  # type: ignore[method-assign]
@@ -171,7 +171,7 @@ def test_check_mode_polls_once_and_never_fails(run: Run, auth: str, tmp_path: Pa
     assert run_module(run, str(tmp_path / "no"), free_port())["failed"]
 
 
-def test_two_unresponsive_servers_cost_one_timeout(run: Run, auth: str, clock: Clock) -> None:
+def test_two_unresponsive_servers_delay_the_health_check_by_only_one_timeout(run: Run, auth: str, clock: Clock) -> None:
     with ThreeServerZone() as cluster, Fake(clock.hang) as one, Fake(clock.hang) as two:
         entries = [*cluster.servers[0].servers, (3, "fe4", one.url), (4, "fe5", two.url)]
         for server in cluster.servers:
@@ -249,7 +249,7 @@ def test_wait_continues_while_any_server_is_a_candidate(run: Run, auth: str) -> 
     assert result["healthy"] and len(cluster.servers[0].calls) - before == 3 * 3
 
 
-def test_agent_status_reveals_skipped_records(run: Run, auth: str) -> None:
+def test_health_agent_status_reveals_skipped_raft_records(run: Run, auth: str) -> None:
     port = free_port()
     lost = HostFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with ThreeServerZone() as cluster:

@@ -79,7 +79,7 @@ def oned(servers: tuple[Server, Server]) -> Iterator[OldOned]:
 
 
 @pytest.mark.parametrize("state", [2, 3], ids=["follower", "leader"])
-def test_rejected_records_are_skipped_and_the_rest_applied(
+def test_raft_records_that_mariadb_rejects_are_skipped_and_the_rest_applied(
     run: Run, servers: tuple[Server, Server], oned: OldOned, tmp_path: Path, state: int
 ) -> None:
     local, oned.state = servers[1], state
@@ -99,7 +99,7 @@ def test_rejected_records_are_skipped_and_the_rest_applied(
     assert not run("zone_log", **options)["changed"]
 
 
-def test_record_that_fails_for_another_reason_is_not_skipped(
+def test_raft_record_that_fails_although_its_data_is_valid_is_not_skipped(
     run: Run, servers: tuple[Server, Server], oned: OldOned, tmp_path: Path
 ) -> None:
     local = servers[1]

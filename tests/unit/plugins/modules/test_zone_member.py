@@ -107,7 +107,7 @@ def test_stopped_server_is_read_from_oned_conf_and_its_database(run: Run, fronte
         "other password",
     ],
 )
-def test_database_state_is_classified(
+def test_state_of_a_front_ends_database_is_derived_from_its_tables(
     run: Run, frontend: Path, database: Server, change: str, expected: dict[str, bool]
 ) -> None:
     database.sql(f"{ZONE} INSERT INTO logdb VALUES (0,0,1,''),(1,1,1,''); {change}")
@@ -142,7 +142,7 @@ def test_running_server_reports_its_raft_state(run: Run, frontend: Path, monkeyp
     }
 
 
-def test_enabled_and_closed_flags_are_read_from_systemd_units(
+def test_whether_oned_is_enabled_and_lost_servers_are_blocked_is_read_from_systemd(
     run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     units = {
@@ -159,7 +159,7 @@ def test_enabled_and_closed_flags_are_read_from_systemd_units(
 
 
 @pytest.mark.parametrize(("given", "stale"), [("stale", True), ("outdated", True), ("database_stale", False)], ids=str)
-def test_staleness_options_are_reported_and_can_mark_the_server_stale(
+def test_pending_change_options_are_echoed_and_can_mark_the_server_for_a_restart(
     run: Run, frontend: Path, given: str, stale: bool
 ) -> None:
     member = run_module(run, frontend, **{given: True})
@@ -169,7 +169,7 @@ def test_staleness_options_are_reported_and_can_mark_the_server_stale(
 
 @pytest.mark.parametrize("seconds", [-60, 60])
 @pytest.mark.parametrize("touched_file", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"])
-def test_server_is_stale_if_a_file_is_newer_than_oned(
+def test_server_needs_a_restart_if_a_file_is_newer_than_the_oned_process(
     run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch, touched_file: str, seconds: int
 ) -> None:
     started = int(time.monotonic() * 1e6)

@@ -37,7 +37,9 @@ def run_module(run: Run, port: int, auth: Path, state: str, **arguments: Any) ->
     )
 
 
-def test_state_known_adds_the_new_password_on_every_server(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_first_step_of_a_password_change_adds_the_new_password_on_every_server(
+    run: Run, auth: Path, zone: tuple[Oned, Oned]
+) -> None:
     leader, follower = zone
     result = run_module(run, leader.port, auth, "known")
     assert (result["failed"], result["changed"], result["servers"]) == (False, True, ["fe1", "fe2"]), result
@@ -46,7 +48,7 @@ def test_state_known_adds_the_new_password_on_every_server(run: Run, auth: Path,
     assert leader.calls.count("user.login") == 1
 
 
-def test_state_only_revokes_the_old_password(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
+def test_last_step_of_a_password_change_revokes_the_old_password(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
     leader, follower = zone
     run_module(run, leader.port, auth, "known")
     auth.write_text(f"oneadmin:{NEXT}")
@@ -70,7 +72,7 @@ def test_password_is_masked_in_an_api_error(run: Run, auth: Path, zone: tuple[On
 
 
 def test_unreachable_server_blocks_the_password_change(run: Run, auth: Path, zone: tuple[Oned, Oned]) -> None:
-    """The unreachable server would keep the old password."""
+    """If the change went ahead, the unreachable server would keep the old password."""
     leader, _follower = zone
     leader.servers.append((2, "fe3", f"http://127.0.0.1:{free_port()}/RPC2"))
     result = run_module(run, leader.port, auth, "known", wait=1)

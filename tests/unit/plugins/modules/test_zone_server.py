@@ -49,7 +49,7 @@ def test_check_mode_predicts_the_id_and_adds_nothing(run: Run, auth: str) -> Non
         assert "zone.addserver" not in oned.calls
 
 
-def test_lagging_follower_causes_no_duplicate_entry(run: Run, auth: str) -> None:
+def test_adding_a_server_through_a_lagging_follower_creates_no_duplicate_entry(run: Run, auth: str) -> None:
     leader = Oned(state=3, server_id=0)
     follower = Oned(state=2, server_id=1)
     with leader, follower:
@@ -69,7 +69,7 @@ def test_applied_write_without_a_response_is_detected(run: Run, auth: str, troub
         assert oned.calls.count("zone.addserver") == 1
 
 
-def test_lost_write_is_not_repeated(run: Run, auth: str) -> None:
+def test_unanswered_request_to_add_a_server_is_not_repeated(run: Run, auth: str) -> None:
     with Oned(trouble={"zone.addserver": "lose"}) as oned:
         result = run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE, wait=0.6)
         assert result["failed"] and "may still be applied" in result["msg"] and "again, which is safe" in result["msg"]
@@ -81,7 +81,7 @@ def test_added_server_is_awaited_until_the_zone_lists_it(run: Run, auth: str) ->
         assert run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE)["server"]["id"] == 0
 
 
-def test_api_error_is_reported(run: Run, auth: str) -> None:
+def test_oned_api_error_is_reported(run: Run, auth: str) -> None:
     with Oned(trouble={"zone.addserver": "Servers have to be added elsewhere"}) as oned:
         result = run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE)
         assert result["failed"] and "refused adding fe1: Servers have to be added elsewhere" in result["msg"]
@@ -95,7 +95,7 @@ def test_name_or_endpoint_of_an_existing_server_cannot_be_changed(run: Run, auth
         assert "zone.addserver" not in oned.calls
 
 
-def test_duplicate_entry_is_reported_and_removable(run: Run, auth: str) -> None:
+def test_duplicate_zone_server_entry_is_reported_and_removable(run: Run, auth: str) -> None:
     with Oned(servers=[(0, "fe1", UNREACHABLE), (1, "fe1", UNREACHABLE)]) as oned:
         result = run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE)
         assert result["failed"] and "2 times, as servers 0, 1" in result["msg"]
@@ -104,7 +104,7 @@ def test_duplicate_entry_is_reported_and_removable(run: Run, auth: str) -> None:
 
 
 @pytest.mark.parametrize("state", ["present", "absent", "reset"])
-def test_disabled_zone_rejects_changes(run: Run, auth: str, state: str) -> None:
+def test_disabled_zone_rejects_changes_to_its_server_list(run: Run, auth: str, state: str) -> None:
     servers = [] if state == "present" else [(0, "fe1", UNREACHABLE)]
     with Oned(servers=servers, enabled=False) as oned:
         result = run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE, state=state)
@@ -117,7 +117,7 @@ def test_disabled_zone_is_accepted_if_no_change_is_needed(run: Run, auth: str) -
         assert run_module(run, oned, auth, name="fe1", endpoint=UNREACHABLE)["changed"] is False
 
 
-def test_a_server_is_removed_once(run: Run, auth: str) -> None:
+def test_zone_server_is_removed_idempotently(run: Run, auth: str) -> None:
     with Oned(servers=[(0, "fe1", "http://127.0.0.1:1/RPC2"), (1, "fe2", UNREACHABLE)]) as oned:
         predicted = run_module(run, oned, auth, name="fe2", state="absent", check=True)
         assert predicted["changed"] and len(oned.servers) == 2
@@ -146,7 +146,7 @@ def test_duplicate_entry_of_a_running_server_is_removable(run: Run, auth: str) -
         assert [entry[0] for entry in leader.servers] == [0]
 
 
-def test_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) -> None:
+def test_server_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) -> None:
     copied = Oned(state=2, server_id=4, index=40)
     leader = Oned(state=3, server_id=0, followers=[copied])
     with leader, copied:
@@ -161,7 +161,7 @@ def test_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) -> None
         assert "fe2 has not replicated record 52 after 0.5 s" in result["msg"]
 
 
-def test_reset_without_a_response_is_verified_by_replication(run: Run, auth: str) -> None:
+def test_server_reset_without_a_response_is_verified_by_replication(run: Run, auth: str) -> None:
     with Oned(state=3, server_id=0, trouble={"zone.resetserver": "drop"}) as oned:
         oned.servers = [(0, "fe1", oned.url)]
         assert run_module(run, oned, auth, name="fe1", state="reset")["changed"]
@@ -218,6 +218,8 @@ def test_wrong_credentials_fail_at_once(run: Run, tmp_path: Path) -> None:
         ({"name": " ", "endpoint": "http://x/"}, "must not be empty"),
     ],
 )
-def test_invalid_parameters_are_rejected(run: Run, auth: str, arguments: dict[str, Any], message: str) -> None:
+def test_zone_server_module_rejects_invalid_parameters(
+    run: Run, auth: str, arguments: dict[str, Any], message: str
+) -> None:
     result = run("zone_server", **{"auth_file": auth, **arguments})
     assert result["failed"] and message in result["msg"]

@@ -81,7 +81,7 @@ class Handler(SimpleHTTPRequestHandler):
     """Serve files. Paths under /enterprise require the token."""
 
     def translate_path(self, path: str) -> str:
-        """Serve both editions from one directory."""
+        """Serve the enterprise repository's URLs from the files of the community repository."""
         return super().translate_path(path.replace("/enterprise/", "/repo/", 1))
 
     def do_GET(self) -> None:

@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.call_errors import 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
 
 RECORDINGS = Path(__file__).resolve().parents[4] / "contract" / "recordings" / "6.10.5.jsonl"
-# All other recorded errors are permanent.
+# The expected cause of recorded errors, by recording. Errors that are not listed are permanent.
 EXPECTED = {
     "ha3-cut.pending-write.0": Cause.LEAD_LOST,
     "ha3-cut.pending-write.1": Cause.LEAD_LOST,
@@ -23,7 +23,7 @@ EXPECTED = {
 }
 
 
-def test_all_recorded_errors_are_classified() -> None:
+def test_every_error_recorded_from_the_real_oned_gets_the_expected_cause() -> None:
     found = {}
     errors = 0
     for line in RECORDINGS.read_text().splitlines():
@@ -70,5 +70,5 @@ def test_transport_and_protocol_failures_are_classified(kind: FailureKind, cause
     assert cause_of(Failure(kind, "")) is cause
 
 
-def test_no_cause_is_both_transient_and_of_unknown_outcome() -> None:
+def test_no_api_error_is_both_safe_to_retry_and_of_unknown_outcome() -> None:
     assert not [cause for cause in Cause if cause.passing and cause.unknown]

@@ -127,7 +127,7 @@ def test_recorded_version_and_raft_status_are_parsed(fixtures: Path) -> None:
         assert client.raft_status().state is ServerState.LEADER
 
 
-def test_refused_connection_is_a_definite_failure() -> None:
+def test_refused_connection_means_that_the_call_was_certainly_not_applied() -> None:
     error = call_and_catch(f"http://127.0.0.1:{free_port()}/RPC2")
     assert (error.failure.kind, error.unknown) == (FailureKind.REFUSED, False)
 
@@ -170,7 +170,7 @@ def test_malformed_response_is_a_protocol_error(text: str) -> None:
         assert call_and_catch(server.url).failure.kind is FailureKind.PROTOCOL
 
 
-def test_wrong_document_type_is_a_protocol_error() -> None:
+def test_response_with_the_wrong_document_type_is_a_protocol_error() -> None:
     with Fake(lambda _body: (200, success("<HOST/>"))) as server, pytest.raises(CallError) as caught:
         Client(server.url, SESSION, TIMEOUT_S).raft_status()
     assert caught.value.failure.kind is FailureKind.PROTOCOL
@@ -208,7 +208,7 @@ def test_endpoint_url_is_built_from_host_and_port() -> None:
     assert endpoint_url("::1", 2633) == "http://[::1]:2633/RPC2"
 
 
-def test_session_file_is_read_and_validated(tmp_path: Path) -> None:
+def test_credentials_file_is_read_and_validated(tmp_path: Path) -> None:
     path = tmp_path / "one_auth"
     path.write_text("oneadmin:a:b\n")
     assert read_session(str(path)) == "oneadmin:a:b"
@@ -252,7 +252,7 @@ def test_poll_discovers_all_servers_from_one_endpoint() -> None:
         assert [len(server.bodies) for server in (one, two, three)] == [3, 3, 3]
 
 
-def test_two_unresponsive_servers_cost_one_timeout(clock: Clock) -> None:
+def test_two_unresponsive_servers_delay_a_poll_by_only_one_timeout(clock: Clock) -> None:
     urls: list[str] = []
     with (
         oned(0, 3, urls) as one,
@@ -287,7 +287,7 @@ def test_slow_first_server_leaves_time_to_poll_the_others(clock: Clock) -> None:
 
 
 def test_api_client_and_zone_evaluation_run_without_ansible(tmp_path: Path) -> None:
-    """The health agent runs a copy of the packages outside the collection."""
+    """The health agent runs a copy of these Python packages outside the collection."""
     shutil.copytree(Path(client_module.__file__).parents[1], tmp_path / "copied", symlinks=True)
     code = (
         "import copied._api.client, copied._health.zone_evaluation as zone, sys; "

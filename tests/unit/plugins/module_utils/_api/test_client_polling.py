@@ -38,7 +38,7 @@ def agent(host: str, port: int, text: str, code: int = 200) -> Fake:
     return Fake(lambda body: (code, text) if body == "GET /status" else (404, ""), host, port)
 
 
-def test_agents_are_polled_together_with_oned() -> None:
+def test_health_agents_are_polled_together_with_oned() -> None:
     port = free_port()
     dead = HostFacts(database=DatabaseState.DEAD)
     urls: list[str] = []
@@ -67,7 +67,7 @@ def test_agents_are_polled_together_with_oned() -> None:
         (status()[:-20], 200),
     ],
 )
-def test_invalid_or_stale_agent_status_is_ignored(text: str, code: int) -> None:
+def test_invalid_or_stale_health_agent_status_is_ignored(text: str, code: int) -> None:
     with agent("127.0.0.1", 0, text, code) as server:
         assert poll_agent("127.0.0.1", server.port, TIMEOUT_S) is None
     with agent("127.0.0.1", 0, status(age=client.AGENT_MAX_AGE - 1)) as server:
@@ -85,7 +85,7 @@ def test_unreachable_agent_returns_no_status() -> None:
 
 
 @pytest.mark.parametrize("agents", [False, True])
-def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clock, agents: bool) -> None:
+def test_two_unresponsive_servers_delay_two_successive_polls_by_only_one_timeout(clock: Clock, agents: bool) -> None:
     port = free_port()
     urls: list[str] = []
     with (
@@ -102,7 +102,7 @@ def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clo
         first = poll_zone([four.url, one.url], SESSION, 5.0, agent_port=port if agents else 0)
         again = poll_again(first, SESSION, 5.0)
         assert clock.now == 5.0
-        # Three requests per sample to each responsive server, and one in total to each unresponsive one.
+        # Three requests per poll to each responsive server, and one in total to each unresponsive one.
         assert [len(server.bodies) for server in (one, two, three)] == [6, 6, 6]
         assert [len(server.bodies) for server in (four, five, fourth_agent, fifth_agent)] == [1, 1, agents, agents]
     assert [response.endpoint for response in again.answers] == [response.endpoint for response in first.answers]
@@ -112,7 +112,7 @@ def test_two_unresponsive_servers_cost_one_timeout_across_two_samples(clock: Clo
     assert again.machines == first.machines == ({one.url: HostFacts()} if agents else {})
 
 
-def test_second_sample_waits_for_the_sample_gap(clock: Clock) -> None:
+def test_second_poll_of_a_zone_waits_for_the_minimum_interval(clock: Clock) -> None:
     times: list[float] = []
 
     def raft(body: str) -> None:
@@ -126,7 +126,7 @@ def test_second_sample_waits_for_the_sample_gap(clock: Clock) -> None:
     assert times == [0.0, client.SAMPLE_GAP]
 
 
-def test_first_response_is_kept_if_second_sample_times_out(clock: Clock) -> None:
+def test_servers_first_response_is_kept_if_the_second_poll_times_out(clock: Clock) -> None:
     urls: list[str] = []
     delay = [0.0]
     with oned(0, 3, urls) as one, oned(1, 2, urls, before=lambda _body: clock.delay(delay[0])) as two:
@@ -142,7 +142,7 @@ def test_first_response_is_kept_if_second_sample_times_out(clock: Clock) -> None
     assert [response.endpoint for response in again.earlier] == [one.url]
 
 
-def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_server_that_stops_between_two_polls_is_reported_down(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "SAMPLE_GAP", 0.0)
     urls: list[str] = []
     with oned(0, 3, urls) as one:
@@ -154,7 +154,7 @@ def test_server_that_stops_between_samples_is_reported_down(monkeypatch: pytest.
     assert failure is not None and failure.kind is FailureKind.REFUSED
 
 
-def test_second_sample_is_skipped_if_no_server_responded(clock: Clock) -> None:
+def test_second_poll_is_skipped_if_no_server_responded_to_the_first(clock: Clock) -> None:
     first = poll_zone([f"http://127.0.0.1:{free_port()}/RPC2"], SESSION, 1.0)
     assert poll_again(first, SESSION, 1.0) is first
     assert clock.now == 0.0

@@ -37,12 +37,12 @@ def test_response_is_read_in_chunks_of_any_size(size: int) -> None:
         (b"HTTP/1.1 200\r\nCONTENT-LENGTH:0\r\nconnection: Close\r\n\r\n", HttpResponse(200, "", True, b"")),
     ],
 )
-def test_minimal_responses_are_parsed(text: bytes, response: HttpResponse) -> None:
+def test_minimal_http_responses_are_parsed(text: bytes, response: HttpResponse) -> None:
     assert read_response(make_reader(text, 1000)) == response
 
 
 @pytest.mark.parametrize("missing_bytes", [1, 20])
-def test_truncated_response_raises(missing_bytes: int) -> None:
+def test_truncated_http_response_raises_an_error(missing_bytes: int) -> None:
     with pytest.raises(ConnectionResetError):
         read_response(make_reader(RESPONSE[:-missing_bytes], 1000))
 

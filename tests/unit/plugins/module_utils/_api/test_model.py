@@ -124,7 +124,7 @@ def test_parse_recorded_clusters(fixtures: Path) -> None:
     assert model.parse_clusters((fixtures / "pools" / "ha3.clusterpool.info.payload.xml").read_text()) == {"default": 0}
 
 
-def test_template_text_escapes_values_or_falls_back_to_xml() -> None:
+def test_template_is_serialized_with_escapes_or_as_xml_if_a_value_cannot_be_escaped() -> None:
     assert model.template_text({"TM_MAD": "shared", "X": 'a "b" \\n'}) == 'TM_MAD = "shared"\nX = "a \\"b\\" \\n"'
     assert model.template_text({"A": "", "X": "<\\"}) == "<TEMPLATE><A><![CDATA[]]></A><X>&lt;\\</X></TEMPLATE>"
 
@@ -217,7 +217,7 @@ def test_agent_status_with_invalid_field_is_rejected(path: str, value: Any, mess
         model.parse_status(status_with(path, value))
 
 
-def test_caching_status_reader_returns_every_changed_field() -> None:
+def test_caching_parser_of_agent_statuses_never_returns_a_stale_field() -> None:
     read = model.StatusReader()
     for path, value in (
         ("age", 1),
@@ -234,7 +234,7 @@ def test_caching_status_reader_returns_every_changed_field() -> None:
 
 
 def test_status_of_an_older_agent_is_parsed() -> None:
-    """Agents are not all upgraded at once, and a leader needs its peers' statuses in the meantime."""
+    """Health agents are not all upgraded at once, and a leader needs its peers' statuses in the meantime."""
     status = json.loads(status_with("machine.held", DROP))
     del status["machine"]["log"]["terms"]
     facts = model.parse_status(json.dumps(status)).machine
@@ -267,5 +267,7 @@ def test_status_that_is_not_a_json_object_is_rejected(text: str) -> None:
         (2**30, None, False),
     ],
 )
-def test_disk_counts_as_full_below_the_threshold(free: int | None, total: int | None, full: bool) -> None:
+def test_disk_counts_as_full_when_free_space_is_below_the_threshold(
+    free: int | None, total: int | None, full: bool
+) -> None:
     assert model.HostFacts(disk_free=free, disk_total=total).disk_full is full

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 @settings(max_examples=200)
 @given(st.from_regex(r"[A:_][A:_.1-]{0,5}", fullmatch=True), st.text("<a:/>! ", max_size=12))
-def test_colons_in_names_are_replaced_and_values_preserved(name, value):
+def test_colons_in_xml_element_names_are_replaced_and_values_preserved(name, value):
     (attribute,) = ET.fromstring(without_namespaces(f"<VM><{name}><![CDATA[{value}]]></{name}></VM>"))
     assert (attribute.tag, attribute.text or "") == (name.replace(":", "_"), value)
 
 
-def test_client_sanitizes_names_in_responses():
+def test_api_client_replaces_colons_in_the_xml_element_names_of_responses():
     result = Client("http://oned", "a:b", 1)._result("one.vm.info", ([True, "<VM><APP:TIER/></VM>", 0],))
     assert result == "<VM><APP_TIER/></VM>"

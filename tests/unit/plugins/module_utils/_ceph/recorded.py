@@ -51,7 +51,8 @@ class FakeSession:
     def mon_command(self, command: str, _input: bytes) -> tuple[int, bytes, str]:
         arguments = json.loads(command)
         assert arguments.pop("format") == "json"
-        # Arguments are not part of the prefix, and `osd df` is the manager's command.
+        # Like a real monitor, reject a command with arguments in its prefix, and `osd df`, which only the manager
+        # serves.
         if arguments["prefix"].endswith(" detail") or arguments["prefix"].startswith("osd df"):
             return -errno.EINVAL, b"", "command not known"
         words = " ".join(arguments.values())

@@ -20,12 +20,12 @@ from .recorded import DUMMY_KEY, FakeCeph, FakeSession
         (["sh", "-c", "seq 5 >&2; false"], "failed: 3 4 5$"),
     ],
 )
-def test_failed_command_is_reported_with_its_cause(command: list[str], message: str) -> None:
+def test_failed_ceph_command_is_reported_with_its_cause(command: list[str], message: str) -> None:
     with pytest.raises(CephError, match=message):
         client.run(command)
 
 
-def test_hanging_command_times_out() -> None:
+def test_hanging_ceph_command_times_out() -> None:
     with pytest.raises(CephError, match=r"timed out after 0\.01 s"):
         client.run(["sleep", "60"], timeout=0.01)
 
@@ -35,7 +35,7 @@ def test_ceph_key_is_masked_in_the_error_of_a_failed_command() -> None:
         client.run(["sh", "-c", "cat; false"], stdin=f"--add-key {DUMMY_KEY}")
 
 
-def test_ok_to_stop_refusal_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cephs_reason_for_refusing_osd_ok_to_stop_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     FakeCeph(tmp_path, monkeypatch).refuse("osd ok-to-stop 1", "Error EBUSY: unsafe")
     assert [client.find_objection("osd", "ok-to-stop", osd) for osd in "12"] == ["EBUSY: unsafe", ""]
 
@@ -64,7 +64,7 @@ def test_queries_give_the_same_results_through_librados_and_the_cli(
         client.read_state()
 
 
-def test_failed_connection_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_connection_to_ceph_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def reject(_session: FakeSession) -> None:
         raise sys.modules["rados"].Error("RADOS permission denied")
 
@@ -74,7 +74,7 @@ def test_failed_connection_is_reported(tmp_path: Path, monkeypatch: pytest.Monke
         client.query("status")
 
 
-def test_connection_without_a_quorum_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_connection_to_ceph_without_a_monitor_quorum_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     FakeCeph(tmp_path, monkeypatch)
     monkeypatch.setattr(FakeSession, "__enter__", lambda _session: signal.pause())
     monkeypatch.setattr(client, "QUERY_TIMEOUT_S", 0.01)
@@ -82,7 +82,7 @@ def test_connection_without_a_quorum_times_out(tmp_path: Path, monkeypatch: pyte
         client.query("status")
 
 
-def test_wait_until_retries_after_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waiting_for_a_ceph_condition_continues_after_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "POLL_S", 0)
     commands = [["false"], ["echo", "electing"], ["true"]]
     client.wait_until("done", lambda: client.run(commands.pop(0)), 60)

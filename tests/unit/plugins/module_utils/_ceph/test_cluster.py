@@ -15,7 +15,7 @@ def commands(changes) -> list[str]:
     return [" ".join(change.words) for change in changes]
 
 
-def test_only_options_that_differ_from_the_config_dump_are_set() -> None:
+def test_only_options_that_differ_from_ceph_config_dump_are_set() -> None:
     desired = {"auth_allow_insecure_global_id_reclaim": False, "mon_lease": 2, "osd_memory_target": 4 << 30}
     assert commands(cluster.plan_options(desired, load()["config dump"])) == []
     assert commands(cluster.plan_options({"mon_lease": 5, "other": True}, load()["config dump"])) == [
@@ -30,7 +30,7 @@ def test_option_set_for_some_daemons_only_is_still_set_globally(scope: dict[str,
     assert commands(cluster.plan_options({"x": 1}, dump)) == ["config set global x 1"]
 
 
-def test_only_users_that_differ_are_imported_and_keys_stay_in_stdin() -> None:
+def test_only_changed_ceph_users_are_imported_and_their_keys_are_passed_on_stdin() -> None:
     caps = {"mon": "allow r"}
     dump = [{"entity": name, "key": derive_key("s", name), "caps": caps} for name in ("same", "caps", "key")]
     dump[1]["caps"], dump[2]["key"] = {}, "old"
@@ -40,7 +40,7 @@ def test_only_users_that_differ_are_imported_and_keys_stay_in_stdin() -> None:
     assert derive_key("s", "new") in change.stdin and "[same]" not in change.stdin
 
 
-def test_only_missing_pools_are_created() -> None:
+def test_only_missing_ceph_pools_are_created() -> None:
     desired = {"one": RBD, "one-fs-data": CEPHFS}
     assert commands(cluster.plan_pools(desired, load()["osd pool ls detail"])) == []
     assert commands(cluster.plan_pools(desired, [])) == [
@@ -76,7 +76,7 @@ def test_cephfs_is_created_only_if_missing() -> None:
         (["active+clean"], "up:replay", "no metadata server is active"),
     ],
 )
-def test_cluster_outage_is_described(states: list[str], mds: str, outage: str) -> None:
+def test_ceph_outage_is_described_from_placement_group_and_mds_states(states: list[str], mds: str, outage: str) -> None:
     status = load()["status"]
     status["pgmap"] = {"pgs_by_state": [{"state_name": name, "count": 2} for name in states]} if states else {}
     status["fsmap"]["by_rank"][0]["status"] = mds

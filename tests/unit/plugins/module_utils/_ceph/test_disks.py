@@ -50,7 +50,7 @@ def test_an_osd_of_this_cluster_is_never_wiped() -> None:
         (osd("a", ""), "it holds ceph_bluestore data"),
     ],
 )
-def test_disk_with_data_is_erased_only_with_one_ceph_wipe(device: Device, problem: str) -> None:
+def test_disk_with_data_is_erased_only_if_listed_in_the_variable_one_ceph_wipe(device: Device, problem: str) -> None:
     (refusal,) = plan(device, wipe=("/dev/sdc",)).refusals
     assert (refusal.problem, refusal.fix) == (problem, "to erase it, run once with -e one_ceph_wipe=one1:/dev/sdb")
     assert plan(device, wipe=("/dev/sdb",)) == Plan(wipe=("/dev/sdb",), create=("/dev/sdb",))
@@ -65,7 +65,7 @@ def test_disk_with_data_is_erased_only_with_one_ceph_wipe(device: Device, proble
         (Device("/dev/sdb", error="it does not exist"), "it does not exist"),
     ],
 )
-def test_unusable_disk_blocks_the_whole_plan_despite_a_wipe(device: Device, problem: str) -> None:
+def test_unusable_disk_prevents_all_osd_creation_even_if_it_is_marked_for_wiping(device: Device, problem: str) -> None:
     found = plan(replace(BLANK, path="/dev/sdc"), device, wipe=("/dev/sdb",))
     assert ([one.problem for one in found.refusals], found.wipe, found.create) == ([problem], (), ())
 
@@ -74,7 +74,7 @@ def test_half_created_osd_is_wiped_and_created_again() -> None:
     assert plan(osd("new", "")) == Plan(wipe=("/dev/sdb",), create=("/dev/sdb",))
 
 
-def test_osd_disk_is_not_refused_while_the_clusters_osds_are_unknown() -> None:
+def test_disk_with_an_osd_is_not_refused_while_the_clusters_osd_list_is_unavailable() -> None:
     assert plan(osd("gone"), cluster=Cluster("ours")) == Plan(keep=(osd("gone"),))
     assert not plan(osd("any", ""), cluster=Cluster("ours")).refusals
 
@@ -104,7 +104,7 @@ def test_wipe_request_applies_only_to_the_named_host() -> None:
 
 
 @pytest.mark.parametrize("device", [BLANK, osd("a")])
-def test_device_round_trips_through_a_dict(device: Device) -> None:
+def test_block_device_facts_round_trip_through_a_dict(device: Device) -> None:
     assert Device.load(asdict(device)) == device
 
 
@@ -129,7 +129,7 @@ def test_only_declared_disks_that_are_blank_or_marked_for_wiping_are_written(
         assert not device.contents or name in wipe or device.label == Label("new")
 
 
-def test_foreign_osd_on_the_host_blocks_osd_creation() -> None:
+def test_another_clusters_osd_on_the_host_blocks_osd_creation() -> None:
     foreign = osd("x", "theirs", "/dev/dm-0")
     (refusal,) = plan(BLANK, others=(foreign,)).refusals
     assert "another Ceph cluster's OSD on /dev/dm-0" in refusal.problem

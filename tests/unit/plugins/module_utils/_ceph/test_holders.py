@@ -48,7 +48,7 @@ def host(tmp_path, monkeypatch):
     return found
 
 
-def test_volume_group_of_an_earlier_osd_is_refused_with_a_release_command(host):
+def test_disk_in_an_old_osds_volume_group_is_refused_with_a_command_that_frees_it(host):
     host.stack("sdb", "dm-0", VOLUME, "LVM-abc")
     assert host.refusal() == (
         f"it is held by the LVM volume group {GROUP}; if that data is obsolete, run `vgchange -an {GROUP}` as root on "
@@ -56,7 +56,7 @@ def test_volume_group_of_an_earlier_osd_is_refused_with_a_release_command(host):
     )
 
 
-def test_release_command_stops_stacked_devices_from_the_top_down(host):
+def test_command_that_frees_a_disk_stops_stacked_devices_from_the_top_down(host):
     host.partition("sdb", "sdb1")
     host.stack("sdb1", "md127")
     host.stack("md127", "dm-0", "data-plain", "LVM-abc")
@@ -72,7 +72,7 @@ def test_path_of_a_multipath_device_is_refused_in_favour_of_that_device(host):
 
 
 @pytest.mark.parametrize("mounted", ["dm-0", "dm-1", "dm-3"])
-def test_no_release_command_is_suggested_for_a_volume_group_with_a_mount(host, mounted):
+def test_no_command_to_free_a_disk_is_suggested_if_its_volume_group_has_a_mount(host, mounted):
     host.stack("sdb", "dm-0", "system-spare", "LVM-abc")
     host.stack("sda", "dm-1", "system-root", "LVM-abd")
     host.stack("sda", "dm-2", "system-home", "LVM-abe")
@@ -81,7 +81,7 @@ def test_no_release_command_is_suggested_for_a_volume_group_with_a_mount(host, m
     assert host.refusal().endswith("name a spare disk")
 
 
-def test_no_release_command_is_suggested_for_a_disk_with_a_mounted_partition(host):
+def test_no_command_to_free_a_disk_is_suggested_if_it_has_a_mounted_partition(host):
     for name in ("sdb1", "sdb2"):
         host.partition("sdb", name)
     host.stack("sdb2", "dm-0", VOLUME, "LVM-abc")

@@ -38,20 +38,20 @@ def test_an_unfinished_osd_belongs_to_no_cluster(missing: str) -> None:
     assert parse_label(encode(meta)) == Label(UUID)
 
 
-def test_truncated_label_counts_as_an_unfinished_osd() -> None:
+def test_truncated_bluestore_label_counts_as_a_half_created_osd() -> None:
     assert {parse_label(LABEL[:length]) for length in range(len(MAGIC) + 36, len(LABEL))} == {Label(UUID)}
 
 
 @QUICK
 @given(st.dictionaries(st.text(max_size=8), st.text(max_size=20), max_size=4), st.integers(0, 9999))
-def test_unknown_label_entries_are_ignored(more: dict[str, str], number: int) -> None:
+def test_unknown_bluestore_label_entries_are_ignored(more: dict[str, str], number: int) -> None:
     meta = {**more, "ready": "ready", "ceph_fsid": FSID, "whoami": str(number)}
     assert parse_label(encode(meta)) == Label(UUID, FSID, number)
 
 
 @QUICK
 @given(st.integers(len(MAGIC), len(LABEL)), st.binary(min_size=1, max_size=8))
-def test_damaged_label_is_still_recognized(offset: int, damage: bytes) -> None:
+def test_damaged_bluestore_label_is_still_recognized(offset: int, damage: bytes) -> None:
     label = parse_label(LABEL[:offset] + damage + LABEL[offset + len(damage) :])
     assert label is not None
     assert label.osd is not None or not label.fsid

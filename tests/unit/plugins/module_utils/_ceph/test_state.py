@@ -90,5 +90,5 @@ FULL = "the remaining OSDs would be more than 85% full"
         (cluster(("a", 900, 90), ("b", 900, 100), ("c", 900, 100), ("d", 100, 10)), FULL),
     ],
 )
-def test_osd_removal_is_allowed_or_refused_by_cluster_state(state: ClusterState, refusal: str) -> None:
+def test_osd_removal_is_allowed_or_refused_depending_on_the_clusters_state(state: ClusterState, refusal: str) -> None:
     assert refuse_removal(state, [0]) == refusal

@@ -20,7 +20,7 @@ from tests.support.guests import ipmi, redfish
 README = Path(__file__).resolve().parents[5] / "roles/vm_failover/README.md"
 WRAPPER = README.parents[2] / "plugins/daemons/vm_failover/ipmitool"
 LOOPBACK, PASSWORD = "127.0.0.1", "made-up-word"
-# The agents' defaults, from 3 to 20 s, are too short under load.
+# The fence agents' default timeouts, from 3 to 20 s, are too short under load.
 TIMEOUTS = dict.fromkeys(("login_timeout", "shell_timeout", "power_timeout"), 60)
 
 

@@ -46,7 +46,7 @@ def snapshot(*peers: PeerState, own: RaftStatus | None = OLD_FOLLOWER) -> Snapsh
         (old_leader(9.1), FENCED),
         (old_leader(9.1, OLD_FOLLOWER), {}),
         (old_leader(9.1, None), {}),
-        # Without a start ID, the fence could never be lifted.
+        # A leader whose oned has no start ID is not fenced: its restart, which lifts the fence, could not be detected.
         (old_leader(9.1, start=""), {}),
         (old_leader(9.1, refused=True), {}),
     ],
@@ -77,7 +77,7 @@ def test_isolated_server_fences_no_peer(other: PeerState) -> None:
         (old_leader(9.9), NEW_LEADER, RESUMED),
         (old_leader(9.9, NEW_FOLLOWER), NEW_LEADER, RESUMED),
         (old_leader(9.9, None), NEW_LEADER, RESUMED),
-        # No successor was elected.
+        # No successor to the fenced leader was elected.
         (old_leader(9.9), OLD_FOLLOWER, {}),
         # The old leader's oned restarted, or its host rebooted.
         (old_leader(9.9, NEW_FOLLOWER, "b"), NEW_LEADER, {}),
@@ -85,7 +85,7 @@ def test_isolated_server_fences_no_peer(other: PeerState) -> None:
         (old_leader(2.0, refused=True), NEW_LEADER, {}),
     ],
 )
-def test_fence_is_lifted_after_oned_restart_or_without_successor(
+def test_old_leader_is_unfenced_once_its_oned_restarts_or_if_no_successor_was_elected(
     peer: PeerState, other: RaftStatus, expected: dict[str, Fence]
 ) -> None:
     assert snapshot(peer, other_peer(other)).fences(RESUMED) == expected
@@ -96,7 +96,7 @@ EVENTS: tuple[Event, ...] = (*get_args(Event), "snapshot")
 
 
 def test_leader_that_resumes_after_an_election_stays_fenced_in_any_event_order() -> None:
-    """On one3, the polls of one2 and of the local oned may predate the election while that of one1 follows it."""
+    """A server may poll its own oned and the other follower before the election, and the old leader after it."""
     unsafe_orders, lifted = [], 0
     for order in set(permutations(EVENTS)):
         polled = {"one1": 0.0, "one2": 0.0, "one3": 0.0}
@@ -142,7 +142,7 @@ def test_fence_is_dropped_when_server_leaves_inventory() -> None:
         (None, other_peer(CANDIDATE), False),
     ],
 )
-def test_fenced_oned_must_stop_once_a_successor_is_possible(
+def test_fenced_leader_must_stop_once_a_successor_may_have_been_elected(
     own: RaftStatus | None, other: PeerState, must_stop: bool
 ) -> None:
     resumed = snapshot(old_leader(9.9), other, own=own)

@@ -165,7 +165,7 @@ class Scenario:
         return evaluate_cloud(self.cloud, self.hosts(), self.zone(), NOW)
 
     def view(self) -> View:
-        """Return the input of the checks."""
+        """Return the scenario's probe results in the form that the health checks take."""
         return View(self.cloud, self.hosts(), self.zone(), NOW, "", KINDS)
 
     def messages(self, code: str) -> list[tuple[str | None, str]]:

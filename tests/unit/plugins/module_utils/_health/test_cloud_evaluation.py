@@ -41,7 +41,7 @@ def test_api_url_points_to_the_leader_without_balancers() -> None:
 
 
 def test_dead_host_is_reported_once() -> None:
-    """The zone, the balancers and the host pool also report the host, which must not add problems."""
+    """The zone, the balancers and the host pool also report the dead host, which must not add problems."""
     scenario = Scenario()
     document = zone(3)
     scenario.responses = [
@@ -103,7 +103,7 @@ def test_urls_use_the_service_name() -> None:
     assert health.codes() == ()
 
 
-def test_unchecked_hosts_are_not_evaluated() -> None:
+def test_hosts_that_were_not_probed_are_left_out_of_the_health_evaluation() -> None:
     scenario = Scenario()
     scenario.only(["lb2", "cache1"])
     scenario.zone_known = False
@@ -149,7 +149,7 @@ def test_front_end_is_reported_by_its_inventory_name() -> None:
     assert scenario.messages("server_unreachable")[0][0] == "fe3"
 
 
-def test_zone_view_with_the_most_responses_wins() -> None:
+def test_zone_status_is_taken_from_the_front_end_that_reached_the_most_servers() -> None:
     isolated = {"sentence": "a", "serving": False, "answering": 1}
     majority = {"sentence": "b", "serving": True, "answering": 2}
     assert cloud_evaluation.best_zone([isolated, majority, {"msg": "one_auth is missing"}]) == majority
@@ -157,7 +157,7 @@ def test_zone_view_with_the_most_responses_wins() -> None:
 
 
 def test_advised_systemctl_commands_can_be_pasted() -> None:
-    """Only unit names may follow the verb, up to a semicolon or the end of the text."""
+    """Only unit names may follow the systemctl verb, up to a semicolon or the end of the text."""
     commands = [
         text for kind in KINDS.values() for step in kind.steps for text in re.findall(r": (systemctl [^;]*)", step)
     ]
@@ -165,7 +165,7 @@ def test_advised_systemctl_commands_can_be_pasted() -> None:
     assert [text for text in commands if not re.fullmatch(r"systemctl \w+( [a-z-]+(\.timer)?| \{units\})+", text)] == []
 
 
-def test_status_serializes_to_plain_values() -> None:
+def test_cloud_status_serializes_to_plain_data_types() -> None:
     scenario = Scenario()
     scenario.fail("cache1", "cache")
     plain = scenario.evaluate().as_dict()

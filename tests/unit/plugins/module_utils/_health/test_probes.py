@@ -40,8 +40,10 @@ def test_probes_run_concurrently_and_a_hanging_one_times_out(tmp_path: Path) -> 
     }
 
 
-def test_long_result_is_read_completely_after_its_deadline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The result was ready, but is read only after a slower probe with a longer timeout."""
+def test_large_probe_result_that_was_ready_in_time_is_read_completely_after_its_deadline(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A probe's result is ready in time, but is read only after a slower probe with a longer timeout has finished."""
     monkeypatch.setattr(probes, "CHUNK_TIMEOUT", TIMEOUT_S)
     text, fifo = "word " * 100_000, tmp_path / "meeting"
     os.mkfifo(fifo)
@@ -118,7 +120,7 @@ def test_package_version_is_none_unless_installed() -> None:
         ("un  ", None),  # never installed, but referenced by another package
     ],
 )
-def test_package_version_depends_on_status_not_selection(
+def test_package_version_depends_on_the_dpkg_status_and_not_on_the_selection_state(
     monkeypatch: pytest.MonkeyPatch, output: str, version: str | None
 ) -> None:
     monkeypatch.setattr(probes, "output", lambda *_command: output)

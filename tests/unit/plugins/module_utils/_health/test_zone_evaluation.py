@@ -51,7 +51,7 @@ DUPLICATE_ENTRY = Zone(0, "OpenNebula", True, "", (*Z3.servers, ZoneServer(3, "f
 
 # The affected servers by problem code, in report order. None stands for a problem of the whole zone.
 Problems = dict[str, list[str | None]]
-# name: (responses, expected servers, state, leader, problems)
+# Each test situation by name: (responses, expected servers, state, leader, problems).
 SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, str | None, Problems]] = {
     "three healthy servers": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
@@ -857,7 +857,7 @@ def test_zone_state_gives_expected_health_leader_and_problems(name: str) -> None
     assert_readable(health)
 
 
-# What distinguishes the variants of a message, and the next step that belongs to each.
+# The phrases that each situation's report must contain: its specific cause, and the matching next step.
 PHRASES = {
     "a follower is down": ["connection refused", "oned is not running"],
     "only the leader responds": [
@@ -967,7 +967,7 @@ def test_zone_json_has_the_released_keys() -> None:
 
 def test_response_order_does_not_affect_health() -> None:
     for name, (responses, *_rest) in SITUATIONS.items():
-        if name == "two leaders of one term":  # this state has no single correct result
+        if name == "two leaders of one term":  # either leader may be reported
             continue
         for seed in range(5):
             shuffled = list(responses)
@@ -976,7 +976,7 @@ def test_response_order_does_not_affect_health() -> None:
             assert (got.state, got.leader, set(got.codes())) == (want.state, want.leader, set(want.codes())), name
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     problems = [problem for name in SITUATIONS for problem in evaluate_situation(name).as_dict()["problems"]]
     assert list_unused_steps(KINDS, problems) == []
 
@@ -998,7 +998,7 @@ def assert_readable(health: ZoneHealth) -> None:
     assert health.as_dict()["problems"] == [problem.as_dict() for problem in health.problems]
 
 
-def test_two_leaders_problem_names_the_stale_leader() -> None:
+def test_report_of_two_leaders_names_the_stale_one() -> None:
     responses = SITUATIONS["an old leader and a new one"][0]
     (problem,) = evaluate_zone(responses).problems
     assert problem.server == "fe1"
@@ -1022,7 +1022,7 @@ def test_report_includes_quorum_term_index_and_lag() -> None:
     ]
 
 
-def test_lag_limit_is_configurable() -> None:
+def test_replication_lag_limit_is_configurable() -> None:
     responses = [up(0, LEADER, Z3, index=110), up(1, FOLLOWER, Z3, index=100), up(2, FOLLOWER, Z3, index=110)]
     assert evaluate_zone(responses, max_lag=10).healthy
     assert evaluate_zone(responses, max_lag=9).codes() == ("lagging",)
@@ -1058,7 +1058,7 @@ def test_removed_follower_is_not_reported_as_leader() -> None:
     assert health.problems[0].sentence.startswith("The zone has no leader: 2 of 2 servers respond, and none")
 
 
-def test_first_polled_server_wins_among_equal_zone_documents() -> None:
+def test_first_polled_server_defines_the_zone_if_no_server_list_is_newer() -> None:
     """Three freshly installed hosts are three single-server zones. The report is about the first one polled."""
     fresh = [ServerResponse(endpoint(number), raft(-1, SOLO, 0, -1), NO_SERVERS, "6.10.5") for number in range(3)]
     assert evaluate_zone(fresh, expected(3)).leader == "fe1"
@@ -1129,12 +1129,12 @@ def test_recorded_partitioned_follower_is_reported_as_a_candidate(fixtures: Path
     responses = recorded_zone(fixtures, end[0], end[1], "ha3-lag.raftstatus.cut.follower")
     health = evaluate_zone(responses, max_lag=20, earlier=responses)
     assert [(item.code, item.server) for item in health.problems] == [("candidate", "fe3")]
-    # The follower's log ends at 791, and the leader's may begin after that.
+    # The follower's log ends at index 791, and the leader may have purged its own beyond that.
     facts = {endpoint(0): replace(HEALTHY_HOST, log=LogFacts(792, 812, 812))}
     assert "out_of_window" in evaluate_zone(responses, earlier=responses, machines=facts).codes()
 
 
-def test_recorded_follower_outside_the_log_window_is_reported(fixtures: Path) -> None:
+def test_recorded_follower_that_needs_purged_log_records_is_reported(fixtures: Path) -> None:
     (follower,) = recorded_zone(fixtures, "ha3-out-of-window.raftstatus.follower")
     stalled = replace(follower, endpoint=endpoint(2))
 
@@ -1160,7 +1160,7 @@ def test_recorded_leader_without_quorum_is_reported(fixtures: Path) -> None:
     assert (health.state, health.codes()) == (Health.NO_SERVICE, ("no_quorum", "server_unreachable"))
 
 
-def test_recorded_first_start_is_an_unfinished_bootstrap(fixtures: Path) -> None:
+def test_recorded_first_start_of_oned_is_reported_as_an_unfinished_bootstrap(fixtures: Path) -> None:
     """Term and commit index are 0 in solo mode, both as installed and after servers were added."""
     for name in ("solo", "solo1"):
         (solo,) = recorded_zone(fixtures, f"{name}.zone.raftstatus")
@@ -1218,7 +1218,7 @@ def test_bootstrap_is_resumable_only_while_all_logs_are_empty(
     assert {item.code for item in health.problems if item.server == "fe1"} - {"agent_silent"} == {code}
 
 
-def test_solo_server_of_another_zone_is_not_divergence() -> None:
+def test_solo_servers_with_different_server_lists_count_as_an_unfinished_bootstrap() -> None:
     responses = [
         ServerResponse(endpoint(0), raft(-1, SOLO, 0, -1), Z3),
         ServerResponse(endpoint(1), raft(-1, SOLO, 0, -1), zone(2, ids=(1,))),
@@ -1253,27 +1253,27 @@ def test_stalled_log_is_detected_across_two_polls(first: list[ServerResponse], c
     assert evaluate_zone(now, earlier=first).codes() == codes
 
 
-def test_log_counts_as_stalled_only_in_the_leaders_term() -> None:
+def test_followers_log_counts_as_stalled_only_if_it_is_in_the_leaders_term() -> None:
     now = [up(0, LEADER, Z3, index=130), up(1, FOLLOWER, Z3, index=130), up(2, FOLLOWER, Z3, term=6, index=90)]
     assert evaluate_zone(now, earlier=FIRST_POLL).codes() == ()
 
 
 @pytest.mark.parametrize(("oldest", "code"), [(700, "lagging"), (701, "out_of_window")])
-def test_follower_is_outside_the_log_window_once_its_last_record_is_purged(oldest: int, code: str) -> None:
+def test_follower_cannot_catch_up_once_the_leader_has_purged_its_last_record(oldest: int, code: str) -> None:
     """To replicate a record, the leader must still have the preceding one to compare."""
     responses = [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3, index=700)]
     facts = host_facts(replace(HEALTHY_HOST, log=LogFacts(oldest, 900, 900)), HEALTHY_HOST, HEALTHY_HOST)
     assert evaluate_zone(responses, machines=facts).codes() == (code,)
 
 
-def test_lag_is_reported_above_the_default_limit() -> None:
+def test_replication_lag_is_reported_above_the_default_limit() -> None:
     for index, codes in ((100, ()), (99, ("lagging",))):
         responses = [up(0, LEADER, Z3, index=200), up(1, FOLLOWER, Z3, index=200), up(2, FOLLOWER, Z3, index=index)]
         assert evaluate_zone(responses).codes() == codes
 
 
 @pytest.mark.parametrize(("count", "message"), [(1, "1 record of its log (index 50)"), (5, "54):"), (6, "54, ...):")])
-def test_skipped_records_are_counted_and_first_five_listed(count: int, message: str) -> None:
+def test_skipped_raft_records_are_counted_and_the_first_five_listed(count: int, message: str) -> None:
     responses = [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)]
     gaps = replace(HEALTHY_HOST, log=LogFacts(1, 100, 100, tuple(range(50, 50 + count)), count))
     (problem,) = evaluate_zone(responses, machines=host_facts(HEALTHY_HOST, HEALTHY_HOST, gaps)).problems

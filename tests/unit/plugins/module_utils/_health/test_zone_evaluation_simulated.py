@@ -26,7 +26,7 @@ def score() -> Score:
     return run(case(seed) for seed in range(FIRST, FIRST + ZONES))
 
 
-def test_health_evaluation_matches_the_oracle(score: Score) -> None:
+def test_health_evaluation_matches_the_true_state_of_simulated_zones(score: Score) -> None:
     assert score.zones == ZONES >= 10_000
     assert score.mistakes == []
 
@@ -40,7 +40,7 @@ def test_every_problem_code_is_exercised_and_detected(score: Score, code: str) -
 def test_simulated_zones_cover_all_health_states(score: Score) -> None:
     for state in ("healthy", "degraded", "no_service"):
         assert score.states[state] >= score.zones / 20
-    # Undecidable cases must remain rare.
+    # Zones whose health the oracle cannot decide must remain rare.
     assert score.states["undecidable"] <= score.zones / 50
     assert all(score.undecided[code] < score.expected[code] for code in CODES)
 
@@ -51,7 +51,7 @@ def test_simulated_zone_is_determined_by_its_seed() -> None:
 
 
 @pytest.mark.parametrize("module", [oracle, world])
-def test_oracle_is_independent_of_responses_and_evaluation(module: object) -> None:
+def test_simulators_oracle_imports_neither_the_responses_nor_the_code_under_test(module: object) -> None:
     tree = ast.parse(Path(str(module.__file__)).read_text())  # type: ignore[attr-defined]
     names = {
         alias.name.rpartition(".")[2]
@@ -75,7 +75,7 @@ def find_case(state: str) -> Case:
     return next(item for item in map(case, range(500)) if evaluate_case(item, evaluate_zone).state.value == state)
 
 
-def test_faulty_evaluation_is_detected() -> None:
+def test_simulator_detects_a_deliberately_broken_health_evaluation() -> None:
     """The comparison catches an evaluation that omits problems, invents problems, or wrongly reports health."""
     item = find_case("degraded")
     health = evaluate_case(item, evaluate_zone)

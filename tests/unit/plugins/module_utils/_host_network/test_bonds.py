@@ -102,7 +102,7 @@ def test_bond_without_ports_does_not_keep_the_kernels_mode(host: FakeHost) -> No
 
 
 @pytest.mark.parametrize("bond_options", ["", " bond-primary eno3\n"])
-def test_bond_options_move_from_the_ports_stanzas_to_the_bonds(bond_options: str) -> None:
+def test_bond_options_move_from_the_stanzas_of_its_ports_to_the_bonds_own_stanza(bond_options: str) -> None:
     """ifenslave treats a stanza with bond-mode but without bond-master as a bond."""
     port = "auto {0}\niface {0} inet manual\n bond-master bond0\n bond-mode 1\n bond-primary eno2 eno3\n"
     bond = f"auto bond0\niface bond0 inet manual\n bond-slaves none\n bond-mode 1\n{bond_options}"

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 BOND = "bond0: {type: bond, ports: [a, b]}"
 
 
-def test_alternative_spellings_are_normalized() -> None:
+def test_alternative_spellings_of_interface_settings_are_normalized() -> None:
     raw = """
     bond0: {Type: Bond, ports: "eno1, eno2", mode: LACP, mtu: "9000", LACP-rate: 1}
     bond1: {type: bond, ports: eno3, xmit_hash_policy: Layer 3+4}

@@ -6,7 +6,7 @@ from __future__ import annotations
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import Link, parse_links
 
 
-def test_only_global_addresses_are_parsed_and_leases_are_separate() -> None:
+def test_only_global_addresses_are_parsed_and_dynamic_ones_are_listed_separately() -> None:
     addresses = [
         {"local": "192.0.2.11", "prefixlen": 24, "scope": "global"},
         {"local": "192.0.2.99", "prefixlen": 24, "scope": "global", "dynamic": True},

@@ -104,7 +104,7 @@ def host(request: pytest.FixtureRequest) -> FakeHost:
     return FakeHost({MAIN: INSTALLED} if request.param == "ifupdown" else {})
 
 
-def test_ifupdown_moves_ip_settings_but_not_device_settings() -> None:
+def test_ifupdown_plan_moves_ip_settings_to_the_bridge_and_leaves_device_settings_on_the_nic() -> None:
     host = FakeHost({MAIN: INSTALLED})
     assert host.apply("br0").packages == ["bridge-utils"]
     assert [line.strip() for line in host.files[MAIN].splitlines() if line and not line.startswith("#")] == [
@@ -117,7 +117,7 @@ def test_ifupdown_moves_ip_settings_but_not_device_settings() -> None:
     ]
 
 
-def test_ifupdown_takes_over_from_cloud_init() -> None:
+def test_ifupdown_plan_takes_over_the_network_configuration_from_cloud_init() -> None:
     included = "/etc/network/interfaces.d/50-cloud-init"
     files = {MAIN: "source interfaces.d/*\n", included: "auto eno1\niface eno1 inet static\n address 192.0.2.11/24\n"}
     written = make_plan("br0", {}, ADDRESSES, Host(NICS, [Ifupdown(files, cloud_init=True)], files)).forward.files
@@ -151,7 +151,7 @@ def test_the_bridge_goes_on_top_of_the_operators_bond() -> None:
     assert (host.links["bond0"].master, host.links["br0"].mtu) == ("br0", 9000)
 
 
-def test_one_bridge_goes_on_top_of_a_declared_bond(host: FakeHost) -> None:
+def test_bridge_named_in_one_bridge_is_created_on_top_of_a_declared_bond(host: FakeHost) -> None:
     host.apply("br0")
     host.apply("br0", "bond0: {type: bond, ports: [eno1, eno2]}")
     assert [host.links[name].master for name in ("eno1", "bond0")] == ["bond0", "br0"]
@@ -232,7 +232,7 @@ def test_keepalived_moves_to_the_bridge_and_the_vip_is_not_persisted(host: FakeH
         ("br0", "", {"eno1": Link(), "eno2": NICS["eno1"]}, "neither ifupdown nor systemd-networkd configures eno2"),
     ],
 )
-def test_declaration_that_does_not_fit_the_host_is_refused(
+def test_network_declaration_that_does_not_fit_the_host_is_refused(
     host: FakeHost, bridge: str, declared: str, links: dict[str, Link], message: str
 ) -> None:
     host.links.update(links)
@@ -382,7 +382,7 @@ def test_a_phydev_stays_in_opennebulas_bridge_when_networkd_reloads(tmp_path: Pa
     host.links |= {"eno2": Link(master="onebr1"), "eno3": Link(master="own")}
     host.links |= {"onebr1": Link("bridge"), "own": Link("bridge")}
     host.networks["eno2"] = ("/run/systemd/network/10-netplan-eno2.network", "[Match]\nName=eno2\n")
-    # KeepMaster would override Bridge.
+    # eno3 names its own bridge, so it must not get KeepMaster=, which would override Bridge=.
     host.networks["eno3"] = ("/etc/systemd/network/10-eno3.network", "[Network]\nBridge=own\n")
     plan = host.apply("br0", declared)
     for directory, transition in ((tmp_path / "forward", plan.forward), (tmp_path / "back", plan.back)):

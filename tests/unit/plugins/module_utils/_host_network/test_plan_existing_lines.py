@@ -69,7 +69,7 @@ def test_link_level_commands_stay_on_the_nic_when_it_is_bridged(line: str) -> No
         "post-down ip route del 10.0.0.0/8 dev {}",
         "down ip addr flush dev {}",
         "up ifconfig {} add 2001:db8::11/64",
-        # From OVHcloud's guide to IPv6.
+        # Route commands as OVHcloud's guide to IPv6 has them.
         "post-up /sbin/ip -f inet6 route add 2001:db8::ff dev {}",
         "pre-down /sbin/ip -f inet6 route del default via 2001:db8::ff",
         # Some releases of cloud-init write this line, which ifupdown ignores.
@@ -101,7 +101,7 @@ def test_sysctl_keys_write_the_dot_of_a_vlan_name_as_a_slash() -> None:
         "pre-up ip addr add 192.0.2.12/24 dev eno1",
     ],
 )
-def test_pre_up_that_needs_the_bridge_is_refused(line: str) -> None:
+def test_pre_up_command_that_would_run_before_the_bridge_exists_is_refused(line: str) -> None:
     message = refusal(FakeHost({MAIN: f"{STATIC}    {line}\n"}))
     assert f"br0, which may not exist when `{line}` in {MAIN} runs; write up instead of pre-up" in message
 
@@ -124,14 +124,14 @@ UNKNOWN = [
 
 
 @pytest.mark.parametrize("line", UNKNOWN)
-def test_unknown_line_is_refused_only_if_its_address_moves_to_another_interface(line: str) -> None:
+def test_unknown_ifupdown_line_is_refused_only_if_the_address_moves_to_another_interface(line: str) -> None:
     host = FakeHost({MAIN: f"{STATIC}    {line}\n"})
     assert f"site does not know where `{line}` in {MAIN} belongs" in refusal(host)
     host.apply(declared="eno1: {mtu: 9000}")
     assert line in list_options(host, "eno1")
 
 
-def test_all_unknown_lines_are_reported_without_secrets() -> None:
+def test_all_unknown_ifupdown_lines_are_reported_without_secrets() -> None:
     lines = ["wpa-psk hunter2", "ucarp-password hunter2", "up curl https://me:hunter2@example.org", "\xa0metric 5"]
     problems = FakeHost({MAIN: STATIC + "\n".join(lines)}).plan("br0").problems
     assert len(problems) == len(lines)
@@ -146,7 +146,7 @@ def test_commands_keep_their_order_on_an_interface_that_keeps_its_address() -> N
     assert [option for option in list_options(host, "eno1") if option.startswith("up")] == lines
 
 
-def test_new_port_without_an_address_keeps_its_commands() -> None:
+def test_nic_without_an_address_keeps_its_up_commands_when_it_joins_a_bond() -> None:
     lines = ["up /usr/local/sbin/tune eno2", "up sysctl -w net.ipv6.conf.eno2.disable_ipv6=1"]
     host = FakeHost({MAIN: f"{STATIC}iface eno2 inet manual\n" + "\n".join(lines)})
     host.apply(declared="bond0: {type: bond, ports: eno2}")
@@ -168,7 +168,7 @@ def test_prefix_length_of_a_declared_address_can_change() -> None:
     assert [option for option in list_options(host, "eno2") if "203" in option] == ["address 203.0.113.11/25"]
 
 
-def test_standby_alias_is_refused_until_it_is_renamed() -> None:
+def test_bridging_a_nic_with_an_inactive_alias_is_refused_until_the_alias_is_renamed() -> None:
     message = refusal(FakeHost({MAIN: STATIC + STANDBY}))
     assert "`iface eno1:standby inet static`" in message
     assert "rename it to br0:standby" in message
@@ -178,7 +178,7 @@ def test_standby_alias_is_refused_until_it_is_renamed() -> None:
     assert host.files[MAIN].count("192.0.2.50") == 1
 
 
-def test_standby_alias_stays_off_on_an_interface_that_keeps_its_address() -> None:
+def test_inactive_alias_stays_down_on_an_interface_that_keeps_its_address() -> None:
     host = FakeHost({MAIN: f"{STATIC}allow-failover eno1:standby\n{STANDBY}"})
     host.apply(declared="eno1: {mtu: 9000}")
     assert host.files[MAIN].endswith(f"\nallow-failover eno1:standby\n{STANDBY}")
@@ -219,7 +219,7 @@ def test_config_line_whose_meaning_would_change_is_quoted_in_the_refusal(text: s
     assert f"`{line}` in {MAIN}" in refusal(FakeHost({MAIN: STATIC + text}), "br0", declared)
 
 
-def test_options_after_a_bare_auto_belong_to_the_stanza() -> None:
+def test_ifupdown_options_after_a_bare_auto_line_still_belong_to_the_iface_stanza() -> None:
     host = FakeHost({MAIN: "iface eno1 inet static\n auto\n address 192.0.2.11/24\n gateway 192.0.2.1\n"})
     host.apply("br0")
     assert list_options(host, "br0")[:2] == ["address 192.0.2.11/24", "gateway 192.0.2.1"]
@@ -253,7 +253,7 @@ def test_networkd_routing_policy_rules_are_rewritten_for_the_bridge() -> None:
 
 
 @pytest.mark.parametrize(("text", "line"), [("[CAKE]\nBandwidth=1G", "[CAKE]"), ("[Network]\nMACsec=a", "MACsec=a")])
-def test_networkd_refuses_to_move_unknown_settings(text: str, line: str) -> None:
+def test_unknown_networkd_settings_are_refused_instead_of_moved_to_the_bridge(text: str, line: str) -> None:
     host = FakeHost({})
     host.networks["eno1"] = (host.netplan, NETPLAN + text)
     assert f"`{line}` belongs ({host.netplan}" in refusal(host)
@@ -271,7 +271,7 @@ def test_networkd_refuses_to_move_unknown_settings(text: str, line: str) -> None
         ("", "eno2: {networks: management}"),
     ],
 )
-def test_address_on_open_vswitch_is_refused(bridge: str, declared: str) -> None:
+def test_host_with_its_address_on_an_open_vswitch_bridge_is_refused(bridge: str, declared: str) -> None:
     stanza = "allow-ovs br0\niface br0 inet static\n address 192.0.2.11/24\n ovs_type OVSBridge\n ovs_ports eno1\n"
     links = {**NICS, "eno1": Link(master="ovs-system"), "ovs-system": Link("openvswitch")}
     links["br0"] = Link("openvswitch", addresses=("192.0.2.11/24",))
@@ -281,7 +281,7 @@ def test_address_on_open_vswitch_is_refused(bridge: str, declared: str) -> None:
     assert ("remove one_bridge" in message) == bool(bridge)
 
 
-# Written by an earlier release, which moved every command to the bridge without checking it.
+# An interfaces file written by an earlier release, which moved every command to the bridge without checking it.
 CONVERTED = f"""\
 {BEGIN}
 auto eno1
@@ -312,7 +312,7 @@ iface br0 inet static
 """
 
 
-def test_host_converted_by_an_earlier_release_is_neither_changed_nor_refused() -> None:
+def test_host_bridged_by_an_earlier_release_is_neither_changed_nor_refused() -> None:
     record = json.dumps({"created": {"br0": ["eno1"]}, "managed": ["br0", "eno1"], "addresses": []}, indent=2) + "\n"
     links = {**NICS, "eno1": Link(master="br0"), "br0": Link("bridge", addresses=("192.0.2.11/24", "192.0.2.50/24"))}
     host = FakeHost({MAIN: CONVERTED, RECORD: record, SYSCTL: "net.ipv4.conf.eno1.rp_filter=2\n"}, links)

@@ -103,20 +103,20 @@ def choose_value(former: str) -> tuple[Any, Any]:
 
 
 @pytest.mark.parametrize(("former", "current"), VARIABLES.items())
-def test_former_variable_is_declared_beside_the_current_one(former: str, current: str) -> None:
+def test_renamed_variable_is_declared_under_both_its_old_and_its_new_name(former: str, current: str) -> None:
     (options,) = (spec["options"] for spec in load_entry_points(OWNERS[current]).values() if current in spec["options"])
     assert options[former].get("no_log") == options[current].get("no_log")
     assert set(CHOICES.get(former, {}).values()) <= set(options[current].get("choices", ()))
 
 
 @pytest.mark.parametrize("source", ["group_vars", "role parameters"])
-def test_each_role_run_alone_reads_its_former_variables(tmp_path: Path, source: str) -> None:
+def test_each_role_run_alone_reads_the_old_names_of_its_variables(tmp_path: Path, source: str) -> None:
     project, plays, everything = Project(tmp_path), [], {}
     for role in sorted({OWNERS[current] for current in VARIABLES.values()}):
         values = {old: choose_value(old) for old, new in VARIABLES.items() if OWNERS[new] == role}
         given = {old: value for old, (value, _current) in values.items()}
         check = require(*(f"{VARIABLES[old]} == {current!r}" for old, (_value, current) in values.items()))
-        # Ansible accepts inline parameters only for the entry point main.
+        # Ansible accepts inline role parameters only for a role's main entry point.
         main = load_entry_points(role).get("main", {}).get("options", {})
         inline = {old: value for old, value in given.items() if VARIABLES[old] in main}
         others = {old: value for old, value in given.items() if old not in inline}
@@ -130,7 +130,7 @@ def test_each_role_run_alone_reads_its_former_variables(tmp_path: Path, source: 
     assert output.count("All assertions passed") == len(plays)
 
 
-def test_inventory_with_former_names_passes_preflight_with_one_notice(tmp_path: Path) -> None:
+def test_inventory_with_old_variable_names_passes_preflight_with_one_notice(tmp_path: Path) -> None:
     project = Project(tmp_path, one_floating_address="192.0.2.10", one_service_name="{{ one_floating_address }}")
     project.write("group_vars/sunstones.yml", {"logs_kept": "{{ groups['sunstones'] | length }}"})
     project.write("host_vars/node1.yml", {"vm_failover_board": BMC}, vault=True)
@@ -148,7 +148,7 @@ def test_inventory_with_former_names_passes_preflight_with_one_notice(tmp_path: 
     assert "WARNING" not in output
 
 
-def test_preflight_reports_conflicts_and_names_variables_as_typed(tmp_path: Path) -> None:
+def test_preflight_reports_conflicting_old_and_new_variables_by_the_names_in_the_inventory(tmp_path: Path) -> None:
     project = Project(tmp_path, one_floating_address="203.0.113.10", one_call_patience_s=5, one_floating_adress="")
     project.write("hosts.ini", HOSTS.format(web="sunstones") + "[one_web_hosts]\nweb1\n")
     project.write("host_vars/fe1.yml", {"logs_kept": -1, "one_images_without_share": True})
@@ -173,7 +173,7 @@ def test_preflight_reports_conflicts_and_names_variables_as_typed(tmp_path: Path
     assert BMC_PASSWORD not in output
 
 
-def test_setting_filter_takes_both_names_and_reports_the_typed_one(tmp_path: Path) -> None:
+def test_setting_filter_accepts_old_and_new_variable_names_and_errors_quote_the_one_used(tmp_path: Path) -> None:
     project = Project(tmp_path, one_floating_address=" 192.0.2.10")
     both = require(
         *(f"'{name}' | nebula.ha.setting == '192.0.2.10'" for name in ("one_floating_address", "one_virtual_ip"))
@@ -185,7 +185,7 @@ def test_setting_filter_takes_both_names_and_reports_the_typed_one(tmp_path: Pat
     assert "one_call_patience_s is 'soon'" in output
 
 
-def test_roles_derive_the_same_files_from_former_and_current_names(tmp_path: Path) -> None:
+def test_roles_render_the_same_files_from_old_and_new_variable_names(tmp_path: Path) -> None:
     derived = {
         "firewall": ("cache1", "inventory_hostname | nebula.ha.firewall_rules(groups, hostvars)"),
         "health": ("web1", "['exporter' | nebula.ha.monitoring_config, health_cloud, __health_probes.sunstone]"),
@@ -216,7 +216,7 @@ def test_roles_derive_the_same_files_from_former_and_current_names(tmp_path: Pat
     assert others == [[["web1", "web2"], "192.0.2.10"], ["one_web_hosts"], {"node1": BMC, "node2": {}}]
 
 
-def test_playbooks_select_the_same_hosts_under_both_group_names(tmp_path: Path) -> None:
+def test_playbooks_select_the_same_hosts_under_the_old_and_the_new_group_name(tmp_path: Path) -> None:
     plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
     patterns = {play["hosts"] for play in plays if re.search("one_web_hosts|sunstones", play.get("hosts", ""))}
     selected = []
@@ -242,7 +242,9 @@ def test_playbooks_ignore_an_unrelated_group_of_web_servers(tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize(("option", "attempts"), [("other=9", 3), ("health_looks=9", 9), ("health_attempts=9", 9)])
-def test_extra_variable_overrides_the_health_attempts_of_site(tmp_path: Path, option: str, attempts: int) -> None:
+def test_extra_variable_overrides_the_number_of_health_attempts_in_the_site_playbook(
+    tmp_path: Path, option: str, attempts: int
+) -> None:
     given = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[-1]["vars"]
     play = {"hosts": "fe1", "vars": given, "tasks": [require(f"health_attempts | int == {attempts}")]}
     status, output = Project(tmp_path).play([play], "-e", option)

@@ -57,7 +57,7 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
         ("one_db_password", " kept as it is ", " kept as it is "),
     ],
 )
-def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
+def test_inventory_values_are_normalized(variable: str, raw: Any, normalized: Any) -> None:
     found = read(variable, raw)
     assert (found, type(found)) == (normalized, type(normalized))
 
@@ -65,7 +65,7 @@ def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
 @pytest.mark.parametrize(
     ("variable", "raw", "phrase"),
     [
-        # Ambiguous: 250000 or 250, depending on the locale. INI inventories turn it into a float or a tuple.
+        # 250.000 is ambiguous: 250000 or 250, depending on the locale. INI inventories turn it into a float or a tuple.
         *(("one_log_retention", raw, "only digits") for raw in ("250.000", 250.0, "250,000", (250, 0))),
         ("one_rpc_port", 65536, "from 1 to 65535"),
         ("one_rpc_port", "9" * 5000, "only digits"),
@@ -76,7 +76,7 @@ def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
         ("one_timezone", "europe/berlin", "write Europe/Berlin, if"),
         ("one_timezone", "America/New York", "write America/New_York, if"),
         ("one_timezone", "../localtime", "timedatectl list-timezones"),
-        # /etc/localtime would link to itself.
+        # With this time zone name, /etc/localtime would link to itself.
         ("one_timezone", "localtime", "no such time zone"),
         ("one_service_name", "https://cloud.example.org/", "write only cloud.example.org"),
         ("one_service_name", "cloud.example.org:8443", "write only cloud.example.org"),
@@ -84,7 +84,7 @@ def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
         ("one_service_name", "https://[", "write only the name"),
         ("one_service_name", "cloud.example.org, www.example.org", "write one name"),
         ("one_service_name", "*.example.org", "write one name"),
-        # Python implements IDNA 2003, which would turn this into a different name, strasse.
+        # Python implements IDNA 2003, which would turn a host name with ß into a different one, with ss.
         ("one_service_name", "straße.example.org", "the xn-- form"),
         ("one_service_name", "a..ü", "the xn-- form"),
         ("one_ceph_monitors", "rbd://mon1/one", "write only mon1"),
@@ -103,7 +103,7 @@ def test_input_is_normalized(variable: str, raw: Any, normalized: Any) -> None:
         ("one_zone_name", "Z\udcfcrich", "save the file as UTF-8"),
     ],
 )
-def test_invalid_value_is_rejected_with_a_fix(variable: str, raw: Any, phrase: str) -> None:
+def test_invalid_inventory_value_is_rejected_with_a_suggested_fix(variable: str, raw: Any, phrase: str) -> None:
     found = read(variable, raw)
     assert isinstance(found, InvalidSetting)
     assert found.fault.variable == variable and phrase in found.fault.sentence
@@ -123,7 +123,7 @@ ANY_INPUT = st.recursive(
 
 @settings(max_examples=400)
 @given(st.sampled_from(OPTIONAL), ANY_INPUT)
-def test_any_input_is_parsed_or_rejected(variable: str, raw: Any) -> None:
+def test_any_inventory_value_is_parsed_or_rejected_without_a_crash(variable: str, raw: Any) -> None:
     found = read(variable, raw)
     if isinstance(found, InvalidSetting):
         assert found.fault.problem and found.fault.fix and found.fault.sentence.encode()

@@ -22,19 +22,19 @@ MON_HOST = "[v2:192.0.2.71:3300/0,v1:192.0.2.71:6789/0] [v2:192.0.2.72:3300/0,v1
         [vector.strip("[]").split(",") for vector in MON_HOST.split()],
     ],
 )
-def test_monitors_are_accepted_as_copied_from_ceph_conf(raw):
+def test_monitor_addresses_are_accepted_as_copied_from_ceph_conf(raw):
     assert read("one_ceph_monitors", raw) == ["192.0.2.71", "192.0.2.72"]
 
 
 @settings(max_examples=40)
 @given(st.ip_addresses(v=4), st.integers(6790, 65535), st.sampled_from(["{}", "{}/0", "[v1:{}/0]", "v2:{}"]))
-def test_a_custom_monitor_port_is_kept(address, port, form):
+def test_custom_ceph_monitor_port_is_kept(address, port, form):
     assert read("one_ceph_monitors", form.format(f"{address}:{port}")) == [f"{address}:{port}"]
 
 
 @settings(max_examples=40)
 @given(st.ip_addresses(v=6), st.sampled_from(["{}", "[{}]", "[{}]:6789", "[v2:[{}]:3300/0]"]))
-def test_ipv6_monitors_are_rejected(address, form):
+def test_ipv6_ceph_monitors_are_rejected(address, form):
     assert read("one_ceph_monitors", ["mon1", form.format(address)]).fault.fix == "write the DNS names of the monitors"
 
 
@@ -54,5 +54,5 @@ def test_an_nfs_export_may_contain_spaces(space):
     ("source", "fstype"),
     [("nas: /one", "nfs"), ("nas:/one /mnt nfs", "nfs"), ("nas:/a\u00a0b", "nfs"), ("s1:/a b", "glusterfs")],
 )
-def test_invalid_whitespace_in_a_storage_source_is_reported_as_such(source, fstype):
+def test_error_for_whitespace_in_a_datastore_source_mentions_the_whitespace(source, fstype):
     assert "whitespace" in single_error(hosts(one_datastore_source=source, one_datastore_fstype=fstype)).problem

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._network import ports
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES, of_every
 
-# The series with the most ports.
+# Use OpenNebula 6.10, the release series with the most ports.
 PORTS = SERIES["6.10"].ports
 ADDRESS = "192.0.2.11"
 VIP = "192.0.2.100"
@@ -35,7 +35,7 @@ def test_every_port_has_valid_groups_sources_and_listener(port: ports.Port) -> N
     assert set(port.groups) <= set(ports.GROUPS) and port.groups
     assert port.sources
     assert set(port.sources) <= {*ports.GROUPS, ports.USERS, ports.CONTROLLER, ports.ITSELF, ports.SCRAPERS}
-    # A port has the host itself as its only source if and only if other hosts cannot reach it.
+    # The port table allows only local clients for a port if and only if other hosts cannot reach it.
     assert (port.sources == (ports.ITSELF,)) == (port.listens in {ports.LOOPBACK, ports.OUTSIDE})
 
 
@@ -52,7 +52,7 @@ def test_host_with_all_roles_has_no_port_conflict() -> None:
     assert roles >= {"frontend", "balancer", "memcached", "sunstone", "loopback_proxy"}
 
 
-def test_balancer_on_a_front_end_conflicts_without_a_vip() -> None:
+def test_balancer_on_a_front_end_has_a_port_conflict_without_a_vip() -> None:
     assert conflicts(claims("frontends", "balancers")) == [
         ("frontend", "balancer", 2633),
         ("leader_services", "balancer", 2474),
@@ -78,7 +78,7 @@ def test_port_used_twice_is_a_conflict(
     assert conflict in conflicts(claims(*groups, vip=VIP, **values))
 
 
-def test_loopback_and_host_address_do_not_conflict() -> None:
+def test_same_port_on_loopback_and_on_the_host_address_is_no_conflict() -> None:
     found = claims("one_web_hosts", "caches")
     assert {(11211, ADDRESS), (11211, "127.0.0.1")} <= listeners(found, "memcached") | listeners(
         found, "loopback_proxy"
@@ -86,18 +86,18 @@ def test_loopback_and_host_address_do_not_conflict() -> None:
     assert conflicts(found) == []
 
 
-def test_udp_and_tcp_do_not_conflict() -> None:
+def test_same_port_number_for_udp_and_tcp_is_no_conflict() -> None:
     tcp, udp = (ports.Port("x", name, 53, (name,), ports.ALL, ("nodes",), "", ("nodes",)) for name in ("tcp", "udp"))
     assert not ports.Claim(tcp, 53, None).meets(ports.Claim(udp, 53, None))
     assert ports.Claim(tcp, 53, None).meets(ports.Claim(tcp, 53, ADDRESS))
 
 
 @pytest.mark.parametrize("value", ["x", "", True, None, -1, 2.5])
-def test_invalid_port_value_claims_no_port(value: Any) -> None:
+def test_invalid_port_value_is_left_out_of_conflict_checks(value: Any) -> None:
     assert 443 not in {claim.number for claim in claims("balancers", one_web_port=value)}
 
 
-def test_host_outside_the_cloud_claims_no_port() -> None:
+def test_host_outside_the_clouds_groups_needs_no_port() -> None:
     assert claims() == []
     assert claims("printers") == []
 

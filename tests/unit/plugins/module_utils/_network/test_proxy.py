@@ -30,23 +30,23 @@ PROXY = Proxy.build(URL, ["Example.org", "10.0.0.0/8", "192.0.2.7", "2001:db8::/
         "",
     ],
 )
-def test_local_and_excepted_urls_bypass_the_proxy(url):
+def test_local_urls_and_those_in_no_proxy_bypass_the_proxy(url):
     assert PROXY.for_url(url) == ""
 
 
 @pytest.mark.parametrize(
     "url", ["https://notexample.org", "https://example.org.example.com", "http://192.0.2.70", "http://fe1.example.com"]
 )
-def test_other_urls_use_the_proxy(url):
+def test_remote_urls_not_in_no_proxy_use_the_proxy(url):
     assert PROXY.for_url(url) == URL
     assert Proxy().for_url(url) == ""
 
 
-def test_proxy_exception_inside_an_excepted_network_is_dropped():
+def test_no_proxy_entry_inside_an_already_listed_network_is_dropped():
     assert Proxy.build(URL, ["192.0.2.0/24", "192.0.2.11"]) == Proxy.build(URL, ["192.0.2.0/24"])
 
 
-def test_repr_omits_the_password():
+def test_repr_of_the_proxy_settings_omits_the_password():
     assert "hunter2" not in repr(PROXY)
 
 
@@ -73,7 +73,7 @@ def test_invalid_proxy_url_is_rejected_without_quoting_it(raw):
     assert "hunter2" not in str(error.value)
 
 
-def test_any_password_survives_normalization():
+def test_any_proxy_password_survives_url_normalization():
     rng = random.Random(1)
     for _ in range(500):
         password = "".join(rng.choices("aZ9 @:/#?\\\"'$;[]&ü", k=rng.randint(1, 12)))
@@ -83,12 +83,12 @@ def test_any_password_survives_normalization():
         assert proxy_url(url) == url
 
 
-def test_exceptions_accept_a_pasted_no_proxy():
+def test_proxy_bypass_list_accepts_a_pasted_no_proxy_value():
     found = proxy_exceptions("localhost, .Example.org,*.example.org,10.0.0.0/8,[::1]")
     assert found == ["localhost", "example.org", "10.0.0.0/8", "::1"]
 
 
 @pytest.mark.parametrize("entry", ["*", "10.*", "10.0.0.", "s3.example.org:9000", "http://example.org", "<local>"])
-def test_exceptions_that_clients_read_differently_are_rejected(entry):
+def test_proxy_bypass_entries_that_http_clients_interpret_differently_are_rejected(entry):
     with pytest.raises(InvalidValueError, match="is not a domain"):
         proxy_exceptions([entry])

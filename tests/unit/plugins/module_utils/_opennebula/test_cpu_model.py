@@ -40,7 +40,7 @@ def test_new_cluster_gets_the_best_cpu_model_that_all_nodes_support(nodes, model
     assert remark in text if remark else text.endswith(f"default: {model}.")
 
 
-def test_nodes_without_a_shared_model_are_registered_with_advice():
+def test_nodes_without_a_common_cpu_model_are_accepted_with_a_warning():
     plan = plan_cluster(NEW, [ICELAKE, PENRYN])
     assert (plan.cpu_model, plan.errors) == ({}, {})
     assert "share no x86-64-v2" in plan.messages[0]
@@ -71,7 +71,7 @@ def test_existing_cpu_model_is_kept_although_a_better_one_is_supported(cluster):
 @pytest.mark.parametrize(
     ("node", "text"), [(HASWELL, "kvm_node_cpu_model: Haswell-noTSX"), (BROKEN, "libvirt is down")]
 )
-def test_node_without_the_model_is_refused_if_new_and_reported_if_registered(node, text):
+def test_node_lacking_the_clusters_cpu_model_is_refused_if_new_and_reported_if_registered(node, text):
     cluster = replace(RUNNING, cpu_model=managed_model("Icelake-Server-noTSX"))
     plan = plan_cluster(cluster, [registered(ICELAKE), node])
     assert (plan.cpu_model, list(plan.errors)) == (cluster.cpu_model, [node.name])
@@ -88,7 +88,7 @@ def test_no_cpu_model_is_set_while_a_node_of_the_cluster_is_unchecked(setting):
         assert "could not check broken" in plan.messages[0]
 
 
-def test_named_model_applies_to_a_cluster_with_vms_and_keeps_features():
+def test_explicit_cpu_model_is_set_even_on_a_cluster_with_vms_and_keeps_its_cpu_features():
     cluster = replace(RUNNING, cpu_model={"MODEL": "Westmere", "FEATURES": "pcid"})
     plan = plan_cluster(cluster, [registered(ICELAKE, " haswell-notsx"), registered(HASWELL)])
     assert plan.cpu_model == {**managed_model("Haswell-noTSX"), "FEATURES": "pcid"}

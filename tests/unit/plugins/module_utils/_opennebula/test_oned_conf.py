@@ -77,7 +77,7 @@ def changed_lines(before: str, after: str) -> list[tuple[str, str]]:
     return [pair for pair in zip(before.splitlines(), after.splitlines(), strict=True) if pair[0] != pair[1]]
 
 
-def test_sample_is_parsed_and_rendered_unchanged() -> None:
+def test_sample_oned_conf_is_parsed_and_rendered_unchanged() -> None:
     assert find(SAMPLE, "LOG").get("debug_level") == "3"
     assert find(SAMPLE, "DB").get("TIMEOUT") == "2500"
     assert find(SAMPLE, "VNC_PORTS").get("RESERVED") == "32768:65536"
@@ -88,7 +88,7 @@ def test_sample_is_parsed_and_rendered_unchanged() -> None:
     assert render(SAMPLE, parse(SAMPLE)) == SAMPLE
 
 
-def test_editing_one_key_of_a_vector_changes_one_line() -> None:
+def test_editing_one_key_of_an_oned_conf_vector_changes_one_line() -> None:
     after = edit(SAMPLE, {"FEDERATION": {"SERVER_ID": 2}})
     assert changed_lines(SAMPLE, after) == [
         ("    SERVER_ID = -1, # changed by hand", "    SERVER_ID = 2, # changed by hand")
@@ -105,7 +105,7 @@ def test_edited_scalar_keeps_its_quoting_style() -> None:
     assert 'SOMETHING_NEW = "other"  # and a comment' in edit(SAMPLE, {"SOMETHING_NEW": "other"})
 
 
-def test_db_vector_is_switched_to_mysql() -> None:
+def test_db_section_of_oned_conf_is_switched_to_mysql() -> None:
     after = edit(
         SAMPLE,
         {"DB": {"BACKEND": "mysql", "SERVER": "localhost", "PORT": 0, "PASSWD": "pw#1, ]", "TIMEOUT": None}},
@@ -120,14 +120,14 @@ def test_db_vector_is_switched_to_mysql() -> None:
     assert edit(after, {"DB": {"PASSWD": "pw#1, ]", "TIMEOUT": None}}) == after
 
 
-def test_new_keys_follow_the_style_of_the_vector() -> None:
+def test_new_keys_follow_the_formatting_of_their_oned_conf_vector() -> None:
     after = edit(SAMPLE, {"LOG": {"NEW": "x"}, "HM_MAD": {"THREADS": 8}, "VM_MAD_OTHER": {"A": 1, "B": "b c"}})
     assert '  USE_VMS_LOCATION = "NO",\n  NEW = "x"\n]' in after
     assert '    ARGUMENTS = "-p 2101",\n    THREADS = 8]' in after
     assert after.endswith('VM_MAD_OTHER = [\n    A = 1,\n    B = "b c"\n]\n')
 
 
-def test_new_key_goes_below_the_last_keys_comment() -> None:
+def test_new_oned_conf_key_is_inserted_below_the_last_keys_comment() -> None:
     text = "A = [\n  X = 1 # about X\n]\nB = [ X = 1 # about X\n]\n"
     after = edit(text, {"A": {"Y": 2}, "B": {"Y": 2}})
     assert after == "A = [\n  X = 1, # about X\n  Y = 2\n]\nB = [ X = 1, Y = 2 # about X\n]\n"
@@ -144,18 +144,18 @@ def test_new_key_goes_below_the_last_keys_comment() -> None:
         ("A = [ X = 1 ]\n", "X", "A = [  ]\n"),
     ],
 )
-def test_a_key_is_removed_with_its_comma(text: str, key: str, after: str) -> None:
+def test_key_is_removed_from_an_oned_conf_vector_with_its_comma(text: str, key: str, after: str) -> None:
     assert edit(text, {"A": {key: None}}) == after
     parse(after)
 
 
-def test_removing_a_vector_removes_all_its_lines() -> None:
+def test_removing_an_oned_conf_vector_removes_all_its_lines() -> None:
     text = 'A = 1\nHOOK = [\n    COMMAND = "x", # why\n    ARGUMENTS = "y" ]\nB = 2\n'
     assert edit(text, {"HOOK": None}) == "A = 1\nB = 2\n"
     assert edit("A = 1\nB = 2\n", {"HOOK": None}) == "A = 1\nB = 2\n"
 
 
-def test_a_repeated_section_is_addressed_by_its_key() -> None:
+def test_repeated_oned_conf_section_is_selected_by_its_identifying_key() -> None:
     after = edit(SAMPLE, {}, [Section("VM_MAD", {"NAME": "qemu"}, {"ARGUMENTS": "-t 1"}, None, True)])
     assert changed_lines(SAMPLE, after) == [
         (
@@ -205,7 +205,7 @@ def test_repeated_attribute_is_added_and_removed_by_value() -> None:
 )
 def test_syntax_error_names_its_line(text: str, phrase: str) -> None:
     if "Y = 2" in text:
-        # Without a comma, the rest of the line is the value of X, as in oned.
+        # As in oned, a vector's value that no comma follows extends to the end of the line.
         assert find(text, "B").get("X") == "1 Y = 2"
         return
     with pytest.raises(ConfError, match=phrase):
@@ -228,7 +228,7 @@ def test_syntax_error_names_its_line(text: str, phrase: str) -> None:
         ({"LOG": 1}, "LOG is a vector"),
     ],
 )
-def test_invalid_edits_are_rejected(edits: dict[str, object], phrase: str) -> None:
+def test_invalid_oned_conf_edits_are_rejected(edits: dict[str, object], phrase: str) -> None:
     with pytest.raises(ConfError, match=phrase):
         edit(SAMPLE, edits)
 
@@ -242,7 +242,7 @@ def test_invalid_edits_are_rejected(edits: dict[str, object], phrase: str) -> No
         ({"name": "VM_MAD", "key": {"NAME": "a"}, "values": {"name": "b"}}, "in both"),
     ],
 )
-def test_invalid_sections_are_rejected(given_section: dict[str, object], phrase: str) -> None:
+def test_invalid_oned_conf_section_arguments_are_rejected(given_section: dict[str, object], phrase: str) -> None:
     with pytest.raises(ConfError, match=phrase):
         oned_conf.section_from(given_section)
 
@@ -252,7 +252,7 @@ def test_booleans_are_compared_case_insensitively() -> None:
     assert edit('A = "yes"\n', {"A": False}) == 'A = "NO"\n'
 
 
-def test_partial_raft_block_is_an_error() -> None:
+def test_incomplete_raft_section_in_oned_conf_is_an_error() -> None:
     partial = edit("", {"RAFT": {"ELECTION_TIMEOUT_MS": 4000}})
     (error,) = oned_conf.find_errors(partial)
     assert "lacks LIMIT_PURGE, LOG_RETENTION" in error and "ELECTION" not in error
@@ -265,7 +265,7 @@ def test_mysql_backend_requires_credentials() -> None:
     assert oned_conf.find_errors(SAMPLE) == []
 
 
-def test_secrets_are_masked() -> None:
+def test_secrets_in_oned_conf_are_masked() -> None:
     one = edit(SAMPLE, {"DB": {"PASSWD": "first-secret"}})
     two = edit(SAMPLE, {"DB": {"PASSWD": "second-secret"}, "PORT": 1})
     for text in (oned_conf.masked(one), oned_conf.masked(two, True), "".join(oned_conf.changes(one, two))):
@@ -284,7 +284,7 @@ def test_change_list_identifies_a_repeated_section_by_its_key() -> None:
     ]
 
 
-# -- properties
+# -- property-based tests
 
 NAMES = st.sampled_from([*string.ascii_uppercase[:12], "A_B", "LONG_NAME"])
 BLANKS = st.sampled_from(["", " ", "\t", "   "])
@@ -348,7 +348,7 @@ QUICK = settings(max_examples=60)
 
 @QUICK
 @given(files())
-def test_generated_files_round_trip(file: tuple[str, list[Fragment]]) -> None:
+def test_randomly_generated_oned_conf_files_round_trip(file: tuple[str, list[Fragment]]) -> None:
     text, fragments = file
     assert values(text) == [(fragment.name, fragment.value, fragment.items) for fragment in fragments]
     assert render(text, parse(text)) == text
@@ -457,7 +457,7 @@ def test_new_scalar_and_section_are_appended_and_removable(file: tuple[str, list
         ('VM_MAD = [ NAME = "kvm", ARGUMENTS = "stock" ]\n', False),
     ],
 )
-def test_edit_with_only_if_skips_a_vector_that_the_operator_changed_or_removed(text, edited):
+def test_conditional_edit_skips_an_oned_conf_vector_that_the_operator_changed_or_removed(text, edited):
     given = {
         "name": "VM_MAD",
         "key": {"NAME": "qemu"},

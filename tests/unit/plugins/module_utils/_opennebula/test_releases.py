@@ -41,7 +41,7 @@ def test_releases_compare_by_number() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "6", "6.", "6.10.", "6.10.0.1.2", "v6.10", "6.10.5-1", "6.10.x"])
-def test_invalid_release_is_not_parsed(text: str) -> None:
+def test_invalid_release_number_is_not_parsed(text: str) -> None:
     assert parse(text) is None
 
 

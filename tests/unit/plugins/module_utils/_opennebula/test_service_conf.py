@@ -73,7 +73,7 @@ def test_edit_changes_one_setting_and_no_other_line(name: str, value: Any) -> No
     assert len(changes(TEXT, after)) == 1
 
 
-def test_trailing_comments_are_kept() -> None:
+def test_editing_a_setting_keeps_its_trailing_comment() -> None:
     after = edit(TEXT, {"host": "10.0.0.1", "commented": 1})
     assert ":host: '10.0.0.1'   # all of them\n" in after
     assert ":commented: 1 # nothing yet\n" in after
@@ -91,7 +91,7 @@ def test_quoted_number_is_replaced_by_an_integer() -> None:
 
 
 @pytest.mark.parametrize("name", ["support_fs", "flat", "log", "paginate"])
-def test_non_scalar_setting_is_refused(name: str) -> None:
+def test_editing_a_non_scalar_setting_is_refused(name: str) -> None:
     with pytest.raises(ServiceConfError, match=rf"^{name}: line \d+ is not a scalar value"):
         edit(TEXT, {name: "x"})
 
@@ -158,7 +158,7 @@ def test_fireedge_configuration_with_plain_yaml_keys_is_edited() -> None:
         edit("a: 1\n:b: 2\n", {"a": 3})
 
 
-def test_nested_setting_is_edited() -> None:
+def test_nested_yaml_setting_is_edited() -> None:
     """The sample has the layout of OneGate's configuration in 7.4."""
     text = ":server:\n  # Where it listens\n  :bind: 127.0.0.1\n  :port: 5030\n\n# More\n:auth: onegate\n"
     after = edit(text, {"server.bind": "10.0.0.1", "server.port": 5030})
@@ -171,19 +171,19 @@ def test_nested_setting_is_edited() -> None:
         edit(":server: x\n", {"server.bind": "x"})
 
 
-def test_line_endings_are_preserved() -> None:
+def test_editing_a_configuration_file_preserves_its_line_endings() -> None:
     assert edit(":a: 1\r\n:b: 2", {"a": 5, "c": "x"}) == ":a: 5\r\n:b: 2\n:c: x\n"
 
 
-def test_changes_list_old_and_new_values() -> None:
+def test_change_summary_lists_old_and_new_values() -> None:
     after = edit(TEXT, {"sessions": "memcache", "empty": "x", "new": 1})
     assert changes(TEXT, after) == ["sessions: memory -> memcache", "empty: nothing -> x", "new: added 1"]
 
 
-def test_parse_returns_only_top_level_keys() -> None:
+def test_configuration_parser_returns_only_top_level_keys() -> None:
     assert [entry.name for entry in parse(TEXT)].count("port") == 1
 
 
 @pytest.mark.parametrize("value", ["true", "Off", "null", "0x1f", "1.5", "-", "[", "{}", "!x", "&x", "a:", " a", "é"])
-def test_formatted_strings_are_read_back_as_strings(value: str) -> None:
+def test_strings_written_to_a_yaml_configuration_are_read_back_as_strings(value: str) -> None:
     assert yaml.safe_load(format_value(value)) == value

@@ -37,7 +37,7 @@ def targets(plan: Plan) -> dict[int, int]:
     return {guest.id: node.id for guest, node in plan.moves}
 
 
-def test_groups_are_parsed_and_affine_rules_merge() -> None:
+def test_vm_groups_are_parsed_and_overlapping_affinity_rules_are_merged() -> None:
     (found,) = parse_groups(
         "<VM_GROUP_POOL><VM_GROUP><ID>4</ID><NAME>shop</NAME><ROLES><ROLE><HOST_AFFINED>1, 2</HOST_AFFINED>"
         "<HOST_ANTI_AFFINED>3</HOST_ANTI_AFFINED><ID>0</ID><NAME>a</NAME><POLICY>Affined</POLICY><VMS>5,6</VMS></ROLE>"
@@ -48,7 +48,7 @@ def test_groups_are_parsed_and_affine_rules_merge() -> None:
     assert (found.strict, found.together["a"], found.apart["d"]) == (True, {"a", "b", "c"}, {"a"})
 
 
-def test_anti_affine_vm_goes_to_the_node_with_fewest_conflicts_unless_strict() -> None:
+def test_anti_affine_vm_goes_to_the_node_with_fewest_conflicts_unless_the_group_is_strict() -> None:
     residents = [vm(2, 2), vm(3, 2), vm(4, 3)]
     plan = place(NODES[0], NODES, [vm(1)], residents=residents, groups=group("ANTI_AFFINED", 1, 2, 3, 4))
     assert targets(plan) == {1: 3}
@@ -69,7 +69,7 @@ def test_affine_vms_move_together_and_join_their_partner() -> None:
     assert targets(place(NODES[0], NODES, [vm(1)], residents=[vm(2, 3)], groups=groups)) == {1: 3}
 
 
-def test_affine_vms_that_fit_nowhere_are_split_unless_strict() -> None:
+def test_affine_vms_that_fit_on_no_single_node_are_split_unless_the_group_is_strict() -> None:
     guests = [vm(1, memory=6), vm(2, memory=4)]
     assert targets(place(NODES[0], NODES, guests, groups=group("AFFINED", 1, 2))) == {1: 2, 2: 3}
     plan = place(NODES[0], NODES, guests, groups=group("AFFINED", 1, 2, strict=True))

@@ -44,7 +44,7 @@ SEEDED = settings(max_examples=150)
         ("!(MISSING = x)", True),
         ('RACK != ""', False),
         ("RACK != 1", False),
-        # Patterns.
+        # Comparisons with wildcard patterns.
         ('NAME = "node-?"', True),
         ('NAME = "node-[^2]"', False),
         ('NAME = "node-[[:digit:]]"', True),
@@ -53,10 +53,10 @@ SEEDED = settings(max_examples=150)
         ('TAG @> "gpu\\*"', True),
         ('TAG @> "ss\\*"', False),
         ('TAG = "gpu*"', False),
-        # Numbers.
+        # Numeric comparisons.
         ("SPEED = 2 & SPEED > 2.5 & RUNNING_VMS < 3 & ID > -1", True),
         ("SPEED > 2", False),
-        # Search paths.
+        # Where in the host's XML an attribute is looked up.
         ("QOS = gold & RACK = a1 & CLUSTER = east & FREE_CPU > 100 & FREE_DISK = 500", True),
         ("NAME = other", False),
         ('"DS/ID" @> 101 & "/HOST/TEMPLATE/NAME" = other & "DS[ID=101]/FREE_MB" > 800 & "//RACK" = a1', True),
@@ -84,7 +84,7 @@ def test_placement_requirement_is_evaluated(text: str, expected: bool) -> None:
         ('"count(VMS/ID)" < 3', "the attribute path 'count(VMS/ID)' is not supported"),
     ],
 )
-def test_syntax_error_reports_its_position(text: str, message: str) -> None:
+def test_syntax_error_in_a_placement_requirement_reports_its_position(text: str, message: str) -> None:
     with pytest.raises(ExpressionError) as error:
         parse_expression(text)
     assert str(error.value) == message

@@ -38,11 +38,11 @@ def test_vm_goes_to_node_with_most_free_capacity() -> None:
 
 
 @pytest.mark.parametrize("change", [{"serves": False}, {"cluster": 100}, {"cpu": 50}])
-def test_unsuitable_node_is_not_a_target(change: dict[str, int]) -> None:
+def test_unsuitable_node_is_not_a_migration_target(change: dict[str, int]) -> None:
     assert evacuate("old", [SOURCE, replace(LARGE, **change)], [WEB]).moves == ()
 
 
-def test_host_bound_or_unresponsive_vm_is_not_moved() -> None:
+def test_vm_with_pci_passthrough_or_in_unknown_state_is_not_evacuated() -> None:
     unresponsive, bound = replace(WEB, state=UNKNOWN), replace(WEB, id=8, bound="uses a PCI device of the node")
     found = evacuate("old", [SOURCE, LARGE], [unresponsive, bound])
     assert (found.moves, set(found.stays)) == ((), {unresponsive, bound})
@@ -138,7 +138,7 @@ def test_placement_keeps_another_vms_only_eligible_node_free() -> None:
     assert [node for _guest, node in place(SOURCE, [LARGE, SMALL], guests).moves] == [SMALL, LARGE]
 
 
-def test_vm_is_not_placed_on_a_node_that_it_must_avoid() -> None:
+def test_vm_is_not_placed_on_a_node_in_its_exclusion_list() -> None:
     assert place(SOURCE, [LARGE, SMALL], [WEB], avoid={7: {2}}).moves == ((WEB, SMALL),)
     assert place(SOURCE, [LARGE], [WEB], avoid={7: {2}}).stays == {WEB: "has no suitable node left to try"}
 
@@ -151,7 +151,7 @@ def test_target_node_must_have_a_compatible_hypervisor_driver(driver: str, live:
     assert bool(place(replace(SOURCE, driver="kvm"), [replace(LARGE, driver=driver)], [WEB], live=live).moves) is moves
 
 
-def test_a_filesystem_disk_prevents_only_live_migration(fixtures: Path) -> None:
+def test_disk_of_type_filesystem_prevents_live_migration_but_not_a_restart_elsewhere(fixtures: Path) -> None:
     (guest,) = parse_guests((fixtures / "zone/placement/vmpool.xml").read_text().replace("[FILE]", "[FILESYSTEM]"))
     assert place(SOURCE, [LARGE], [guest]).moves
     assert place(SOURCE, [LARGE], [guest], live=True).causes == {guest: "bound"}
@@ -170,7 +170,7 @@ def test_vm_is_placed_only_where_enough_huge_pages_are_free(fixtures: Path) -> N
 @pytest.mark.parametrize(
     ("text", "priority"), [(" 10 ", 10), ("-1", -1), ("+5", 5), ("'7'", 7), ("2.0", 2), ("high", 0)]
 )
-def test_priority_accepts_common_number_formats(fixtures: Path, text: str, priority: int) -> None:
+def test_vm_priority_accepts_common_number_formats(fixtures: Path, text: str, priority: int) -> None:
     attribute = f"<USER_TEMPLATE><NEBULA_HA_PRIORITY>{text}</NEBULA_HA_PRIORITY>"
     pool = (fixtures / "zone/placement/vmpool.xml").read_text().replace("<USER_TEMPLATE>", attribute)
     assert parse_guests(pool)[0].priority == priority

@@ -37,7 +37,9 @@ def history(*nodes: int) -> tuple[HistoryRecord, ...]:
         ({"requirements": "ID != 1"}, "has requirements that home does not meet"),
     ],
 )
-def test_vm_returns_unless_moved_locked_busy_or_unplaceable(change: dict[str, Any], reason: str) -> None:
+def test_evacuated_vm_returns_to_its_node_unless_moved_locked_busy_or_unplaceable(
+    change: dict[str, Any], reason: str
+) -> None:
     guest = replace(WEB, **change)
     plan = plan_return(HOME, [guest], [], {5: Departure(1, 2)})
     assert (plan.moves, plan.stays) == (((), {guest: reason}) if reason else (((guest, HOME),), {}))

@@ -67,7 +67,7 @@ def evaluate(own: Observation, *peers: Observation, size: int = 3, listed: int |
     return leadership(own, peers, members_of(size, listed), NOW, LIMITS)
 
 
-def test_leader_with_followers_is_confirmed() -> None:
+def test_leadership_is_confirmed_by_responding_followers() -> None:
     result = evaluate(observe(0, LEADER), observe(1, FOLLOWER), observe(2, FOLLOWER))
     assert result.leads
     assert (result.term, result.reason) == (5, "one1 is the leader in term 5")
@@ -91,22 +91,24 @@ def test_leadership_requires_a_quorum() -> None:
 
 
 @pytest.mark.parametrize(("age", "leads"), [(0.0, True), (1.19, True), (1.21, False), (60.0, False)])
-def test_partitioned_leader_leads_until_confirmation_expires(age: float, leads: bool) -> None:
+def test_partitioned_leader_counts_as_leader_until_its_last_quorum_confirmation_expires(
+    age: float, leads: bool
+) -> None:
     result = evaluate(observe(0, LEADER, age=0.0), observe(1, FOLLOWER, age=age), observe(2, FOLLOWER, age=age + 5))
     assert result.leads is leads
     assert result.confirmed == pytest.approx(NOW - age)
 
 
-def test_confirmation_time_is_that_of_the_oldest_quorum_response() -> None:
+def test_leadership_confirmation_time_is_that_of_the_oldest_quorum_response() -> None:
     followers = [observe(rank, FOLLOWER, age=rank / 10) for rank in (1, 2, 3, 4)]
-    # The age of the leader's own response counts like that of its peers.
+    # For the confirmation time, the age of the leader's own response counts like that of its peers.
     own = observe(0, LEADER, age=0.9)
     assert evaluate(own, *followers, size=5).confirmed == pytest.approx(NOW - 0.9)
     assert evaluate(replace(own, seen=NOW), *followers, size=5).confirmed == pytest.approx(NOW - 0.2)
 
 
 @pytest.mark.parametrize(("age", "leads"), [(0.1, True), (1.19, True), (1.21, False), (60.0, False)])
-def test_recent_election_counts_as_confirmation(age: float, leads: bool) -> None:
+def test_recent_election_win_confirms_leadership(age: float, leads: bool) -> None:
     own = replace(observe(0, LEADER, 6, age=0.0), entered=NOW - age)
     result = evaluate(own, observe(1, FOLLOWER), observe(2, None))
     assert result.leads is leads
@@ -139,14 +141,14 @@ def test_stopped_oned_does_not_lead() -> None:
 
 
 @pytest.mark.parametrize(("failure", "gone"), [(TIMEOUT, True), (Failure(FailureKind.CREDENTIALS, "no"), False)])
-def test_stopped_oned_counts_as_gone_until_it_responds(failure: Failure, gone: bool) -> None:
-    """A starting oned times out, so a timeout does not mean that it is back."""
+def test_oned_that_refused_a_connection_counts_as_stopped_until_it_responds(failure: Failure, gone: bool) -> None:
+    """Requests to a starting oned time out, so a timeout does not mean that a stopped oned is back."""
     own = observe(0, LEADER).failed(TIMEOUT)
     assert not own.gone
     assert own.failed(REFUSED).failed(failure).failed(failure).gone is gone
 
 
-def test_peer_with_stopped_oned_does_not_confirm() -> None:
+def test_peer_with_stopped_oned_does_not_confirm_leadership() -> None:
     gone = observe(1, FOLLOWER, failure=REFUSED)
     assert evaluate(observe(0, LEADER), gone, observe(2, None)).role is Role.UNCONFIRMED
 
@@ -159,7 +161,7 @@ def test_higher_term_deposes_leader(state: ServerState) -> None:
 
 
 def test_candidates_higher_term_does_not_depose_leader() -> None:
-    """Otherwise a server that is partitioned or has the wrong secret would take a working zone out of service."""
+    """A partitioned candidate, or one with the wrong secret, must not take a working zone out of service."""
     assert evaluate(observe(0, LEADER, 5), observe(1, FOLLOWER, 5), observe(2, CANDIDATE, 66)).leads
 
 
@@ -183,11 +185,11 @@ def test_stale_higher_term_does_not_override_current_quorum() -> None:
     assert not evaluate(observe(0, LEADER, 5), observe(1, FOLLOWER, 5), observe(2, FOLLOWER, 90, age=9.9)).leads
 
 
-def test_followers_in_an_older_term_do_not_confirm() -> None:
+def test_followers_in_an_older_term_do_not_confirm_leadership() -> None:
     assert evaluate(observe(0, LEADER, 6), observe(1, FOLLOWER, 5), observe(2, FOLLOWER, 5)).role is Role.UNCONFIRMED
 
 
-def test_non_member_neither_leads_nor_confirms() -> None:
+def test_server_outside_the_zone_neither_leads_nor_confirms_leadership() -> None:
     two_members = members_of(3, listed=2)
     outsider = leadership(observe(2, LEADER), [observe(0, FOLLOWER), observe(1, FOLLOWER)], two_members, NOW, LIMITS)
     assert outsider.role is Role.FOLLOWS
@@ -198,7 +200,7 @@ def test_non_member_neither_leads_nor_confirms() -> None:
     assert higher.leads, "a removed server that still leads is ignored"
 
 
-def test_self_and_duplicate_confirmations_do_not_count() -> None:
+def test_leaders_own_and_duplicate_responses_do_not_count_twice_towards_the_quorum() -> None:
     own = observe(0, LEADER)
     assert not evaluate(own, replace(own, raft=raft(FOLLOWER)), observe(1, None), observe(2, None)).leads
     twice = [observe(1, FOLLOWER), observe(1, FOLLOWER)]
@@ -238,14 +240,14 @@ def test_single_server_zone_beside_the_real_zone_does_not_lead() -> None:
     assert evaluate(observe(0, LEADER), observe(1, None), observe(2, None), listed=1).leads, "a zone that grows"
 
 
-def test_zone_recovered_from_a_survivor_overrides_the_lost_servers() -> None:
+def test_old_quorum_that_returns_after_disaster_recovery_yields_to_the_recovered_server() -> None:
     """The lost servers still have the old server list, and form a quorum of it."""
     survivor, first, second = observe(0, LEADER, LEAP + 3), observe(1, LEADER, 4), observe(2, FOLLOWER, 4)
     assert evaluate(survivor, first, second, listed=1).leads
     assert evaluate(first, survivor, second).role is Role.FOLLOWS
     assert "the zone was recovered from one1" in refuse_reads(first, survivor, second)
     assert "the zone was recovered from one1" in refuse_reads(second, survivor, first)
-    # A server that was once rejected is in the maximum term, which is not a sign of recovery.
+    # A server whose password was once rejected is in the maximum term, which is not a sign of recovery.
     assert refuse_reads(first, observe(0, CANDIDATE, 2**32 - 1), second) == ""
 
 
@@ -259,7 +261,7 @@ def test_quorum_matches_oned_for_even_sizes_and_duplicate_entries() -> None:
     assert not leadership(observe(0, LEADER), [observe(1, FOLLOWER)], members, NOW, LIMITS).leads
 
 
-def test_oned_that_never_responded_is_unconfirmed() -> None:
+def test_oned_that_never_responded_is_not_a_confirmed_leader() -> None:
     result = evaluate(observe(0, None), observe(1, FOLLOWER), observe(2, FOLLOWER))
     assert result.role is Role.UNCONFIRMED
     assert "has not reported its state yet" in result.reason
@@ -300,7 +302,7 @@ def contradicts(peer: Observation) -> bool:
 
 
 def test_leadership_is_correct_in_every_state_of_three_servers() -> None:
-    """Compare the result with an independent, plain statement of the rules."""
+    """Compare the leadership decision with an independent, plain statement of its rules."""
     counts = dict.fromkeys(Role, 0)
     members = members_of(3)
     for own, one, two in all_states():
@@ -327,7 +329,7 @@ def test_leadership_is_correct_in_every_state_of_three_servers() -> None:
     assert min(counts.values()) > 300
 
 
-# Leader services
+# When the services that run only on the leader may run
 
 
 @pytest.mark.parametrize(
@@ -343,7 +345,9 @@ def test_leadership_is_correct_in_every_state_of_three_servers() -> None:
         (Role.UNCONFIRMED, None, False),
     ],
 )
-def test_leader_services_run_only_with_recent_confirmation(result: Role, since: float | None, run: bool) -> None:
+def test_leader_services_run_only_if_a_quorum_recently_confirmed_the_leadership(
+    result: Role, since: float | None, run: bool
+) -> None:
     confirmed = NEVER if since is None else NOW - since
     assert services_run(Leadership(result, "", 5), confirmed, NOW, LIMITS) is run
 

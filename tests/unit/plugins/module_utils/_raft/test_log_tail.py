@@ -50,20 +50,20 @@ def test_server_with_a_fully_applied_log_starts_without_waiting_for_peers() -> N
     ("others", "last"),
     [
         ([peer("one2", log(1, 1, 1, 2), LEADER, 2), peer("one3", log(1, 1, 1, 2), FOLLOWER, 2)], 3),
-        # A record that was committed in time stays: its quorum may have included this server.
+        # A record that was committed before the partition stays: its quorum may have included this server.
         ([peer("one2", log(1, 1, 1, 1, 2), LEADER, 2), peer("one3", log(1, 1, 1), FOLLOWER, 2)], 4),
-        # A leader that has written nothing yet.
+        # The new leader has written no record in its term yet.
         ([peer("one2", log(1, 1, 1), LEADER, 2), peer("one3", log(1, 1, 1), FOLLOWER, 2)], 3),
-        # Without a leader, one peer's log is enough.
+        # Without a leader, one peer's log is enough to identify the uncommitted records.
         ([peer("one2", log(1, 1, 1, 2)), UNRESPONSIVE], 3),
         ([peer("one2", log(1, 1, 1, 2), CANDIDATE, 9), peer("one3", log(1, 1, 1))], 3),
-        # The newest of several logs decides.
+        # The newest of the peers' logs decides which records are removed.
         ([peer("one2", log(1, 1, 1, 1, 2)), peer("one3", log(1, 1, 1, 3))], 3),
         # A purged log is compared as far back as it reaches.
         ([peer("one2", log(1, 2, 2, first=4)), UNRESPONSIVE], 4),
     ],
 )
-def test_uncommitted_records_are_removed(others: list[Peer], last: int) -> None:
+def test_uncommitted_records_are_removed_from_a_rejoining_servers_log(others: list[Peer], last: int) -> None:
     decision = decide(LOCAL_LOG, others, 0.0)
     assert (decision.step, decision.last) == (Step.REMOVE, last)
     assert "Removing uncommitted" in decision.sentence
@@ -73,9 +73,9 @@ def test_log_is_truncated_at_the_first_record_whose_term_differs_from_the_peers(
     own = log(1, 1, 3, 3, applied=2)
     # Both logs have term 3, and the records of one term are identical on all servers.
     assert decide(own, [peer("one2", log(1, 1, 3, 4)), UNRESPONSIVE], 0.0).last == 3
-    # A shorter log of a newer term.
+    # The peer's log is shorter than the local one, but ends in a newer term.
     assert decide(own, [peer("one2", log(1, 4)), UNRESPONSIVE], 0.0).last == 2
-    # A record of term 2 where this server has one of term 3: the leader of term 4 lacked it.
+    # The peer has a record of term 2 where this server has one of term 3: the leader of term 4 lacked it.
     assert decide(own, [peer("one2", log(1, 1, 2, 2, 4)), UNRESPONSIVE], 0.0).last == 2
 
 
@@ -102,7 +102,7 @@ def test_server_starts_if_no_peer_contradicts_its_records(others: list[Peer]) ->
     assert "records 4 to 5" in decision.sentence
 
 
-def test_server_waits_indefinitely_without_a_quorum() -> None:
+def test_rejoining_server_with_unapplied_records_waits_indefinitely_without_a_quorum() -> None:
     decision = decide(LOCAL_LOG, [UNRESPONSIVE, Peer("one2")], 1e6)
     assert (decision.step, decision.awaited) == (Step.WAIT, Awaited.MAJORITY)
     assert decision.held.sentence == (
@@ -127,7 +127,9 @@ def test_server_waits_indefinitely_without_a_quorum() -> None:
         ([peer("one2", log(1, 1, 1), LEADER, 1), peer("one3", log(1, 1, 1), FOLLOWER, 2)], "are electing a leader"),
     ],
 )
-def test_server_starts_unverified_after_the_wait_for_a_leader_times_out(others: list[Peer], message: str) -> None:
+def test_server_starts_with_an_unverified_log_after_the_wait_for_a_leader_times_out(
+    others: list[Peer], message: str
+) -> None:
     decision = decide(LOCAL_LOG, others, WAIT_TIMEOUT - 1)
     assert (decision.step, decision.awaited) == (Step.WAIT, Awaited.LEADER)
     assert message in decision.sentence

@@ -51,12 +51,12 @@ def test_any_object_name_is_described_on_one_printable_line() -> None:
         assert not name or f"'{shown}" in description
 
 
-def test_statement_round_trips_through_log_encoding() -> None:
+def test_sql_statement_round_trips_through_the_raft_logs_encoding() -> None:
     sql = "UPDATE zone_pool SET body = 'ü' WHERE oid = 0"
     assert "\n" not in packed(sql)
     assert unpacked(packed(sql)).decode() == sql
 
 
-def test_releases_before_6_10_4_stall_on_a_rejected_record() -> None:
+def test_releases_before_6_10_4_stall_on_a_raft_record_that_the_database_rejects() -> None:
     assert [version for version in ("6.10.0", "6.10.0.1", "6.10.3", "6.8.3") if not affected(version)] == []
     assert [version for version in ("6.10.4", "6.10.5", "7.0.0", "7.4.0", "", None) if affected(version)] == []

@@ -29,23 +29,23 @@ def test_recovery_removes_the_lost_servers_and_keeps_the_rest_of_the_zone() -> N
 @pytest.mark.parametrize(
     ("last_term", "term"), [(5, 7 + LEAP), (9, 9 + LEAP)], ids=["Raft state is newer", "log is newer"]
 )
-def test_new_term_exceeds_any_term_of_the_lost_servers(last_term: int, term: int) -> None:
+def test_raft_term_after_recovery_exceeds_any_term_of_the_lost_servers(last_term: int, term: int) -> None:
     changes = reduce_zone(ZONE, RAFT, SURVIVOR, last_term)
     assert changes.term == term
     assert f"<TERM>{term}</TERM><VOTEDFOR>-1</VOTEDFOR>" in changes.raft
     assert "bootstrap state" in changes.raft
 
 
-def test_reducing_a_single_server_zone_removes_no_server() -> None:
+def test_repeating_a_zones_recovery_removes_no_further_server() -> None:
     changes = reduce_zone(ZONE, RAFT, SURVIVOR, 5)
     assert reduce_zone(changes.zone, changes.raft, SURVIVOR, changes.term).lost == ()
 
 
-def test_survivor_must_be_in_the_zone() -> None:
+def test_server_to_recover_from_must_be_a_zone_member() -> None:
     with pytest.raises(SurvivorError, match=r"lists http://10.98.0.9:2633/RPC2 0 times; it lists ob1 \(http"):
         reduce_zone(ZONE, RAFT, "http://10.98.0.9:2633/RPC2", 5)
 
 
-def test_survivor_listed_twice_is_rejected() -> None:
+def test_recovery_is_refused_if_the_zone_lists_the_surviving_server_twice() -> None:
     with pytest.raises(SurvivorError, match="2 times"):
         reduce_zone(ZONE.replace("10.98.0.3", "10.98.0.2"), RAFT, SURVIVOR, 5)

@@ -24,7 +24,7 @@ from hypothesis import strategies as st
 
 from lab.standin.oned import template as oned
 
-# Custom attributes, whose values are passed through.
+# Generate names of custom attributes, whose values the parser passes through unchanged.
 NAMES = st.from_regex(r"X[A-Z0-9_]{0,8}", fullmatch=True)
 CHARACTERS = st.one_of(st.sampled_from('\\"\n,=#[]<&'), st.characters(exclude_categories=["Cs", "Cc", "Cn"]))
 TEXTS = st.lists(CHARACTERS, min_size=1, max_size=20).map("".join).filter(lambda text: "]]>" not in text)
@@ -55,7 +55,7 @@ def test_resource_stored_as_declared_needs_no_update(attributes: dict[str, Any])
 
 @settings(max_examples=100)
 @given(ANYTHING)
-def test_any_value_is_accepted_or_rejected_with_a_fix(value: Any) -> None:
+def test_any_resource_declaration_is_accepted_or_rejected_with_a_suggested_fix(value: Any) -> None:
     message = "accepted"
     try:
         template({name: [value] for attributes in declared(value).values() for name, (value, *_) in attributes.items()})
@@ -64,7 +64,7 @@ def test_any_value_is_accepted_or_rejected_with_a_fix(value: Any) -> None:
     assert message
 
 
-def test_empty_values_are_dropped() -> None:
+def test_empty_values_are_dropped_from_a_declared_resource() -> None:
     raw: dict[str, Any] = {"gateway": None, "DNS": "", "NIC": [], "PCI": {"IP": "192.0.2.1", "MAC": None}}
     assert declared({"lan": raw, "other": None}) == {"lan": {"PCI": [{"IP": "192.0.2.1"}]}, "other": {}}
 
@@ -81,7 +81,7 @@ def test_invalid_pool_document_is_rejected(text: str) -> None:
         parse(KINDS["templates"], text)
 
 
-def test_creation_time_attributes_of_an_image_are_compared() -> None:
+def test_drift_is_detected_in_image_attributes_that_are_fixed_at_creation() -> None:
     image = Resource(0, "a", 0, 1, "600", properties={"TYPE": "1", "PERSISTENT": "0", "PATH": "/a", "SIZE": "9"})
     desired = declared(
         {"same": {"TYPE": "cdrom", "PERSISTENT": False, "SIZE": 1}, "other": {"PATH": "/b", "TYPE": "OS"}}

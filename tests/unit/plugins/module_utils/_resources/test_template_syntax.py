@@ -65,7 +65,7 @@ def test_syntax_error_names_its_location_without_quoting_secrets(raw, message):
 
 @settings(max_examples=200)
 @given(st.dictionaries(NAMES, st.lists(VALUES, min_size=1, max_size=3)))
-def test_serialized_attributes_are_read_back(attributes):
+def test_attributes_serialized_as_a_template_are_parsed_back_unchanged(attributes):
     assert parse_template(template(attributes)) == attributes
 
 

@@ -11,7 +11,7 @@ import pytest
 from plugins.module_utils._system.facts import host_keys, ssh_port, virtualization
 
 
-def test_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
+def test_ssh_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
     directory = tmp_path / "etc/ssh"
     directory.mkdir(parents=True)
     (directory / "ssh_host_ed25519_key.pub").write_text("ssh-ed25519 AAAAC3Nz root@fe1\n")
@@ -39,7 +39,7 @@ def test_container_types_are_detected(tmp_path: Path, output: str, role: str, ki
 
 
 def test_ssh_port_is_read_from_an_ancestor_process(tmp_path: Path) -> None:
-    """Sudo does not pass SSH_CONNECTION to its child."""
+    """sudo does not pass SSH_CONNECTION to its child, so the SSH port is read from an ancestor's environment."""
     for pid, parent, environment in (
         (str(os.getpid()), "7", "HOME=/root\0"),
         ("7", "1", "SSH_CONNECTION=::1 5 ::2 2222\0"),

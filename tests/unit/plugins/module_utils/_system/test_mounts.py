@@ -16,6 +16,6 @@ def escape(field):
 
 @settings(max_examples=60)
 @given(FIELD, FIELD)
-def test_escaped_fields_round_trip(path, source):
+def test_escaped_paths_in_mountinfo_are_parsed_back_unchanged(path, source):
     line = f"83 82 0:55 / /{escape(path)} rw shared:7 - nfs4 {escape(source)} rw,hard\n"
     assert parse_mounts(line) == {f"/{path}": Mount("nfs4", source, ("rw", "hard"))}

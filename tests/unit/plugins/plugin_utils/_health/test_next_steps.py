@@ -23,7 +23,7 @@ def commands(lines: list[str]) -> list[str]:
     return [line.strip() for line in lines if line.startswith("  ")]
 
 
-def test_login_instructions_come_first() -> None:
+def test_next_steps_begin_with_the_login_instructions() -> None:
     assert next_lines(Scenario().evaluate().as_dict(), START, SECRETS) == [
         "OpenNebula   6.10.5-1",
         "Certificate  signed by the cloud's CA: import inventories/mine/group_vars/all/ca.crt into browsers",
@@ -117,6 +117,6 @@ def test_next_steps_name_only_existing_files(tmp_path: Path) -> None:
         "several inventories",
     ],
 )
-def test_commands_repeat_the_options_of_this_run(start: Start, command: str) -> None:
+def test_suggested_commands_repeat_the_options_of_the_current_playbook_run(start: Start, command: str) -> None:
     assert start.playbook("site") == command
     assert shlex.split(command)

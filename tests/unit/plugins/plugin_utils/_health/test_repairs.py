@@ -8,7 +8,7 @@ def problem(code: str) -> dict[str, str]:
     return {"code": code, "severity": "warning", "sentence": f"Found {code}.", "next_step": f"Fix {code}."}
 
 
-def test_plan_separates_automatic_from_manual_repairs() -> None:
+def test_repair_plan_separates_automatic_from_manual_repairs() -> None:
     found = {"sentence": "The cloud is degraded.", "problems": [problem("disk_full"), problem("record_skipped")]}
     assert repair_lines(found) == [
         "The cloud is degraded.",

@@ -23,16 +23,18 @@ HOST = {"ansible_host": "192.0.2.140", "one_subnet": "192.0.2.128/25"}
         ({"one_storage_subnet": "storage"}, "192.0.2.140"),
     ],
 )
-def test_dedicated_address_defaults_to_the_same_host_number(variables: dict[str, str], address: str) -> None:
+def test_address_on_a_dedicated_network_defaults_to_the_host_part_of_the_main_address(
+    variables: dict[str, str], address: str
+) -> None:
     assert address_on("storage", "node1", {**HOST, **variables}) == address
 
 
-def test_dedicated_network_without_a_subnet_falls_back_to_one_subnet() -> None:
+def test_dedicated_network_without_its_own_subnet_uses_the_clouds_main_subnet() -> None:
     variables = {**HOST, "one_storage_subnet": "10.0.0.0/24"}
     assert [subnet_of(name, variables) for name in ("storage", "migration")] == ["10.0.0.0/24", "192.0.2.128/25"]
 
 
-def test_a_dedicated_address_is_admitted_only_to_the_ports_of_its_network() -> None:
+def test_address_on_a_dedicated_network_is_admitted_only_to_that_networks_ports() -> None:
     groups = {"frontends": ["b"], "nodes": ["a", "b"], "ceph_hosts": ["a", "b"]}
     main, storage, migration = ({"a": f"{net}.1", "b": f"{net}.2"} for net in ("192.0.2", "10.0.0", "10.0.1"))
     found = rules(NEWEST.ports, "a", groups, main, {}, dedicated={"storage": storage, "migration": migration})

@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series impor
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import networks, rules
 
 ROOT = Path(__file__).resolve().parents[5]
-# The series with the most ports.
+# Use OpenNebula 6.10, the release series with the most ports.
 PORTS = SERIES["6.10"].ports
 VIP = "192.0.2.10"
 GROUPS = {
@@ -78,7 +78,7 @@ EVERYBODY = {*GROUPS["all"], "outsider"}
         ("fe2", 4124, {"node1", "node2"}),
         ("fe2", 2474, {"lb1", "lb2", "web1"}),
         ("fe2", 5030, {"lb1", "lb2"}),
-        # Sessions contain passwords.
+        # Only web hosts may reach memcached, because its sessions contain passwords.
         ("cache1", 11211, {"web1"}),
         ("web1", 11212, set()),
         ("web1", 9869, {"lb1", "lb2"}),
@@ -156,7 +156,7 @@ def test_single_port_rule_overrides_an_enclosing_range() -> None:
     groups = {**COMPACT, "one_web_hosts": ["one1", "one2", "web9"], "nodes": ["one1"]}
     ruleset = build_rules("one1", groups, addresses={**THREE, "web9": "192.0.2.19"})
     assert accepts(ruleset, "192.0.2.19", 5901)
-    assert not accepts(ruleset, "192.0.2.19", 9869)  # balancers only
+    assert not accepts(ruleset, "192.0.2.19", 9869)  # only balancers may reach Sunstone's port
     assert accepts(ruleset, "192.0.2.19", 29877)
     assert not accepts(ruleset, "192.0.2.19", 29876)
 
@@ -175,7 +175,7 @@ def test_host_gets_the_rules_of_all_its_groups() -> None:
     } == set()
 
 
-def test_rules_omit_the_hosts_own_address() -> None:
+def test_firewall_rules_omit_the_hosts_own_address() -> None:
     """A host's connections to itself use the loopback interface."""
     ruleset = build_rules("one1", COMPACT, addresses=THREE)
     assert "192.0.2.11" not in {address for rule in ruleset for address in rule["ip"]}
@@ -187,14 +187,14 @@ def test_host_that_is_being_removed_is_not_admitted_to_internal_ports() -> None:
     assert allowed("lb1", None, "vrrp", leaving=["lb2"]) == set()
 
 
-def test_rules_use_the_configured_ports() -> None:
+def test_firewall_rules_use_the_configured_ports() -> None:
     assert allowed("fe1", 2634, values={"one_rpc_port": "2634"}) == {"fe2", "fe3", "lb1", "lb2", "web1"}
     assert allowed("fe1", 2633, values={"one_rpc_port": "2634"}) == EVERYBODY - {"fe1"}
     with pytest.raises(ValueError, match="one_rpc_port is 'x', which is not a valid port"):
         build_rules("fe1", values={"one_rpc_port": "x"})
 
 
-def test_rules_support_ipv4_and_ipv6() -> None:
+def test_firewall_rules_support_ipv4_and_ipv6() -> None:
     ipv6 = {name: f"2001:db8::{n}" for n, name in enumerate(GROUPS["all"], 1)} | {"fe2": "192.0.2.12"}
     ruleset = build_rules("fe1", addresses=ipv6, vip="2001:db8::10")
     rule = next(rule for rule in ruleset if rule["ports"] == "2633")
@@ -229,7 +229,7 @@ def test_firewall_rules_filter_builds_the_rules_from_an_inventory() -> None:
             firewall_rules(name, GROUPS, hostvars, trusted=trusted)
 
 
-def test_role_passes_every_configurable_port() -> None:
+def test_firewall_role_passes_every_configurable_port_to_the_rules() -> None:
     defaults = yaml.safe_load((ROOT / "roles/firewall/defaults/main.yml").read_text())
     changeable = {port.variable for port in of_every("ports") if port.variable}
     assert {name: f"{{{{ '{name}' | nebula.ha.setting }}}}" for name in changeable} == defaults["firewall_ports"]

@@ -35,7 +35,7 @@ def test_invalid_bmc_setting_is_reported_with_its_node_and_without_the_password(
     assert PASSWORD not in str(finding.as_dict())
 
 
-def test_nodes_may_share_a_chassis_but_not_a_bmc():
+def test_nodes_may_share_a_bmc_address_only_with_different_plugs():
     blades = {f"node{n}": {**VALID, "plug": n, "password": f"{PASSWORD}\n"} for n in (1, 2)}
     assert check_bmcs({**blades, "node3": {}, "node4": {}, "node5": None}) == []
     (finding,) = check_bmcs({"node1": VALID, "node2": {**VALID, "password": "another"}})

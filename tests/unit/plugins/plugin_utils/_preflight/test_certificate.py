@@ -27,7 +27,7 @@ def check_supplied(files: dict[str, bytes | str], **common: Any) -> list[Finding
     return found
 
 
-def test_valid_certificate_passes() -> None:
+def test_valid_certificate_passes_preflight() -> None:
     assert check_supplied(FILES) == []
     assert check_supplied(FILES, one_service_name="cloud.example.org") == []
 

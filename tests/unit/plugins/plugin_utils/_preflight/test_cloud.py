@@ -30,7 +30,7 @@ def error_messages(groups: dict[str, Any], **common: Any) -> list[str]:
 @pytest.mark.parametrize(
     "groups", [full_groups(), COMPACT, {"frontends": NAMES}], ids=["separate hosts", "compact", "front-ends"]
 )
-def test_valid_layouts_pass(groups: dict[str, Any]) -> None:
+def test_valid_cloud_layouts_pass_preflight(groups: dict[str, Any]) -> None:
     assert error_messages(groups, one_virtual_ip="192.0.2.100" if "balancers" in groups else "") == []
 
 
@@ -68,7 +68,7 @@ def test_misspelt_frontends_group_is_reported_as_misspelt_and_as_missing() -> No
     assert [finding.variable for finding in found] == ["group frontend", "group frontends"]
 
 
-def test_similarly_named_subgroup_is_accepted() -> None:
+def test_group_named_like_a_misspelling_is_accepted_if_its_hosts_are_in_the_right_group() -> None:
     assert error_messages({**full_groups(), "node": ("node1",), "cache": ()}) == []
 
 
@@ -126,7 +126,7 @@ def test_balancer_that_is_being_removed_is_not_counted() -> None:
     ("leaving", "phrase"),
     [(["node9"], "node9"), ("node8", "node8"), (["node1", "node8", "node9"], "node8, node9")],
 )
-def test_unknown_leaving_hosts_are_rejected(leaving: Any, phrase: str) -> None:
+def test_unknown_names_in_the_list_of_hosts_to_remove_are_rejected(leaving: Any, phrase: str) -> None:
     (message,) = error_messages(full_groups(), one_leaving=leaving)
     assert "one_leaving" in message and phrase in message
 

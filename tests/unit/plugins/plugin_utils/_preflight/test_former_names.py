@@ -12,17 +12,17 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling impo
 GROUPS = {"frontends": ["fe1", "fe2", "fe3"], "sunstones": ["web1"]}
 
 
-def test_unrelated_group_that_resembles_the_current_name_is_accepted() -> None:
+def test_unrelated_group_named_like_one_web_hosts_is_accepted() -> None:
     groups = {**GROUPS, "webhosts": ["blog"]}
     assert (check_group_names(groups), warn_about_groups(groups)) == ([], [])
 
 
-def test_misspelled_former_group_is_reported_with_the_current_name() -> None:
+def test_misspelling_of_the_old_group_name_is_reported_with_the_new_name() -> None:
     (finding,) = check_group_names({"sunstone": ["web1"]})
     assert finding.fix.startswith("rename it to one_web_hosts")
 
 
-def test_both_group_names_with_the_same_hosts_do_not_conflict() -> None:
+def test_old_and_new_web_groups_with_the_same_hosts_do_not_conflict() -> None:
     typed = TypedNames({"sunstones": ["web1", "web2"], "one_web_hosts": ["web2", "web1"]})
     assert typed.check_conflicts(lambda _name, value: value, ValueError) == []
 
@@ -32,6 +32,6 @@ def test_removal_of_the_last_web_host_names_the_group_as_typed() -> None:
     assert finding.problem.startswith("the group sunstones would be empty")
 
 
-def test_minimum_size_under_the_former_group_name_applies() -> None:
+def test_minimum_memory_set_under_the_old_group_name_still_applies() -> None:
     assert Limits.needed({"system": 1, "sunstones": 2}, ["one_web_hosts"]) == 3
     assert Limits.needed({**MEMORY_MB, "system": 1, "sunstones": 2}, ["one_web_hosts"]) == 3

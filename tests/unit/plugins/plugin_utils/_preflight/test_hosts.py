@@ -63,11 +63,11 @@ def check_front_end(settings: Settings = SETTINGS, **changes: Any) -> list[Findi
     return findings
 
 
-def test_fresh_hosts_pass() -> None:
+def test_fresh_hosts_pass_preflight() -> None:
     assert check_front_end() == []
 
 
-def test_deployed_zone_passes() -> None:
+def test_deployed_zone_passes_preflight() -> None:
     ours: dict[str, Any] = {
         "database__names": ["opennebula"],
         "database__ours": True,
@@ -81,7 +81,7 @@ def test_deployed_zone_passes() -> None:
 
 
 @pytest.mark.parametrize("key", ["oneadmin_password_fits", "db_password_fits"])
-def test_password_mismatch_is_an_error_only_if_all_front_ends_have_it(key: str) -> None:
+def test_password_mismatch_is_an_error_only_if_it_affects_all_front_ends(key: str) -> None:
     def named(*fit: bool) -> list[str]:
         ours = {"database__ours": True, "database__populated": True, "opennebula__ours": True}
         found = {
@@ -110,7 +110,7 @@ MANUAL_INSTALL: dict[str, Any] = {
 ADOPT = replace(SETTINGS, adopt=True)
 
 
-def test_manually_installed_zone_requires_one_adopt() -> None:
+def test_manually_installed_zone_is_rejected_unless_the_variable_one_adopt_is_set() -> None:
     assert check_front_end(ADOPT, **MANUAL_INSTALL) == []
     (finding,) = check_front_end(**MANUAL_INSTALL)
     assert "set one_adopt: true to adopt the existing zone" in finding.sentence
@@ -211,13 +211,13 @@ def test_host_left_by_an_interrupted_first_run_passes() -> None:
         ),
     ],
 )
-def test_unsuitable_front_end_is_rejected(changes: dict[str, Any], variable: str, phrase: str) -> None:
+def test_preflight_rejects_an_unsuitable_front_end(changes: dict[str, Any], variable: str, phrase: str) -> None:
     found = check_front_end(**changes)
     assert [(finding.host, finding.variable) for finding in found] == [("fe1", variable)], [f.sentence for f in found]
     assert phrase in found[0].sentence
 
 
-def test_untested_system_is_only_a_warning_on_a_deployed_host() -> None:
+def test_untested_operating_system_is_only_a_warning_on_a_deployed_host() -> None:
     found = {
         name: host_facts(1, system="ubuntu", release="24.04", deployed=True) if name != "fe2" else host_facts(2)
         for name in ("fe1", "fe2", "lb1")
@@ -228,19 +228,19 @@ def test_untested_system_is_only_a_warning_on_a_deployed_host() -> None:
     assert advice.startswith("fe1, lb1: the system is ubuntu 24.04, and this collection has not been tested on it")
 
 
-def test_allow_standin_accepts_the_test_double() -> None:
+def test_opennebula_test_double_is_accepted_if_explicitly_allowed() -> None:
     lab = replace(SETTINGS, allow_standin=True, source="/srv/one-repo")
     assert check_front_end(lab, opennebula__version="6.10.5-1+standin1", source_is_standin=True) == []
 
 
-def test_one_version_set_to_a_series_accepts_any_of_its_releases() -> None:
+def test_version_declared_as_a_series_accepts_any_of_its_releases() -> None:
     assert check_front_end(replace(SETTINGS, version="6.10"), opennebula__version="6.10.4-1") == []
     assert (
         check_front_end(replace(SETTINGS, version="6.1"), opennebula__version="6.10.4-1")[-1].variable == "OpenNebula"
     )
 
 
-def test_upgrade_within_the_series_passes() -> None:
+def test_upgrade_within_a_release_series_passes_preflight() -> None:
     assert check_front_end(opennebula__version="6.10.4-1") == []
     assert check_front_end(replace(SETTINGS, version="6.10.10"), opennebula__version="6.10.9-1") == []
 
@@ -366,7 +366,7 @@ def test_another_applications_database_is_an_error_only_on_front_ends() -> None:
     assert [finding.host for finding in check_cloud_hosts(fe1=shop)] == ["fe1"]
 
 
-def test_node_with_another_series_is_rejected() -> None:
+def test_node_with_another_opennebula_release_series_is_rejected() -> None:
     (finding,) = check_cloud_hosts(node1={"opennebula__version": "6.8.0-1"})
     assert (finding.host, finding.variable) == ("node1", "OpenNebula")
 
@@ -461,14 +461,14 @@ def test_other_firewall_is_an_error_on_new_hosts_and_a_warning_on_deployed_ones(
     assert collect_host_warnings(found, SETTINGS) == [finding.sentence]
 
 
-def test_front_ends_with_different_systems_are_named() -> None:
+def test_front_ends_with_different_operating_systems_are_reported_by_name() -> None:
     found = {"fe1": host_facts(1), "fe2": host_facts(2, release="13"), "lb1": host_facts(3, release="13")}
     (message,) = collect_host_warnings(found, SETTINGS)
     assert "fe1: debian 12; fe2: debian 13" in message
     assert collect_host_warnings({**found, "fe2": host_facts(2)}, SETTINGS) == []
 
 
-def test_changed_front_end_addresses_get_a_warning_to_run_site() -> None:
+def test_changed_front_end_addresses_get_a_warning_to_run_the_site_playbook() -> None:
     def advice(*old: str) -> list[str]:
         servers = [
             {"name": f"fe{number}", "endpoint": f"http://{address}:2633/RPC2"} for number, address in enumerate(old, 1)
@@ -500,7 +500,7 @@ def test_other_ubuntu_releases_are_refused_with_the_alternatives(release):
     assert finding.fix == "install debian 12/13, or ubuntu 24.04 (untested)"
 
 
-def test_nodes_with_different_systems_get_a_warning():
+def test_nodes_with_different_operating_systems_get_a_warning():
     settings = Settings(version="7.4.0", parts={"node1": ["nodes"], "node2": ["nodes"]})
     assert collect_host_warnings({"node1": host_facts(1), "node2": host_facts(2)}, settings) == []
     (warning,) = collect_host_warnings({"node1": host_facts(1), "node2": host_facts(2, release="13")}, settings)
@@ -527,6 +527,8 @@ def test_public_balancer_address_is_a_warning_only_with_ruby_sunstone(version: s
     ("version", "debian", "refused"),
     [("7.4.0", "12", []), ("7.4.0", "13", []), ("6.10.5", "13", ["system"]), ("7.4.0", "11", ["system"])],
 )
-def test_new_front_end_needs_a_debian_tested_with_its_series(version: str, debian: str, refused: list[str]) -> None:
+def test_new_front_end_needs_a_debian_release_tested_with_its_opennebula_series(
+    version: str, debian: str, refused: list[str]
+) -> None:
     settings = replace(SETTINGS, version=version)
     assert [finding.variable for finding in check_front_end(settings, release=debian)] == refused

@@ -22,7 +22,7 @@ from tests.unit.plugins.module_utils._inventory.test_variables import ANY_INPUT
 from .inventories import CA, NOW, SECRET, full_groups, hosts, list_errors, single_error
 
 
-def test_valid_inventory_passes() -> None:
+def test_valid_inventory_passes_preflight() -> None:
     assert list_errors(hosts()) == []
     assert list_errors(hosts(tuple(f"fe{n}" for n in range(9)))) == []
 
@@ -113,7 +113,7 @@ VALUES = [
 
 
 @pytest.mark.parametrize(("variable", "value", "phrase"), VALUES)
-def test_invalid_value_is_rejected(variable: str, value: Any, phrase: str) -> None:
+def test_preflight_rejects_an_invalid_variable_value(variable: str, value: Any, phrase: str) -> None:
     found = [finding for finding in list_errors(hosts(**{variable: value})) if phrase in finding.problem]
     assert len(found) == 1, [finding.sentence for finding in list_errors(hosts(**{variable: value}))]
     assert found[0].fix
@@ -139,7 +139,7 @@ def test_invalid_value_is_rejected(variable: str, value: Any, phrase: str) -> No
         ("one_subnet", "192.0.0.0/16"),
     ],
 )
-def test_valid_value_passes(variable: str, value: Any) -> None:
+def test_preflight_accepts_a_valid_variable_value(variable: str, value: Any) -> None:
     assert list_errors(hosts(**{variable: value})) == []
 
 
@@ -283,7 +283,7 @@ def test_host_names_that_differ_only_in_case_are_rejected() -> None:
     assert [finding.problem for finding in found] == ["it differs from fe1 only in case"]
 
 
-def test_long_random_secret_is_not_a_placeholder() -> None:
+def test_long_random_secret_is_not_mistaken_for_a_placeholder() -> None:
     assert validate_secret("p4ssAdminx" + SECRET) == ""
     assert validate_secret(SECRET) == ""
 

@@ -29,12 +29,12 @@ FRONTENDS = ["fe1", "fe2", "fe3"]
         "nothing",
     ],
 )
-def test_limit_with_all_or_no_front_ends_passes(run: list[str]) -> None:
+def test_host_limit_with_all_or_no_front_ends_passes(run: list[str]) -> None:
     assert check_limit(CLOUD, run) == []
 
 
 @pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
-def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
+def test_host_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
     (finding,) = check_limit(CLOUD, run)
     missing = ", ".join(name for name in FRONTENDS if name not in run)
     assert finding.sentence == (
@@ -43,11 +43,11 @@ def test_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
     )
 
 
-def test_limit_with_a_node_must_include_the_front_ends() -> None:
+def test_host_limit_with_a_node_must_include_the_front_ends() -> None:
     (finding,) = check_limit(CLOUD, ["n1", "web1"])
     assert finding.sentence.startswith("--limit is n1 without the front-ends: the front-ends must register each node")
     assert finding.fix == "add them to the run, as in --limit 'n1,frontends'"
 
 
-def test_limit_check_ignores_an_inventory_without_front_ends() -> None:
+def test_host_limit_check_ignores_an_inventory_without_front_ends() -> None:
     assert check_limit({"n1": ["nodes"]}, ["n1"]) == []

@@ -77,7 +77,7 @@ def test_invalid_alert_setting_is_reported_with_its_fix_and_no_secret(changed, v
 @pytest.mark.parametrize("variable", ["one_alert_email", "one_smtp_from", "one_smtp_server", "one_alert_webhook"])
 @settings(max_examples=150)
 @given(parts=st.lists(st.sampled_from([*'@<>"[]:/,; .{%ä\n', "a", "b.org", "25", "a@b.org", "https://", "smtps://"])))
-def test_any_value_is_refused_or_normalized_idempotently(variable, parts):
+def test_any_alert_setting_is_refused_or_normalized_idempotently(variable, parts):
     value = read(variable, "".join(parts))
     assert isinstance(value, InvalidSetting) or read(variable, value) == value
 
@@ -90,7 +90,7 @@ def test_any_value_is_refused_or_normalized_idempotently(variable, parts):
         ({"one_alert_webhook": "x"}, dict.fromkeys(("2642", "2644", "2646", "2647"), ("10.0.0.2",))),
     ],
 )
-def test_the_firewall_admits_only_the_monitoring_hosts(values, sources):
+def test_firewall_admits_only_the_monitoring_hosts_to_the_monitoring_ports(values, sources):
     found = rules(PORTS, "fe1", {"frontends": ["fe1", "fe2"]}, {"fe1": "10.0.0.1", "fe2": "10.0.0.2"}, values)
     assert {rule["ports"]: rule["ip"] for rule in found if "2642" <= rule["ports"] <= "2647"} == sources
 

@@ -101,14 +101,14 @@ def test_manual_nft_and_iptables_rules_are_reported_with_a_command() -> None:
         ("", ""),
         ("", "no JSON"),
         ("*filter\n:INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\nCOMMIT\n", ""),
-        # Like fail2ban, this blocks only some addresses.
+        # A ruleset that blocks only some addresses, as fail2ban does.
         ("*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -s 203.0.113.9/32 -j DROP\nCOMMIT\n", ""),
         # A rule that cannot be evaluated may accept everything.
         ("*filter\n:INPUT DROP [0:0]\n-A INPUT -m set --match-set friends src -j ACCEPT\nCOMMIT\n", ""),
         ("", chain("drop", table="nebula_ha_firewall")),
     ],
 )
-def test_firewall_is_reported_only_if_it_certainly_blocks(saved: str, ruleset: str) -> None:
+def test_other_firewall_is_reported_only_if_it_certainly_blocks_a_needed_port(saved: str, ruleset: str) -> None:
     assert error_messages("fe1", saved, ruleset) == []
 
 

@@ -30,13 +30,13 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options i
         ("balancer_certificate_days", 61, 60, "less than balancer_certificate_days (60)"),
     ],
 )
-def test_out_of_range_value_is_rejected(name, good, bad, fix):
+def test_out_of_range_role_variable_is_rejected(name, good, bad, fix):
     assert check_role_variables("fe1", {name: good}) == []
     (finding,) = check_role_variables("fe1", {name: bad})
     assert name in finding.sentence and fix in finding.fix
 
 
-def test_every_default_is_in_range():
+def test_every_role_default_is_within_its_allowed_range():
     defaults = {name: option.get("default") for name, option in options().items()}
     assert (
         check_role_variables("fe1", {name: value for name, value in defaults.items() if isinstance(value, int | float)})

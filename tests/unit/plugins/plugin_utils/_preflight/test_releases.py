@@ -26,7 +26,7 @@ def error_messages(desired: PackageSettings, **offers: Offer) -> list[str]:
     return [finding.sentence for finding in select_release(desired, dict.fromkeys(offers, NEW_HOST), offers).faults]
 
 
-def test_new_cloud_gets_the_public_release() -> None:
+def test_new_cloud_gets_the_release_in_the_public_repository() -> None:
     for version, release in (("", "7.4.0"), ("6.10", "6.10.0.1")):
         choice = select_release(
             PackageSettings(version, "upstream"),
@@ -79,7 +79,7 @@ def test_each_repository_failure_has_its_own_message(offer: Offer, token: bool, 
     assert reported.startswith(f"fe1: {variable}") and phrase in reported
 
 
-def test_running_cloud_keeps_its_release_if_the_patch_check_fails() -> None:
+def test_running_cloud_keeps_its_release_if_the_check_for_patch_releases_fails() -> None:
     unresponsive = Offer(UPSTREAM, problem="Connection timed out")
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])
     series_only = PackageSettings("6.10", "upstream")
@@ -91,7 +91,7 @@ def test_running_cloud_keeps_its_release_if_the_patch_check_fails() -> None:
 
 
 def test_held_package_is_reported_before_the_upgrade() -> None:
-    """With -y, apt would refuse the package only after oned has been stopped for the upgrade."""
+    """With -y, apt would refuse the held package only after oned has been stopped for the upgrade."""
     facts = {"opennebula": {"packages": {"opennebula": "6.10.0.1-1"}, "held": ["opennebula"]}}
     hosts = select_package_hosts({"fe1": facts, "fe2": facts}, {"fe1": ["frontends"], "fe2": ["frontends"]})
     later = Offer(UPSTREAM, ["6.10.0.1-1", "6.10.0.2-1"])

@@ -18,7 +18,7 @@ FIVE = {**GROUPS, "frontends": ["fe1", "fe2", "fe3", "fe4", "fe5"]}
 
 
 @pytest.mark.parametrize("hosts", [["web1"], ["cache2"], ["n1"], ["web1", "cache1", "n1"]])
-def test_removable_hosts_pass(hosts: list[str]) -> None:
+def test_valid_host_removal_passes_preflight(hosts: list[str]) -> None:
     assert removal_faults(GROUPS, hosts) == []
 
 
@@ -34,7 +34,7 @@ def test_removable_hosts_pass(hosts: list[str]) -> None:
         (["cache1", "cache2"], "is 'cache1, cache2': the group caches would be empty"),
     ],
 )
-def test_invalid_removal_is_rejected(hosts: list[str], message: str) -> None:
+def test_invalid_host_removal_is_rejected(hosts: list[str], message: str) -> None:
     (error,) = removal_faults(GROUPS, hosts)
     assert message in error
 

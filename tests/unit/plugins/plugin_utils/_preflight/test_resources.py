@@ -31,7 +31,7 @@ def test_resource_values_are_normalized_idempotently(raw, normalized):
     assert declare(raw, "one_templates") == read("one_templates", {"x": normalized}) == {"x": normalized}
 
 
-def test_network_with_one_deploys_managed_false_is_skipped():
+def test_network_declared_with_managed_false_is_skipped():
     assert declare("managed: false, template: {VN_MAD: vxlan}") == declare("managed: false") == {}
 
 

@@ -33,7 +33,7 @@ def test_unknown_variable_warning_suggests_the_closest_name() -> None:
     ("name", "suggestion"),
     [("hypervisors", "nodes"), ("Compute_Nodes", "nodes"), ("haproxy", "balancers"), ("web", "one_web_hosts")],
 )
-def test_group_synonym_gets_a_warning(name: str, suggestion: str) -> None:
+def test_group_named_with_a_synonym_gets_a_warning_with_the_expected_name(name: str, suggestion: str) -> None:
     (message,) = warn_about_groups({"frontends": ["a"], name: ["b"]})
     assert name in message and f"did you mean {suggestion}?" in message
     assert warn_about_groups({"frontends": ["a"], name: ["b"], suggestion: ["b"]}) == []

@@ -44,7 +44,7 @@ def with_timers(
         {"profile": "upstream", "step": 1000, "call": 700},
     ],
 )
-def test_valid_timers_pass(values: dict[str, Any]) -> None:
+def test_valid_raft_timers_pass_preflight(values: dict[str, Any]) -> None:
     assert list_errors(with_timers(**values)) == []
 
 
@@ -68,7 +68,7 @@ def test_valid_timers_pass(values: dict[str, Any]) -> None:
             "(4004) causes spurious elections, and the profile's timeout is 4000",
             "lower it to 1000",
         ),
-        # Valid with the default profile, but not with the chosen one.
+        # Timers that are valid with the default timing profile, but not with the chosen one.
         ({"profile": "fast", "broadcast": 501}, "one_broadcast_timeout_ms", "timeout is 2000", "lower it to 500"),
         ({"profile": "upstream", "step": 1000}, "one_election_timeout_step_ms", "(1300)", "raise it to 2000"),
         (
@@ -88,7 +88,7 @@ def test_valid_timers_pass(values: dict[str, Any]) -> None:
         ({"call": -1}, "one_xmlrpc_timeout_ms", "not a positive integer", "greater than 0"),
     ],
 )
-def test_invalid_timers_are_rejected(values: dict[str, Any], variable: str, problem: str, fix: str) -> None:
+def test_invalid_raft_timers_are_rejected(values: dict[str, Any], variable: str, problem: str, fix: str) -> None:
     finding = single_error(with_timers(**values))
     assert finding.variable == variable
     assert problem in finding.problem
@@ -122,12 +122,12 @@ def test_unrenderable_or_inconsistent_timers_cause_no_further_errors() -> None:
     assert [finding.variable for finding in list_errors(hostvars)] == ["one_election_timeout_step_ms"]
 
 
-def test_error_shows_a_non_string_profile() -> None:
+def test_error_quotes_a_timing_profile_that_is_not_a_string() -> None:
     hostvars = hosts(one_timing=["fast"])
     assert "one_timing is ['fast']" in single_error(hostvars).sentence
 
 
-def test_upstream_profile_gets_a_warning() -> None:
+def test_upstream_timing_profile_gets_a_warning_about_election_timeouts() -> None:
     def timeout_warnings(hostvars: Any) -> list[str]:
         return [
             line
@@ -156,7 +156,9 @@ def test_upstream_profile_gets_a_warning() -> None:
         ),
     ],
 )
-def test_timers_of_one_host_are_compared_with_its_peers(profile: str, fe2: dict[str, int], errors: list[str]) -> None:
+def test_raft_timers_overridden_on_one_host_are_checked_against_those_of_its_peers(
+    profile: str, fe2: dict[str, int], errors: list[str]
+) -> None:
     inventory = with_timers(profile)
     cloud, _errors = build_cloud({"frontends": list(inventory)}, inventory)
     found = check_host_timers(cloud, {"fe1": {}, "fe2": fe2, "fe3": {}})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The plan for each state of the front-ends, and completion of a run that was killed after any step."""
+"""The deployment plan for each state of the front-ends, and completion of a run that was killed after any step."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def test_healthy_zone_needs_no_steps(count: int) -> None:
     assert is_empty(plan([healthy(rank, count, leader=1) for rank in range(count)]))
 
 
-def test_new_hosts_bootstrap_with_the_first_as_seed() -> None:
+def test_new_zone_is_bootstrapped_from_the_first_hosts_database() -> None:
     result = plan([fresh(rank) for rank in range(3)])
     assert result.bootstrap
     assert result.solo
@@ -95,13 +95,13 @@ def test_new_hosts_bootstrap_with_the_first_as_seed() -> None:
     assert not result.join
 
 
-def test_solo_follower_is_stopped_before_bootstrap() -> None:
+def test_oned_in_solo_mode_on_a_future_follower_is_stopped_before_bootstrap() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[1].update(unit="active", running={"server_id": -1, "state": "solo", "term": 0})
     assert plan(found).stop == ["fe2"]
 
 
-def test_existing_database_stays_the_seed_after_inventory_reordering() -> None:
+def test_existing_database_stays_the_bootstrap_source_after_inventory_reordering() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[2]["database"] = {"populated": True, "formed": False, "index": 0, "term": 0, "servers": servers(2)}
     result = plan(found)
@@ -119,7 +119,7 @@ def test_standalone_server_with_data_bootstraps_a_single_server_zone_first() -> 
         ["fe1"],
         True,
     )
-    # Once its zone lists the other servers, the seed needs them for a quorum.
+    # Once its zone lists the other servers, the first server needs them for a quorum.
     found[0]["database"]["servers"] = servers(3)
     result = plan(found)
     assert (result.solo, result.together, result.again) == (False, ["fe1", "fe2", "fe3"], False)
@@ -150,7 +150,7 @@ def test_fully_stopped_zone_is_started() -> None:
     assert not result.refuse
 
 
-def test_additional_frontends_join() -> None:
+def test_additional_front_ends_join_the_existing_zone() -> None:
     result = plan([*(healthy(rank, leader=1) for rank in range(3)), fresh(3), fresh(4)])
     assert joins(result) == [("fe4", "join", None), ("fe5", "join", None)]
     assert result.seed == "fe2"
@@ -193,7 +193,7 @@ def test_database_of_a_solo_member_is_compared_with_the_zones_before_replacement
     assert (joins(result), result.compare, result.refuse, result.keep) == ([("fe2", "refresh", 1)], [], [], [])
 
 
-def test_solo_writes_are_replaced_only_after_confirmation_and_dump() -> None:
+def test_database_with_writes_made_in_solo_mode_is_replaced_only_after_confirmation_and_a_dump() -> None:
     found = [healthy(0), solo(1), healthy(2)]
     found[1]["own"] = ROWS
     result = plan(found)
@@ -210,7 +210,7 @@ def test_solo_writes_are_replaced_only_after_confirmation_and_dump() -> None:
     assert (result.refuse, result.words, result.keep) == ([], [], ["fe2"])
 
 
-def test_stopped_member_behind_the_leaders_log_is_refreshed_without_comparing_rows() -> None:
+def test_stopped_member_that_needs_purged_records_gets_a_database_copy_without_a_row_comparison() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["index"] = 4
     result = plan(found)
@@ -218,7 +218,7 @@ def test_stopped_member_behind_the_leaders_log_is_refreshed_without_comparing_ro
     assert "fe2 has a log that ends at record 4, while the leader's begins at 5" in result.why[0]
 
 
-def test_follower_starts_if_its_last_record_is_in_the_leaders_log() -> None:
+def test_stopped_follower_is_only_started_if_its_last_record_is_still_in_the_leaders_log() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["index"] = 5
     assert plan(found).start == ["fe2"]
@@ -234,7 +234,7 @@ def test_database_of_a_removed_server_is_compared_with_the_zones_when_it_returns
     found[3]["own"] = []
     result = plan(found)
     assert (joins(result), result.keep, result.refuse) == ([("fe4", "join", None)], [], [])
-    # Rows that predate its log and that the zone has since changed are no evidence of solo writes.
+    # Rows that predate the server's log and that the zone has since changed are no evidence of solo writes.
     found[3]["own"] = ROWS
     result = plan(found)
     assert (joins(result), result.keep, result.refuse) == ([("fe4", "join", None)], ["fe4"], [])
@@ -243,7 +243,7 @@ def test_database_of_a_removed_server_is_compared_with_the_zones_when_it_returns
     assert [(confirmation["name"], confirmation["word"]) for confirmation in plan(found).words] == [("fe4", "replace")]
 
 
-def test_records_missing_from_the_zone_need_a_dump_or_confirmation() -> None:
+def test_database_with_records_that_the_zone_lacks_is_replaced_only_after_a_dump_or_confirmation() -> None:
     """Records that oned wrote by itself need no confirmation. A user's deletion does, although it leaves no row."""
     found = [*(healthy(rank) for rank in range(3)), stopped(3, count=4)]
     found[3].update(own=[], apart=True)
@@ -254,7 +254,7 @@ def test_records_missing_from_the_zone_need_a_dump_or_confirmation() -> None:
     assert (confirmation["word"], confirmation["loses"]) == ("replace", "changes that the zone never had")
 
 
-def test_zone_recovered_from_a_survivor_overrides_the_former_leader() -> None:
+def test_old_leader_that_returns_after_disaster_recovery_joins_the_recovered_zone() -> None:
     found = [stopped(0), healthy(1, leader=1), healthy(2, leader=1)]
     found[0]["database"].update(servers=servers(1), term=1_000_002, index=41)
     for item in found[1:]:
@@ -300,7 +300,7 @@ def test_unused_database_is_replaced_without_confirmation() -> None:
     assert (joins(result), result.compare, result.refuse) == ([("fe4", "join", None)], [], [])
 
 
-def test_server_with_outdated_oneadmin_password_is_refreshed() -> None:
+def test_server_with_an_outdated_oneadmin_password_gets_a_new_database_copy() -> None:
     found = [healthy(0), stopped(1), healthy(2)]
     found[1]["database"]["admits"] = False
     assert joins(plan(found)) == [("fe2", "refresh", 1)]
@@ -310,14 +310,14 @@ def test_server_with_outdated_oneadmin_password_is_refreshed() -> None:
     assert plan(found).start == ["fe2"]
 
 
-def test_follower_that_skipped_a_record_is_refreshed() -> None:
+def test_follower_that_skipped_a_raft_record_gets_a_new_database_copy() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[2]["database"]["skipped"] = 1
     result = plan(found)
     assert (joins(result), result.seed) == ([("fe3", "refresh", 2)], "fe1")
 
 
-def test_leader_that_skipped_a_record_is_refreshed_last_and_never_the_seed() -> None:
+def test_leader_that_skipped_a_raft_record_gets_a_database_copy_last_and_is_never_the_source() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[0]["database"]["skipped"] = found[1]["database"]["skipped"] = 2
     result = plan(found)
@@ -331,7 +331,7 @@ def test_plan_is_refused_if_all_servers_skipped_records() -> None:
     assert "No server has an intact copy of the zone's database (fe1, fe2, fe3 skipped" in plan(found).refuse[0]
 
 
-def test_join_order_is_rejoin_then_refresh_then_new_hosts() -> None:
+def test_members_without_a_database_join_first_then_those_with_a_damaged_one_then_new_hosts() -> None:
     found = [*(healthy(rank, 5, leader=0) for rank in range(5)), fresh(5)]
     found[0]["database"]["skipped"] = found[2]["database"]["skipped"] = 1
     found[3] = fresh(3)
@@ -353,14 +353,14 @@ def test_zone_server_missing_from_the_inventory_is_removed_only_on_request() -> 
     assert (result.gone, result.forget) == ([], [{**gone, "machine": ""}])
 
 
-def test_leader_is_removed_last() -> None:
+def test_leader_is_removed_from_the_zone_last() -> None:
     found = [healthy(rank, 5, leader=3) for rank in range(5)]
     result = plan(found, forget=["fe4", "fe5"])
     assert [(item["machine"], item["id"]) for item in result.forget] == [("fe5", 4), ("fe4", 3)]
     assert (result.gone, result.join, result.refuse) == ([], [], [])
 
 
-def test_unused_duplicate_entry_is_removed() -> None:
+def test_unused_duplicate_zone_server_entry_is_removed() -> None:
     found = [healthy(rank) for rank in range(3)]
     for item in found:
         item["database"]["servers"].append({"id": 3, "name": "fe2", "endpoint": endpoint(1)})
@@ -369,7 +369,7 @@ def test_unused_duplicate_entry_is_removed() -> None:
     assert ([item["id"] for item in result.forget], result.join) == ([1], [])
 
 
-def test_member_running_with_another_servers_id_is_refreshed() -> None:
+def test_member_running_with_another_servers_id_gets_a_new_database_copy() -> None:
     found = [healthy(rank) for rank in range(3)]
     found[1].update(server_id=2, running={"server_id": 2, "state": "follower", "term": 2})
     result = plan(found)
@@ -456,7 +456,7 @@ def test_bootstrap_is_followed_by_one_start_of_all_servers() -> None:
     assert (name["name"], name["endpoint"]) == ("Lisbon", "https://one")
 
 
-def test_standalone_server_with_data_starts_before_the_others_are_planned_again() -> None:
+def test_standalone_server_with_data_is_started_first_and_a_second_plan_adds_the_others() -> None:
     found = [fresh(rank) for rank in range(3)]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
     found[1]["unit"] = "active"
@@ -466,7 +466,7 @@ def test_standalone_server_with_data_starts_before_the_others_are_planned_again(
 
 
 def test_outdated_packages_are_upgraded_before_a_new_zone_starts() -> None:
-    """Otherwise the next run would restart the whole zone. A server in use is upgraded when it restarts."""
+    """A later upgrade would restart the whole new zone. A server already in use is upgraded when it restarts."""
     found = [{**fresh(rank), "outdated": True} for rank in range(3)]
     assert plan(found).steps[1]["outdated"] == ["fe1", "fe2", "fe3"]
     found[0]["database"] = {"populated": True, "used": True, "born": "1 6.10.0", "index": 0, "term": 0}
@@ -474,14 +474,17 @@ def test_outdated_packages_are_upgraded_before_a_new_zone_starts() -> None:
 
 
 def test_mariadb_is_reconfigured_while_a_new_server_is_stopped() -> None:
-    """Where oned runs, the database role leaves this to the plan. Otherwise the next run would restart the server."""
+    """Where oned runs, the plan reconfigures MariaDB, not the database role.
+
+    Doing so later would restart the server in the next run.
+    """
     found = [fresh(0), {**fresh(1), "database_stale": True}, fresh(2)]
     assert plan(found).steps[1]["databases"] == ["fe2"]
     steps = plan([healthy(0, 1), *found[1:]]).steps
     assert [(step["name"], step["database"]) for step in steps] == [("fe2", True), ("fe3", False)]
 
 
-def test_step_order_with_removal_rejoin_refresh_join_and_restart() -> None:
+def test_plan_orders_a_removal_database_copies_a_new_host_and_restarts_correctly() -> None:
     """Of five servers, one leaves, one lost its database and one skipped a record. A sixth host is new."""
     found = [*(healthy(rank, 5, leader=1) for rank in range(5)), fresh(5)]
     found[0]["stale"] = found[1]["stale"] = found[1]["database_stale"] = found[0]["outdated"] = True
@@ -514,7 +517,7 @@ def test_step_order_with_removal_rejoin_refresh_join_and_restart() -> None:
     assert {(step["seed"], step["seed_address"]) for step in result.steps} == {("fe2", "10.0.0.2")}
 
 
-def test_restart_comes_first_if_only_new_hosts_join() -> None:
+def test_pending_restart_runs_before_a_new_host_joins() -> None:
     found = [*(healthy(rank) for rank in range(3)), fresh(3)]
     found[2]["stale"] = True
     assert order(plan(found)) == [("restart", "fe3"), ("join", "fe4")]
@@ -534,20 +537,20 @@ def test_disabled_oned_unit_is_enabled_without_a_restart() -> None:
     assert (order(result), result.steps[0]["enable"]) == ([("repair", "fe2")], ["fe2"])
 
 
-def test_survivor_unblocks_lost_servers_when_they_rejoin() -> None:
+def test_recovered_server_lifts_its_firewall_block_on_lost_servers_before_they_rejoin() -> None:
     found = [healthy(0, 1), fresh(1), fresh(2)]
     found[0]["closed"] = True
     assert order(plan(found)) == [("open", "fe1"), ("join", "fe2"), ("join", "fe3")]
     assert order(plan(found[:1])) == []
 
 
-def test_removal_plan_omits_all_other_steps() -> None:
+def test_plan_for_removing_a_server_omits_all_other_steps() -> None:
     found = [*(healthy(rank, 5) for rank in range(5)), fresh(5)]
     found[2]["stale"] = True
     assert order(plan(found, forget=["fe4"], only=["move", "forget"])) == [("forget", "fe4")]
 
 
-def test_refused_plan_has_no_steps() -> None:
+def test_refused_zone_plan_has_no_steps() -> None:
     assert plan([stopped(0), fresh(1), fresh(2)]).steps == []
 
 
@@ -676,7 +679,7 @@ def moved(member: dict[str, Any]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("state", [healthy, stopped])
-def test_renumbered_zone_keeps_its_servers(state: Any) -> None:
+def test_zone_keeps_its_servers_when_all_their_ip_addresses_change(state: Any) -> None:
     result = plan([moved(state(rank)) for rank in range(3)])
     assert (result.move, result.refuse, result.join, result.gone) == (["fe1", "fe2", "fe3"], [], [], [])
     assert (order(result), result.again) == ([("move", "fe1 fe2 fe3")], True)
@@ -689,7 +692,7 @@ def test_renumbered_zone_keeps_its_servers(state: Any) -> None:
     assert (plan(found).move, plan(found).start, plan(found).refuse) == ([], ["fe1", "fe2", "fe3"], [])
 
 
-def test_single_renumbered_server_rejoins_at_its_new_address() -> None:
+def test_single_server_whose_ip_address_changed_rejoins_at_the_new_address() -> None:
     result = plan([healthy(0), healthy(1), moved(healthy(2))])
     assert (result.move, result.refuse, result.gone) == ([], [], [])
     assert [(item["id"], item["machine"]) for item in result.forget] == [(2, "")]

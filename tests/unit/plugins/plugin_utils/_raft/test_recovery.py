@@ -27,7 +27,7 @@ def order(found: Recovery) -> list[tuple[str, str]]:
     return [(step["do"], " ".join(step["hosts"])) for step in found.steps]
 
 
-def test_lost_zone_requires_a_survivor_and_suggests_the_newest_log() -> None:
+def test_recovery_from_quorum_loss_asks_for_a_surviving_server_and_suggests_the_newest_log() -> None:
     found = [stopped(0, 5), stopped(1, 5)]
     missing = ["fe3", "fe4", "fe5"]
     prompt = (
@@ -49,7 +49,7 @@ def test_lost_zone_requires_a_survivor_and_suggests_the_newest_log() -> None:
     assert (check_mode_result.says, check_mode_result.refuse, check_mode_result.steps) == (result.says, "", [])
 
 
-def test_all_servers_stop_before_the_survivor_is_restored() -> None:
+def test_all_servers_stop_before_the_zone_is_restored_from_the_surviving_server() -> None:
     result = recovery([stopped(0, 5), stopped(1, 5)], LOGS, missing=["fe3", "fe4", "fe5"], survivor="fe1")
     assert order(result) == [("stop", "fe1 fe2"), ("restore", "fe1")]
     assert result.steps[1]["lost"] == [{"name": "fe3", "endpoint": endpoint(2)}]
@@ -65,7 +65,7 @@ def test_hosts_without_the_zones_database_count_as_lost() -> None:
 
 
 def test_recovery_killed_before_the_survivor_started_is_completed() -> None:
-    """The zone has one server by then, and site.yml does not run while the other hosts are unreachable."""
+    """The interrupted recovery left a zone of one server, and site.yml does not run while hosts are unreachable."""
     logs: dict[str, dict[str, Any]] = {"fe1": {"records": []}}
     missing = ["fe2", "fe3"]
     result = recovery([stopped(0, 1)], logs, missing=missing, survivor="fe1")
@@ -75,7 +75,7 @@ def test_recovery_killed_before_the_survivor_started_is_completed() -> None:
     assert (order(result), result.steps[0]["missing"]) == ([("start", "fe1 fe2")], [endpoint(2)])
 
 
-def test_rejected_records_are_skipped_on_followers_then_leader_then_followers() -> None:
+def test_raft_records_that_mariadb_rejects_are_skipped_on_followers_then_leader_then_followers() -> None:
     found = [healthy(rank, leader=1) for rank in range(3)]
     logs: dict[str, dict[str, Any]] = {"fe1": REFUSED, "fe2": {"records": []}, "fe3": REFUSED}
     result = recovery(found, logs)

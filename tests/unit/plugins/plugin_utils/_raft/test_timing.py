@@ -28,7 +28,9 @@ EMPTY = dict.fromkeys(OWN, "")
         ("upstream", [5000] * 5, 500, 1000),
     ],
 )
-def test_profile_gives_each_rank_its_timers(profile: str, elections: list[int], broadcast: int, call: int) -> None:
+def test_timing_profile_gives_each_server_its_raft_timers_by_position(
+    profile: str, elections: list[int], broadcast: int, call: int
+) -> None:
     by_rank = [timers(profile, rank, EMPTY) for rank in range(5)]
     assert [timer["election_timeout_ms"] for timer in by_rank] == elections
     assert {(timer["broadcast_timeout_ms"], timer["xmlrpc_timeout_ms"]) for timer in by_rank} == {(broadcast, call)}
@@ -50,7 +52,7 @@ def test_fast_profile_detects_a_new_leader_within_3500_ms() -> None:
     assert all(timers(name)["probe_interval_ms"] >= 200 for name in PROFILES)  # each probe is a call to oned
 
 
-def test_explicit_timers_override_the_profile() -> None:
+def test_explicit_raft_timers_override_the_timing_profile() -> None:
     overrides = {**EMPTY, "election_timeout_ms": "3000", "election_timeout_step_ms": 2000, "xmlrpc_timeout_ms": 700}
     found = timers("fast", 2, overrides)
     assert (found["election_timeout_ms"], found["broadcast_timeout_ms"], found["xmlrpc_timeout_ms"]) == (7000, 500, 700)
@@ -70,7 +72,7 @@ def test_raft_timers_filter_parses_and_validates_input() -> None:
         raft_timers("fast", "first")
 
 
-def test_timer_values_are_detected_as_set_and_parsed_as_integers() -> None:
+def test_blank_timer_value_counts_as_unset_and_only_whole_numbers_are_parsed() -> None:
     assert [is_set(value) for value in (None, "", " ", 0, "0", False)] == [False, False, False, True, True, True]
     assert [parse_integer(value) for value in (5, "5", " 5 ", -5, "-5", "5.0", 5.0, True, "", None)] == [
         *(5, 5, 5, -5, -5),

@@ -19,17 +19,17 @@ def test_units_stop_in_reverse_start_order() -> None:
     assert len(units) == len(set(units))
 
 
-def test_cache_host_stops_only_its_own_units() -> None:
+def test_removing_a_cache_host_stops_only_the_cache_units() -> None:
     assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall", "nebula-clock-wait"]
 
 
-def test_the_units_of_every_role_are_stopped() -> None:
+def test_removing_a_host_stops_the_units_of_every_role() -> None:
     listed = {unit for path in COLLECTION.glob("roles/*/meta/leaving.yml") for unit in yaml.safe_load(path.read_text())}
     assert set(leaving_units(["frontends", "one_web_hosts", "balancers", "caches", "nodes"])) == listed
     assert {"opennebula-fireedge", "opennebula-sunstone"} <= set(leaving_units(["one_web_hosts"]))
 
 
-def test_remove_reconfigures_ssh_users_before_it_deletes_the_hosts_keys() -> None:
+def test_remove_playbook_reconfigures_ssh_users_before_it_deletes_the_hosts_keys() -> None:
     plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
     updates = [play for play in plays if "one_leaving" in play.get("vars", {})]
     imports = [task["ansible.builtin.import_role"] for play in updates for task in play.get("tasks", [])]
@@ -37,6 +37,6 @@ def test_remove_reconfigures_ssh_users_before_it_deletes_the_hosts_keys() -> Non
     assert {"vm_failover", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
 
 
-def test_remove_checks_health_only_after_all_removal_steps() -> None:
+def test_remove_playbook_checks_health_only_after_all_removal_steps() -> None:
     plays = yaml.safe_load((COLLECTION / "playbooks/remove.yml").read_text())
     assert [play for play in plays if play.get("import_playbook") == "nebula.ha.health"] == plays[-1:]

@@ -58,5 +58,5 @@ def test_backup_state_gives_the_expected_health_and_problems(case):
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case():
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes():
     assert_catalog_is_covered(CASES, backup.KINDS)

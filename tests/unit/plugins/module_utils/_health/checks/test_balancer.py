@@ -185,7 +185,7 @@ def test_balancer_state_gives_the_expected_health_and_problems(case: str) -> Non
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, balancer.KINDS)
 
 
@@ -198,8 +198,8 @@ def test_server_down_on_both_balancers_is_reported_once() -> None:
     ]
 
 
-def test_leader_backends_must_have_exactly_the_leader_up() -> None:
-    """Two of three servers down is healthy. One message covers all affected backends."""
+def test_leader_only_haproxy_backends_are_healthy_if_exactly_the_leader_is_up() -> None:
+    """In a leader-only backend, two of three servers down is healthy. One message covers all affected backends."""
     scenario = Scenario()
     assert sum(item["state"] == "down" for item in scenario.probes("lb1")["haproxy"]["servers"]) == 6
     assert scenario.evaluate().codes() == ()
@@ -215,7 +215,7 @@ def test_leader_backends_must_have_exactly_the_leader_up() -> None:
     assert scenario.messages("api_misled") == [("lb1", "lb1 routes api, flow and gate to fe3, but the leader is fe1.")]
 
 
-def test_empty_leader_backends_are_not_reported_without_a_leader() -> None:
+def test_empty_leader_only_haproxy_backends_are_not_reported_while_there_is_no_leader() -> None:
     scenario = Scenario()
     scenario.responses = [zones.up(n, ServerState.CANDIDATE, zones.zone(3)) for n in range(3)]
     for name in ("lb1", "lb2"):
@@ -227,7 +227,7 @@ def test_empty_leader_backends_are_not_reported_without_a_leader() -> None:
     assert "api_double" in scenario.evaluate().codes()
 
 
-def test_empty_backend_is_reported_when_the_zone_is_unknown() -> None:
+def test_empty_haproxy_backend_is_reported_when_the_zones_state_is_unknown() -> None:
     scenario = Scenario()
     scenario.only(["lb1", "lb2"])
     scenario.zone_known = False
@@ -251,11 +251,11 @@ def test_empty_backend_is_reported_when_the_zone_is_unknown() -> None:
         (haproxy_leaders("fe1", "fe2"), "active, 6 of 7 up"),
         (haproxy_leaders(backends=("gate",)), "active, 6 of 7 up"),
         (haproxy_servers("lb1", server("api_read", "fe3", "down")), "active, 6 of 7 up"),
-        # Servers that point to HAProxy itself are not counted.
+        # Backend servers that point to HAProxy itself are not counted.
         (haproxy_servers("lb1", server("api_users", "api_waits"), server("changes", "itself")), "active, 7 of 7 up"),
     ],
 )
-def test_up_count_covers_only_servers_that_should_be_up(inject: Injection, status: str) -> None:
+def test_balancer_summary_counts_only_backend_servers_that_should_be_up(inject: Injection, status: str) -> None:
     scenario = Scenario()
     inject(scenario)
     view = scenario.view()
@@ -265,7 +265,7 @@ def test_up_count_covers_only_servers_that_should_be_up(inject: Injection, statu
 @pytest.mark.parametrize(
     ("backend", "states"), [("web", ["degraded", "healthy"]), ("api_read", ["healthy", "degraded"])]
 )
-def test_down_server_degrades_the_role_behind_its_backend(backend: str, states: list[str]) -> None:
+def test_server_down_in_haproxy_marks_the_hosts_matching_role_as_degraded(backend: str, states: list[str]) -> None:
     scenario = Scenario()
     haproxy_servers("lb1", server(backend, "fe2", "down"))(scenario)
     (affected,) = [host for host in scenario.evaluate().machines if host.name == "fe2"]
@@ -352,7 +352,7 @@ def test_haproxy_error_response_raises() -> None:
         balancer.haproxy_servers("Permission denied\n")
 
 
-def test_state_of_tracking_servers_is_parsed(fixtures: Path) -> None:
+def test_state_of_haproxy_servers_that_track_another_server_is_parsed(fixtures: Path) -> None:
     """In the recording fe1 leads and is drained in gate only, fe2's agent is down, and fe3 is disabled in api."""
     found = balancer.haproxy_servers((fixtures / "cloud/haproxy.balancer.show-stat.csv").read_text())
     states = {

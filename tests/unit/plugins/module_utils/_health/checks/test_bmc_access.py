@@ -41,11 +41,11 @@ def test_bmc_problem_is_reported_and_leaves_the_cloud_healthy(case):
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case():
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes():
     assert_catalog_is_covered(CASES, bmc_access.KINDS)
 
 
-def test_power_off_of_an_unreachable_node_is_not_a_bmc_mismatch():
+def test_bmc_that_reports_power_off_for_an_unreachable_node_is_not_flagged_as_the_wrong_bmc():
     scenario = Scenario()
     OFF(scenario)
     scenario.unreachable("node2")

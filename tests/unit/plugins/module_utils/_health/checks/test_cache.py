@@ -54,7 +54,7 @@ def test_cache_state_gives_the_expected_health_and_problems(case: str) -> None:
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, cache.KINDS)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of the certificate."""
+"""Health checks of the balancers' TLS certificate."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def test_certificate_state_gives_the_expected_health_and_problems(case: str) -> 
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, certificate.KINDS)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks of front-ends."""
+"""Health checks of the services on front-ends."""
 
 from __future__ import annotations
 
@@ -65,11 +65,13 @@ def test_leader_service_state_gives_the_expected_health_and_problems(case: str) 
     assert_reported(CASES[case])
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, frontend.KINDS)
 
 
-def test_services_probe_reports_running_and_serving(serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_services_probe_reports_whether_each_unit_runs_and_responds_to_http(
+    serve: Callable[..., int], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A service is expected if its package is installed, runs if systemd reports so, and serves if HTTP responds."""
     listening = {"address": LOOPBACK, "port": serve(http_responder("401 Unauthorized", ""))}
     closed = {"address": LOOPBACK, "port": free_port()}

@@ -117,7 +117,7 @@ def test_playbook_command_advised_for_a_missing_mount_has_a_valid_limit() -> Non
     assert check_limit(scenario.groups, run) == []
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, storage.KINDS)
 
 
@@ -158,12 +158,12 @@ def test_storage_probe_reports_an_unwritable_mount(tmp_path: Path, monkeypatch: 
     assert (result["sentinel"], result["writable"], result["reason"]) == (None, False, "permission denied")
 
 
-def test_write_behind_is_read_from_the_gluster_client(tmp_path, monkeypatch):
+def test_write_behind_setting_is_read_from_the_glusterfs_client(tmp_path, monkeypatch):
     for translator, volume in (("my-vms-open-behind", None), ("my-vms-write-behind", "my-vms")):
         (tmp_path / ".meta/graphs/active" / translator).mkdir(parents=True)
         assert probe_mount(monkeypatch, tmp_path, os.getuid(), "fuse.glusterfs")["write_behind"] == volume
 
 
-def test_cephfs_recovery_is_read_from_the_live_mount(tmp_path, monkeypatch):
+def test_cephfs_option_recover_session_is_read_from_the_active_mount(tmp_path, monkeypatch):
     assert probe_mount(monkeypatch, tmp_path, os.getuid(), "ceph", ("rw", "recover_session=clean"))["recovers"]
     assert not probe_mount(monkeypatch, tmp_path, os.getuid(), "ceph", ("rw",))["recovers"]

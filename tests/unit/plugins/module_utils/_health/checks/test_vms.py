@@ -69,7 +69,7 @@ def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healt
     assert_well_formed(found, cloud_lines(found), "machine")
 
 
-def test_vm_protection_is_evaluated_inside_an_ansible_template():
+def test_vm_ha_protection_check_works_inside_an_ansible_template():
     """A filter gets Ansible's lazy containers instead of lists and dicts."""
     result = {"mode": "act", "paused": False, "conflicts": [], "node_problems": [], "vms": [asdict(WEB)]}
 
@@ -107,7 +107,9 @@ def test_terminal_report_groups_unprotected_vms_while_html_and_json_list_each():
     assert lines[1] in page and "&lt;vm8&gt; (8)" in page and "<vm" not in page
 
 
-def test_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_up_to_date(tmp_path, monkeypatch):
+def test_vm_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_the_manager_is_up_to_date(
+    tmp_path, monkeypatch
+):
     calls = []
     output = json.dumps({"vms": [{"name": "{{ 1 }}{% x %}\x1b"}]})
     monkeypatch.setattr(vms.probes, "output", lambda *command: calls.append(command) or output)
@@ -116,7 +118,7 @@ def test_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_up_to
     assert vms.probe_protection({}) is None
     (tmp_path / "leads").touch()
     assert vms.probe_protection({}) == {"outdated": True}
-    # An interrupted update has written the new modules, but not the launcher.
+    # An interrupted update of the HA manager has written the new modules, but not the launcher.
     (tmp_path / "lib-new/vm_failover").mkdir(parents=True)
     (tmp_path / "lib-new/vm_failover/status.py").touch()
     (tmp_path / "__main__.py").write_text("lib-old")

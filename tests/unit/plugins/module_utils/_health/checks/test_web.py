@@ -34,7 +34,7 @@ from ..clouds import (
 )
 from ..probing import LOOPBACK, http_responder, run_probe
 
-# Makes fe3 report FireEdge, as on 7.4.
+# Makes the host fe3 report FireEdge as its web interface, as on OpenNebula 7.4.
 FIREEDGE = probe_returns("fe3", "web_interface", name="fireedge")
 
 CASES = {
@@ -151,7 +151,7 @@ def test_health_and_fireedge_list_the_same_tested_releases() -> None:
     assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
 
 
-def test_every_problem_code_and_next_step_has_a_case() -> None:
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, web.KINDS)
 
 
@@ -317,7 +317,7 @@ def test_login_probe_reports_the_installed_web_interface_even_without_credential
     assert log_in(sunstone(), certificate.read_text(), str(tmp_path / "missing"))["interface"] == "fireedge"
 
 
-def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, certificate, auth, monkeypatch):
+def test_start_page_failure_after_a_login_is_reported_as_a_lost_session(sunstone, certificate, auth, monkeypatch):
     monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
     port = sunstone(do_GET=lambda handler: handler.respond(500, "Internal Server Error"))
     assert log_in(port, certificate.read_text(), auth)["step"] == "page"
@@ -326,7 +326,7 @@ def test_a_start_page_that_fails_after_the_login_is_a_lost_session(sunstone, cer
 def test_truncated_response_is_not_a_connection_failure(
     sunstone: Callable[..., int], certificate: Path, auth: str
 ) -> None:
-    """A connection failure would send the operator to look for the VIP's holder instead."""
+    """Reporting a connection failure would wrongly send the operator to look for the holder of the VIP."""
     result = log_in(sunstone(truncates=True), certificate.read_text(), auth)
     assert (result["step"], result["failure"]) == ("login", "the response is not HTTP (IncompleteRead)")
 
@@ -359,7 +359,7 @@ def fireedge(monkeypatch: pytest.MonkeyPatch) -> None:
     [
         ({}, "sunstone"),
         ({"opennebula-fireedge": "7.4.0-1"}, "fireedge"),
-        # 6.10 has both packages.
+        # OpenNebula 6.10 has both the FireEdge and the Sunstone package.
         ({"opennebula-fireedge": "6.10.5-1", "opennebula-sunstone": "6.10.5-1"}, "sunstone"),
     ],
 )
@@ -399,7 +399,7 @@ def test_console_probe_accepts_any_http_response(serve: Callable[..., int]) -> N
     assert run_probe(web.probe_consoles, address=LOOPBACK, console_port=serve(lambda connection: None))["failure"]
 
 
-def test_web_probe_rejects_other_pages(serve: Callable[..., int]) -> None:
+def test_web_probe_rejects_pages_that_are_not_the_web_interface(serve: Callable[..., int]) -> None:
     failure = run_probe(web.probe_web, address=LOOPBACK, port=serve(http_responder("200 OK", "It works!")))["failure"]
     assert failure == "no login page in the response (HTTP status 200)"
     failure = run_probe(web.probe_web, address=LOOPBACK, port=serve(http_responder("502 Bad", "login")))["failure"]

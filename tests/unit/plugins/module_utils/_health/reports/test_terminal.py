@@ -12,7 +12,7 @@ from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 from ..clouds import DAY, NOW, Scenario, all_of, probe_fails, probe_returns
 from .samples import CLOUDS, degraded_cloud
 
-# A fatal problem, two warnings and one advice.
+# Faults that give a report with a fatal problem, two warnings and one piece of advice.
 OUTAGE = all_of(
     probe_fails("lb1", "haproxy"),
     probe_fails("cache1", "cache"),
@@ -71,7 +71,7 @@ def test_zone_without_responses_is_out_of_service() -> None:
     assert health_table(evaluate_zone([]).as_dict())[0].startswith("The zone is out of service")
 
 
-def test_health_table_rejects_other_input() -> None:
+def test_health_table_rejects_input_that_is_not_a_health_result() -> None:
     with pytest.raises(AnsibleFilterError, match="zone_health"):
         health_table({"changed": False})
 
